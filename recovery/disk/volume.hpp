@@ -1,0 +1,29 @@
+#pragma once
+#include "replica/areas/area_store.hpp"
+
+#include <memory>
+#include <string>
+
+namespace weft {
+
+struct volume_options {
+    std::string cluster; // the volume of another cluster is refused
+    // What the common area holds after its replay, for records that depend on it.
+    version_vector common = {};
+    // The directory may be a copy of another one: area_store::doubts::copies grows, durably, before
+    // open_volume returns.
+    bool copied = false;
+    std::uint64_t segment_bytes = 32U << 20U;
+};
+
+// Opens the files `areas-<number>.weft` of a replica's directory: docs/formats.md, "Areas". Blocks. All that
+// it finds is durable when it returns. Where there is no such file, it makes none before the first write.
+//
+//   log_damaged    what had been durable is unreadable; names file, offset and remedy
+//   wrong_cluster, incompatible
+[[nodiscard]] result<std::unique_ptr<area_store>> open_volume(env& doors, volume_options options);
+
+// Whether a file of that name is part of a volume.
+[[nodiscard]] bool is_volume_file(std::string_view name);
+
+} // namespace weft
