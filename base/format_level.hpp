@@ -9,9 +9,10 @@ namespace weft {
 //   level 1   what 0.1 development snapshots read before levels were told
 //   level 2   values that are unsigned integers or JSON; snapshot format 2
 //   level 3   texts and lists
+//   level 4   run format 3: changes with parts in several areas
 //
 // A replica writes something of a level only when every known member reads that level.
-inline constexpr std::uint32_t format_level = 3;
+inline constexpr std::uint32_t format_level = 4;
 
 // Which level one member reads, as far as it is known. Of two statements the one with the higher version
 // holds. If the versions are equal, the lower level holds.

@@ -93,6 +93,23 @@ inline constexpr std::uint32_t mismatch_check_ms = 10'000; // between checks tha
 inline constexpr std::size_t digest_ranges_max = 16;    // parts of the keyspace in one message
 inline constexpr unsigned digest_narrow_steps_max = 64; // messages
 
+// Areas.
+inline constexpr std::size_t areas_max = 100'000;   // that one member holds
+inline constexpr std::size_t change_areas_max = 64; // that one transaction names
+// An area that nobody uses leaves the memory after this time; after the second while many are open.
+inline constexpr std::int64_t area_idle_ms = 30'000;
+inline constexpr std::int64_t area_idle_ms_min = 2'000;
+inline constexpr std::size_t areas_open_many = 256;
+inline constexpr std::size_t areas_open_max = 2'048; // beyond these, areas leave the memory at once
+// A larger area stays in memory, because reading it again would hold up the loop.
+inline constexpr std::uint64_t area_stays_bytes = 4U << 20U;
+// An area's snapshot is due when its log has grown by this much, and by as much as its state is large.
+inline constexpr std::uint64_t area_snapshot_log_bytes = 128U << 10U;
+inline constexpr std::size_t areas_catching_up_max = 32; // at the same time, on one link
+// A part of a change waits so long for the parts in other areas.
+inline constexpr std::int64_t parts_wait_ms = 10'000;
+inline constexpr std::size_t joint_changes_kept =
+    8'192; // of which a member knows where their parts are
 // The election of a primary.
 inline constexpr std::size_t voters_max = 7;
 inline constexpr std::size_t raft_content_bytes_max = 24U << 10U; // what the voters agree on

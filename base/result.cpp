@@ -36,6 +36,8 @@ std::string_view to_string(errc code) {
         case errc::read_only: return "read_only";
         case errc::unauthenticated: return "unauthenticated";
         case errc::forbidden: return "forbidden";
+        case errc::not_held: return "not_held";
+        case errc::not_here_yet: return "not_here_yet";
     }
     return "unknown";
 }
@@ -54,7 +56,9 @@ reaction reaction_to(errc code) {
         case errc::stale_token:
         case errc::read_only:
         case errc::unauthenticated:
+        case errc::not_held:
         case errc::forbidden: return reaction::correct_call;
+        case errc::not_here_yet:
         case errc::over_budget:
         case errc::timed_out:
         case errc::disk_full: return reaction::retry;

@@ -51,6 +51,8 @@ enum class errc : std::uint8_t {
     read_only,          // this replica takes no local writes
     unauthenticated,    // the request has no token, or one that the node does not know
     forbidden,          // the token is known, but does not allow this request
+    not_held,           // this member does not hold that area
+    not_here_yet,       // this member holds the area, and its state has not come yet
 };
 
 // What a caller does about an error.

@@ -76,6 +76,15 @@ struct replica_options {
     // replica::close waits at most so long until linked peers and the archive have the last changes; 0: it
     // does not wait.
     std::uint64_t close_ms_max = limits::close_ms_max;
+    // The areas that this member takes, beside the common one: docs/areas.md. Who names any is a partial
+    // member, also after a start without them; {""} names the common area alone. {"*"} makes it a full member
+    // again. A member that never named any is a full one, and holds all areas.
+    std::vector<std::string> hold = {};
+    // Set by weft in the options of an area: its name. open_replica refuses it from applications.
+    std::string area = {};
+
+    // Of the options of a replica that is open.
+    [[nodiscard]] bool is_partial() const { return !hold.empty(); }
 };
 
 // What an acknowledgement of a change means.

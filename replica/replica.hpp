@@ -28,7 +28,8 @@ class elector;
 struct catalogue_write;
 struct primary_wish;
 
-// A committed change and what can be waited for. Copies name the same change.
+// A committed change and what can be waited for. Copies name the same change. Of a change in several areas,
+// `id` is that of the part in the first area by name, and a wait is for all parts.
 class commit {
 public:
     [[nodiscard]] dot id() const { return first_; } // the change's first dot
@@ -52,6 +53,9 @@ private:
     dot first_;
     std::uint64_t end_ = 0;
     hlc stamp_;
+    std::shared_ptr<const void> keeps_; // the area of the change in memory
+    // Of a change in several areas: the parts beside this one.
+    std::shared_ptr<const std::vector<commit>> others_;
 };
 
 // One copy of the keyspace, running: it logs, syncs and talks to its peers. Made by open_replica
@@ -99,6 +103,67 @@ public:
             }
         });
     }
+
+    // The same over several areas: `t` is of this area, and t.area(name) gives each of `areas`. The change is
+    // all or nothing at each member that holds several of them. A change that writes the common area and
+    // another one needs members that all read it: incompatible names those that do not.
+    //
+    //   r.transact({"site:7", "site:42"}, [](weft::transaction& t) {
+    //       t.area("site:7").counter("pumps").decrement();
+    //       t.area("site:42").counter("pumps").increment();
+    //   });
+    template <class Change>
+    result<commit> transact(std::initializer_list<std::string_view> areas, Change change) {
+        return transact(std::vector<std::string>(areas.begin(), areas.end()), std::move(change));
+    }
+    template <class Change>
+    result<commit> transact(std::vector<std::string> areas, Change change) {
+        return transact_jointly(std::move(areas), [&](transaction& t) -> result<void> {
+            if constexpr (std::is_void_v<decltype(change(t))>) {
+                change(t);
+                return {};
+            } else {
+                return change(t);
+            }
+        });
+    }
+
+    // An area of this member, as a replica of its own: docs/areas.md. The empty name is the common area.
+    // Calls about objects, changes, conflicts, snapshots, bundles and `verify` are about that area. Calls
+    // about members, peers' links, tokens, the primary and `close` are about the member. The result, and each
+    // handle and subscription from it, keeps the area in memory. Not inside a transaction: see `transact`.
+    //
+    //   r.area("site:42").map("door").put("state", "open");
+    //
+    //   not_held      from every call, if this member does not hold the area; names who does
+    //   not_here_yet  from reads of what is missing, until the area's state has come
+    [[nodiscard]] replica area(std::string_view name) const;
+    // The same, to be kept or shared; the error comes at once.
+    [[nodiscard]] result<std::shared_ptr<replica>> open_area(std::string_view name) const;
+    [[nodiscard]] const std::string&
+    area_name() const; // of this replica; empty for the common area
+    // The areas that this member holds, by name, without the common one. Opens none.
+    [[nodiscard]] result<std::vector<area_status>> areas() const;
+
+    // A partial member takes one more area, and keeps it over restarts. It may write there at once. The state
+    // comes in one step once a full member is linked. Does nothing where the area is held already.
+    result<void> hold(std::string_view area);
+    // Calls `done` once, on the loop, when the state of the area is here. timed_out says what it waits for.
+    void when_here(std::string_view area, std::int64_t timeout_ms,
+                   std::function<void(result<void>)> done);
+    [[nodiscard]] result<void> wait_until_here(std::string_view area,
+                                               std::int64_t timeout_ms = 30'000);
+    // A partial member gives an area up. It stops writing there, and gives its rights on bounded counters to
+    // a full member. Once that member has everything on its disk, the area is erased from all files here.
+    // Nothing is deleted for others. `done` is called once, on the loop.
+    //
+    //   timed_out          no full member confirmed it in time; the area is still held
+    //   invalid_argument   this is a full member         not_held
+    void release(std::string_view area, std::int64_t timeout_ms,
+                 std::function<void(result<void>)> done);
+    result<void> release(std::string_view area, std::int64_t timeout_ms = 30'000);
+    // Calls back when an area's state has come, when it is released, and when it stops.
+    [[nodiscard]] result<subscription_id> on_area(area_callback whom);
 
     // Whether that acknowledgement can ever be had here; invalid_argument if it wants more members than are
     // configured. `commit::wait` answers the same, when the change is made already.
@@ -331,6 +396,8 @@ private:
     // the driver.
     result<commit> transact_erased(const std::function<result<void>(transaction&)>& change,
                                    bool waited_for = true);
+    result<commit> transact_jointly(std::vector<std::string> areas,
+                                    const std::function<result<void>(transaction&)>& change);
     template <class Event, class Begin>
     result<subscription_id> subscribe(std::function<void(const Event&)> whom, Begin begin);
     result<commit>

@@ -3,6 +3,7 @@
 #include "base/result.hpp"
 #include "clock/member_clocks.hpp"
 #include "clock/version_vector.hpp"
+#include "replica/area_status.hpp"
 #include "replica/options.hpp"
 #include "replica/snapshot_info.hpp"
 #include "replica/state/state_digest.hpp"
@@ -142,6 +143,8 @@ struct member_settings {
     std::optional<bool> observer = {};          // it never is, and does not vote
     std::optional<std::string> http = {};       // where programs reach it by HTTP
     bool reset = false; // what was set before goes first: the member's own statements hold again
+    std::optional<bool> partial =
+        {}; // it holds only some areas; only the member itself states this
 };
 
 enum class member_state : std::uint8_t {
@@ -169,7 +172,8 @@ struct member_status {
     std::uint64_t lag_ops = 0;   // operations that a linked one has not confirmed
     // So much of its log this replica keeps, because the member did not confirm it on its disk.
     std::uint64_t kept_bytes = 0;
-    bool relays = false; // the plan sends changes of others through it
+    bool relays = false;  // the plan sends changes of others through it
+    bool partial = false; // it holds only some areas
 };
 
 struct cluster_status {
@@ -270,6 +274,8 @@ struct replica_status {
     // Members whose release cannot read all that this one writes. New types of values wait until they are
     // upgraded, or removed. The list of members need not have them.
     std::vector<std::string> older_members;
+    std::string area;  // that this status is of; empty for the common one
+    area_totals areas; // in the status of the common area
 };
 
 } // namespace weft

@@ -31,6 +31,10 @@ public:
     //   bound_exceeded  what is chosen lies outside of the rule's bound
     result<void> resolve(const conflict& seen, const resolution& how);
 
+    // The part of this transaction in an area that `transact` was given; the empty name is the common area.
+    // Any other name fails the transaction with invalid_argument.
+    [[nodiscard]] transaction& area(std::string_view name);
+
     // As replica::id_of.
     [[nodiscard]] result<replica_id> id_of(std::string_view member) const;
 

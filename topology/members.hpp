@@ -15,6 +15,9 @@ struct member {
     bool down = false;
     // It takes part in the election of a primary. A plan links every two such members, whatever its shape.
     bool votes = false;
+    // It holds only some areas. A plan links it with full members, and lets no traffic of others depend on
+    // it.
+    bool partial = false;
 
     bool operator==(const member&) const = default;
 };

@@ -34,6 +34,8 @@ inline constexpr std::uint64_t feature_bare_runs =
     4; // bit 2: frames that hold one run and nothing else
 inline constexpr std::uint64_t feature_consent = 8;  // bit 3: founding.hpp of election/
 inline constexpr std::uint64_t feature_address = 16; // bit 4: Address
+inline constexpr std::uint64_t feature_areas = 32;   // bit 5: frames of areas
+inline constexpr std::uint64_t feature_full = 64;    // bit 6: it holds all areas
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -206,6 +208,11 @@ struct state_chunk {
     shared_bytes data;
 };
 
+// A frame about an area that both sides hold: replica/areas/area_frame.hpp says what is in it.
+struct area_message {
+    shared_bytes content;
+};
+
 inline constexpr std::size_t notice_bytes_max = 1024;
 
 struct notice_message { // what the sender holds against the receiver
@@ -225,10 +232,10 @@ struct unknown_message {
     bool operator==(const unknown_message&) const = default;
 };
 
-using message =
-    std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
-                 notice_message, digests_message, check_message, state_request, state_chunk,
-                 relay_message, removals_message, raft_message, address_message, unknown_message>;
+using message = std::variant<hello_message, interest_message, runs_message, ack_message,
+                             heartbeat_message, notice_message, digests_message, check_message,
+                             state_request, state_chunk, relay_message, removals_message,
+                             raft_message, address_message, area_message, unknown_message>;
 
 // One frame body holding `what`, which must be within base/limits.hpp; of unknown messages only
 // answers are ever sent. One run costs at most 39 bytes around it, and 1 byte if it is bare.

@@ -114,6 +114,8 @@ struct Hello {
   # Bit n: the sender has optional behaviour n.  Bit 0: it knows Check, and answers Digests.  Bit 1: it knows
   # Raft.  Bit 2: it reads bare runs (see `run`).  Nobody sends these to who does not say so.  Bit 3: it
   # consents to who founds a group of voters, in the replicated data.  Bit 4: it knows Address.
+  # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas (docs/protocol.md) and no
+  # messages of this schema.  Bit 6: it is a full member, and holds all areas.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.

@@ -396,6 +396,8 @@ shared_bytes aligned(shared_bytes body) {
 result<message> decode_message(shared_bytes body) {
     if (!body.view.empty() && body.view.front() == bare_run_mark)
         return runs_message{{body.part(1, body.view.size() - 1)}, true};
+    if (!body.view.empty() && body.view.front() == area_mark)
+        return area_message{body.part(1, body.view.size() - 1)};
     body = aligned(std::move(body));
     auto segments = segments_of(body.view);
     if (!segments) return fail(segments.error());

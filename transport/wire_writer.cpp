@@ -346,23 +346,29 @@ void write(wire::Message::Builder out, const unknown_message& m) {
     out.setUnimplemented(m.discriminant);
 }
 
+bytes behind_mark(std::byte mark, byte_view content) {
+    bytes out;
+    out.reserve(1 + content.size());
+    out.push_back(mark);
+    out.insert(out.end(), content.begin(), content.end());
+    return out;
+}
+
 } // namespace
 
 bytes encode_message(const message& what) {
     const auto* runs = std::get_if<runs_message>(&what);
-    if (runs != nullptr && runs->bare && runs->runs.size() == 1) {
-        byte_view run = runs->runs.front().view;
-        bytes out;
-        out.reserve(1 + run.size());
-        out.push_back(bare_run_mark);
-        out.insert(out.end(), run.begin(), run.end());
-        return out;
-    }
+    if (runs != nullptr && runs->bare && runs->runs.size() == 1)
+        return behind_mark(bare_run_mark, runs->runs.front().view);
     return std::visit(
-        [](const auto& m) {
-            body_builder builder(fixed_words + variable_words(m));
-            write(builder.initRoot<wire::Message>(), m);
-            return builder.take();
+        []<class Message>(const Message& m) {
+            if constexpr (std::same_as<Message, area_message>) {
+                return behind_mark(area_mark, m.content.view);
+            } else {
+                body_builder builder(fixed_words + variable_words(m));
+                write(builder.initRoot<wire::Message>(), m);
+                return builder.take();
+            }
         },
         what);
 }

@@ -11,6 +11,9 @@ namespace weft {
 namespace {
 
 constexpr std::uint8_t run_version = 2; // 1 did not say what is settled
+// Written only for runs that need it. Its header says which optional fields follow.
+constexpr std::uint8_t wide_run_version = 3;
+constexpr std::uint64_t has_joint_part = 1;
 // Below this a run is not worth compressing: headers cost more than they save.
 constexpr std::size_t compress_from_bytes = 128;
 
@@ -180,6 +183,10 @@ std::string_view to_string(action what) {
     return "unknown";
 }
 
+bool is_of_format_3(byte_view run) {
+    return !run.empty() && run.front() == std::byte{wide_run_version};
+}
+
 run_hash hash_of(byte_view run) {
     std::uint64_t hash = XXH3_64bits(run.data(), run.size());
     return run_hash{hash == 0 ? 1 : hash};
@@ -189,9 +196,9 @@ result<run_header> read_run_header(byte_view run) {
     byte_reader in(run);
     run_header out;
     std::uint8_t version = in.u8();
-    if (version != run_version) {
-        return fail(errc::incompatible, "run format " + std::to_string(version) + ", known is " +
-                                            std::to_string(run_version));
+    if (version != run_version && version != wide_run_version) {
+        return fail(errc::incompatible,
+                    "run format " + std::to_string(version) + ", known are 2 and 3");
     }
     std::uint8_t packed = in.u8();
     if (packed > static_cast<std::uint8_t>(codec::gzip)) {
@@ -211,6 +218,16 @@ result<run_header> read_run_header(byte_view run) {
         who.region = in.text(limits::name_bytes_max);
         who.predecessor = replica_id{in.u64()};
         out.who = std::move(who);
+    }
+    std::uint64_t fields = version == wide_run_version ? in.varint() : 0;
+    if (in.good() && (fields & ~has_joint_part) != 0)
+        return fail(errc::incompatible, "run with fields of a later release in its header");
+    if ((fields & has_joint_part) != 0) {
+        std::uint64_t number = in.u64();
+        std::uint64_t parts = in.varint();
+        if (number == 0 || parts < 2 || parts > limits::change_areas_max || out.changes != 1)
+            in.reject("run that is no part of one change in several areas");
+        out.joint = joint_part{number, static_cast<std::uint32_t>(parts)};
     }
     out.body_at = in.position();
     if (out.packed == codec::none) out.raw_bytes = in.left();
@@ -290,7 +307,7 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
     bool pays = !packed.empty();
     byte_writer out;
     out.reserve(64 + (pays ? packed.size() : body_.size()));
-    out.u8(run_version);
+    out.u8(joint_ ? wide_run_version : run_version);
     out.u8(static_cast<std::uint8_t>(pays ? wanted : codec::none));
     out.u64(static_cast<std::uint64_t>(origin));
     out.varint(first);
@@ -303,6 +320,12 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
         out.text(who.member);
         out.text(who.region);
         out.u64(static_cast<std::uint64_t>(who.predecessor));
+    }
+    if (auto part = std::exchange(joint_, std::nullopt)) {
+        WEFT_CHECK(changes_ == 1);
+        out.varint(has_joint_part);
+        out.u64(part->number);
+        out.varint(part->parts);
     }
     out.raw(pays ? byte_view(packed) : body_.view());
     body_.clear();

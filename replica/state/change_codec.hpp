@@ -9,6 +9,14 @@
 // A run: consecutive changes of one origin, encoded once, by that origin. docs/formats.md, "Runs".
 namespace weft {
 
+// Of a run that is one part of a change in several areas. Such a run holds that change alone.
+struct joint_part {
+    std::uint64_t number = 0; // random, not 0; the same in all parts
+    std::uint32_t parts = 0;  // 2 to limits::change_areas_max
+
+    bool operator==(const joint_part&) const = default;
+};
+
 // What can be read of a run without decompressing it.
 struct run_header {
     replica_id origin{};
@@ -21,6 +29,7 @@ struct run_header {
     codec packed = codec::none;
     std::uint64_t raw_bytes = 0; // of the body, decompressed
     std::size_t body_at = 0;     // where the body starts in the run
+    std::optional<joint_part> joint = {};
 
     // What compression saves of a run that has so many bytes.
     [[nodiscard]] std::uint64_t saved_bytes(std::size_t run_bytes) const {
@@ -31,6 +40,9 @@ struct run_header {
 
 // bad_run unless `run` starts with a whole, sensible header. Does not look into the body.
 [[nodiscard]] result<run_header> read_run_header(byte_view run);
+
+// Whether the run is of a format that only members of format level 4 read. Looks at one byte.
+[[nodiscard]] bool is_of_format_3(byte_view run);
 
 // XXH3-64 of the whole encoded run; never 0.
 [[nodiscard]] run_hash hash_of(byte_view run);
@@ -62,6 +74,9 @@ public:
     // The last bytes that were written.
     [[nodiscard]] name_place last(std::size_t size) const { return {body_.size() - size, size}; }
 
+    // The next run that is sealed is a part of that change.
+    void join(joint_part with) { joint_ = with; }
+
     // The finished run, compressed with `wanted` if that pays; the encoder is empty after.
     [[nodiscard]] bytes seal(replica_id origin, std::uint64_t first, run_hash previous,
                              const incarnation& who, codec wanted);
@@ -79,6 +94,7 @@ private:
     hlc oldest_;
     hlc newest_;
     hlc newest_before_;
+    std::optional<joint_part> joint_;
 };
 
 // A run, decoded whole and checked against every limit, so that applying it cannot fail. Borrows the run,

@@ -1,0 +1,65 @@
+#pragma once
+#include "base/result.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What applications see of areas: docs/areas.md.
+namespace weft {
+
+// An area's name is 1 to limits::name_bytes_max bytes of UTF-8, without spaces, control characters, commas
+// and `*`. invalid_argument says what is wrong with another.
+[[nodiscard]] result<void> check_area_name(std::string_view name);
+
+// The cluster name in the files, bundles and archive of an area. So none of them is ever taken for those of
+// another area.
+[[nodiscard]] std::string cluster_of_area(std::string_view cluster, std::string_view area);
+
+enum class area_state : std::uint8_t {
+    here,
+    not_here_yet, // the member holds the area, and its state has not come
+    releasing,    // the member takes no writes there, and waits until a full member has all
+    released,     // only in events
+    stopped,      // its files are damaged, or changes of it cannot be applied
+};
+[[nodiscard]] std::string_view to_string(area_state state);
+
+// An area that this member holds.
+struct area_status {
+    std::string name;
+    area_state state{};
+    std::string error; // why it is stopped
+    std::uint64_t objects = 0;
+    std::uint64_t state_bytes = 0; // in memory, while it is open
+    std::uint64_t disk_bytes = 0;
+    std::vector<std::string> holders; // by name: full members and partial ones, this one among them
+    // Operations that no other member and no archive has confirmed: they would be lost with this machine.
+    std::uint64_t only_here = 0;
+    std::uint64_t conflicts_waiting = 0; // for a person
+    bool open = false;                   // it is in memory
+};
+
+// Of all areas of a member but the common one.
+struct area_totals {
+    bool partial = false; // the member holds only the areas that it names
+    std::uint64_t held = 0;
+    std::uint64_t open = 0;
+    std::uint64_t not_here_yet = 0;
+    std::uint64_t stopped = 0;
+    std::uint64_t objects = 0;
+    std::uint64_t disk_bytes = 0;
+    std::uint64_t only_here = 0;
+    std::uint64_t conflicts_waiting = 0;
+};
+
+// The state of an area has changed.
+struct area_event {
+    std::string name;
+    area_state state{};
+};
+using area_callback = std::function<void(const area_event&)>;
+
+} // namespace weft
