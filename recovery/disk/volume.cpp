@@ -1,0 +1,234 @@
+#include "recovery/disk/volume.hpp"
+
+#include "base/check.hpp"
+#include "recovery/disk/log_format.hpp"
+#include "recovery/disk/volume_directory.hpp"
+#include "recovery/disk/volume_files.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t volume_retry_ms = 1000;
+
+// Decides when records end, when the disk works, and who is called. All of that happens in `work`, a task of
+// the loop. Whoever is called may write, sync, close or destroy the volume; the link tells if it is still
+// open.
+class disk_volume final : public area_store {
+public:
+    disk_volume(env& doors, const volume_options& options)
+        : time_(doors.time), run_(doors.run),
+          files_(
+              doors.files, options, [this] { work_soon(); }, [this] { work(); }),
+          log_(files_.log()),
+          link_(new volume_link{doors.files, doors.run, doors.files.place(), *this, &files_}) {}
+    ~disk_volume() override { link_->open = false; }
+    disk_volume(const disk_volume&) = delete;
+    disk_volume& operator=(const disk_volume&) = delete;
+
+    result<void> open(env& doors, const volume_options& options) {
+        auto opened = files_.open(doors, options);
+        if (opened && !log_.segments().empty()) work_soon();
+        return opened;
+    }
+
+    void tell(listener whom) override {
+        listener_ = std::move(whom);
+        told_full_ = false;
+        if (log_.full() || log_.broken()) work_soon();
+    }
+
+    std::vector<std::string> names() const override { return files_.index().directories(); }
+    std::unique_ptr<disk> directory(const std::string& name) override {
+        return make_volume_directory(link_, name);
+    }
+    std::uint64_t size_bytes() const override { return log_.size_bytes(); }
+    doubts doubted() const override { return log_.doubted(); }
+
+    std::uint64_t size_bytes(const std::string& name) const override {
+        std::uint64_t sum = 0;
+        for (const volume_file* each : files_.index().files_of(name)) sum += each->size();
+        return sum;
+    }
+
+    void remove(const std::string& name) override {
+        if (!usable()) return;
+        for (const volume_file* each : files_.index().files_of(name)) files_.remove(*each);
+    }
+
+    void scrub_later(std::function<void(result<void>)> done) override {
+        if (!link_->open) return answer_closed(std::move(done));
+        scrubs_.push_back({files_.scrub(), std::move(done)});
+        work_soon();
+    }
+
+    void sync_later(std::function<void(result<void>)> done) override {
+        if (!link_->open) return answer_closed(std::move(done));
+        syncs_.push_back({log_.end(), std::move(done)});
+        work_soon();
+    }
+
+    result<void> sync_now() override {
+        if (!link_->open || !end_record()) return closed();
+        work_soon();
+        return log_.sync_now();
+    }
+
+    void depend_on(dot operation) override {
+        if (!usable()) return;
+        log_.depend_on(operation);
+        if (log_.gathering()) work_soon();
+    }
+
+    void confirm(const version_vector& durable) override {
+        std::uint64_t before = log_.durable();
+        log_.confirm(durable);
+        if (log_.durable() != before) work_soon();
+    }
+
+    result<void> close() override {
+        if (!link_->open || !end_record()) return {};
+        auto synced = log_.sync_and_mark();
+        stop();
+        return synced;
+    }
+
+    void abandon() override {
+        link_->abandoned = true;
+        stop();
+    }
+
+private:
+    struct waiter {
+        std::uint64_t goal = 0; // a sync: a position; a scrub: a segment number
+        std::function<void(result<void>)> done;
+    };
+
+    [[nodiscard]] bool usable() const { return link_->open && !log_.broken(); }
+    static result<void> closed() { return fail(errc::closed, "the store of the areas is closed"); }
+
+    void answer_closed(std::function<void(result<void>)> done) {
+        if (!link_->abandoned) run_.post([done = std::move(done)] { done(closed()); });
+    }
+
+    void stop() {
+        link_->open = false;
+        log_.give_up(closed().error()); // a sync that is under way takes no further step
+        if (retry_) retry_->cancel();
+        // Destroying these functions may destroy anything, so it comes last.
+        auto syncs = std::exchange(syncs_, {});
+        auto scrubs = std::exchange(scrubs_, {});
+        auto whom = std::exchange(listener_, {});
+    }
+
+    void work_soon() {
+        if (!link_->open || std::exchange(work_posted_, true)) return;
+        run_.post([this, link = link_] {
+            if (!link->open) return;
+            work_posted_ = false;
+            work();
+        });
+    }
+
+    // Waiters come first, so that what they write shares the next sync.
+    void work() {
+        if (!link_->open || !answer_waiters()) return;
+        if (log_.all_written()) files_.clean_slice();
+        if (usable() && log_.gathering() && !end_record()) return;
+        if (usable() && files_.should_roll()) log_.roll();
+        files_.drop_cleaned();
+        log_.advance(std::max(syncs_.empty() ? 0 : syncs_.back().goal, files_.copies_end()));
+        bool unanswered = log_.broken() && !(syncs_.empty() && scrubs_.empty());
+        if (unanswered || (log_.all_written() && files_.should_clean())) work_soon();
+        retry_if_full();
+        tell_listener();
+    }
+
+    // Returns whether the volume is still open, as do the next two functions.
+    bool end_record() {
+        if (listener_.before_record && !in_before_record_ && !log_.broken()) {
+            auto link = link_;
+            auto before_record = listener_.before_record;
+            in_before_record_ = true;
+            before_record();
+            if (!link->open) return false;
+            in_before_record_ = false;
+        }
+        log_.end_record();
+        return true;
+    }
+
+    bool answer_waiters() {
+        return answer(syncs_, [this](std::uint64_t goal) { return goal <= log_.durable(); }) &&
+               answer(scrubs_, [this](std::uint64_t goal) { return files_.dropped_before(goal); });
+    }
+
+    // Waiters that come in meanwhile are left for the next task.
+    template <class Reached>
+    bool answer(std::deque<waiter>& waiters, Reached reached) {
+        auto link = link_;
+        for (std::size_t left = waiters.size(); left > 0; --left) {
+            if (!log_.broken() && !reached(waiters.front().goal)) break;
+            {
+                auto done = std::move(waiters.front().done);
+                waiters.pop_front();
+                done(log_.broken() ? fail(*log_.broken()) : result<void>{});
+            }
+            if (!link->open) return false;
+        }
+        return true;
+    }
+
+    void retry_if_full() {
+        if (!log_.full() || log_.broken() || std::exchange(retry_set_, true)) return;
+        if (!retry_) {
+            retry_ = run_.make_timer([this] {
+                retry_set_ = false;
+                log_.retry();
+                work_soon();
+            });
+        }
+        retry_->set(time_.now().after_ms(volume_retry_ms));
+    }
+
+    void tell_listener() {
+        if (log_.broken()) {
+            error why = *log_.broken();
+            if (auto failed = std::exchange(listener_.failed, nullptr)) failed(why);
+        } else if (listener_.disk_full && told_full_ != log_.full()) {
+            told_full_ = log_.full();
+            auto disk_full = listener_.disk_full;
+            disk_full(log_.full());
+        }
+    }
+
+    time_source& time_;
+    loop& run_;
+    volume_files files_;
+    volume_log& log_;
+    std::shared_ptr<volume_link> link_;
+    listener listener_;
+    std::deque<waiter> syncs_; // by goal, as are the scrubs
+    std::deque<waiter> scrubs_;
+    std::unique_ptr<timer> retry_;
+    bool retry_set_ = false;
+    bool work_posted_ = false;
+    bool in_before_record_ = false;
+    bool told_full_ = false;
+};
+
+} // namespace
+
+result<std::unique_ptr<area_store>> open_volume(env& doors, volume_options options) {
+    WEFT_CHECK(options.cluster.size() <= cluster_bytes_max);
+    auto out = std::make_unique<disk_volume>(doors, options);
+    if (auto opened = out->open(doors, options); !opened) return fail(opened.error());
+    return out;
+}
+
+bool is_volume_file(std::string_view name) { return parse_volume_segment_name(name).has_value(); }
+
+} // namespace weft
