@@ -212,6 +212,7 @@ struct backup_status {
     std::uint64_t moment_ms = 0; // that it stands for
     std::string note;            // what was done otherwise than asked for
     std::string error;           // why it failed, or what it waits for
+    std::uint64_t areas = 0;     // that it has so far, beside the common one
 };
 
 struct replica_status {
