@@ -100,9 +100,11 @@ public:
                           {"region", text(one.region)},
                           {"cost", count(one.cost, 1)},
                           {"votes", flag(one.votes)},
+                          {"partial", flag(one.partial)},
                           {"dials_only", flag(dials_only)}});
         if (!done) return done;
         if (one.name.empty()) return fail(at(there, "a member needs a name"));
+        if (one.partial && one.votes) return fail(at(there, "a partial member does not vote"));
         if (into.size() + many > members_max)
             return fail(at(there, "more than " + std::to_string(members_max) + " members"));
         std::string name = one.name;

@@ -122,12 +122,15 @@ listed_member read_member(std::string_view name, const fields_of& all) {
                   all.number("own_priority"), all.truth("own_observer"), all.text("own_http")};
     out.set = {all.text("url"),        all.text("region"),    all.number("cost"),
                all.number("priority"), all.truth("observer"), all.text("http")};
+    out.stated.partial = all.truth("own_partial");
     out.what.name = name;
+    out.what.partial = out.stated.partial.value_or(false);
     out.what.url = out.set.url.value_or(out.stated.url.value_or(""));
     out.what.region = out.set.region.value_or(out.stated.region.value_or(""));
     out.what.cost = std::max(out.set.cost.value_or(1), 1U);
     out.priority = out.set.priority.value_or(out.stated.priority.value_or(default_priority));
-    out.observer = out.set.observer.value_or(out.stated.observer.value_or(false));
+    out.observer =
+        out.what.partial || out.set.observer.value_or(out.stated.observer.value_or(false));
     out.http = out.set.http.value_or(out.stated.http.value_or(""));
     out.returned = parse_replica_id(all.text("returned").value_or("")).value_or(replica_id{});
     out.rewritten = vector_in(all.text("rewritten").value_or(""));
@@ -259,6 +262,7 @@ std::vector<catalogue_write> writes_of(const std::string& name, const member_set
     if (what.priority) add(by_itself ? "own_priority" : "priority", *what.priority);
     if (what.observer) add(by_itself ? "own_observer" : "observer", *what.observer);
     if (what.http) add(by_itself ? "own_http" : "http", *what.http);
+    if (what.partial && by_itself) add("own_partial", *what.partial);
     return out;
 }
 

@@ -27,9 +27,12 @@ void elector::enable(const primary_settings& how, bool again, answer done) {
     const primary_record& last = record();
     const std::string& self = of_.options().name;
     if (auto good = check(how); !good) return done(good);
-    if (of_.options().observer || of_.options().read_only) {
-        return done(fail(errc::invalid_argument,
-                         "'" + self + "' is an observer: enable the primary at another member"));
+    if (of_.options().observes()) {
+        return done(
+            fail(errc::invalid_argument,
+                 "'" + self +
+                     (of_.options().is_partial() ? "' is a partial member" : "' is an observer") +
+                     ": enable the primary at another member"));
     }
     if (founding_) return done(fail(errc::invalid_argument, "that is under way already"));
     if (is_in_force(last) && !again) {

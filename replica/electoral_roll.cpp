@@ -78,9 +78,8 @@ std::vector<std::string> electoral_roll::electorate() const {
     for (const listed_member& one : membership_.listed().members) {
         if (!one.observer) out.insert(one.what.name);
     }
-    bool observes = options_.observer || options_.read_only;
     bool listed = membership_.listed().find(options_.name) != nullptr;
-    if (!listed && !observes && !membership_.is_removed()) out.insert(options_.name);
+    if (!listed && !options_.observes() && !membership_.is_removed()) out.insert(options_.name);
     for (const peer_entry& p : peers_) {
         if (!p.listed && !p.counted_as.empty()) out.insert(p.shown_name());
     }

@@ -94,14 +94,15 @@ std::vector<catalogue_write> enlisting::own_entry() {
     member_settings known = own == nullptr ? member_settings{} : own->stated;
     member_settings states{addresses_.own().url(), options_.region};
     // These are stated only where they differ from the default, or were stated before.
-    bool observes = options_.observer || options_.read_only;
     if (known.priority || options_.priority != default_priority)
         states.priority = options_.priority;
-    if (known.observer || observes) states.observer = observes;
+    // A partial member also states that it observes: members of 0.1.0 know only that field.
+    if (known.observer || options_.observes()) states.observer = options_.observes();
+    if (known.partial || options_.is_partial()) states.partial = options_.is_partial();
     if (known.http || !own_http_.empty()) states.http = addresses_.own().beside(own_http_);
     if (own != nullptr && known.url == states.url && known.region == states.region &&
         known.priority == states.priority && known.observer == states.observer &&
-        known.http == states.http)
+        known.http == states.http && known.partial == states.partial)
         return {};
     std::vector<catalogue_write> writes = writes_of(options_.name, states, true);
     if (own == nullptr) {
@@ -126,8 +127,13 @@ std::vector<catalogue_write> enlisting::missing_entries(bool by_command) {
     for (const auto& [id, s] : sessions_) {
         bool was_used = s.greeting.their_start.at(s.their_id) > 0;
         if (!lacks(s) || !(by_command || was_used)) continue;
-        for (catalogue_write& one : writes_of(s.name, s.greeting.states, true))
-            out.push_back(std::move(one));
+        member_settings states = s.greeting.states;
+        if (states.partial == true) {
+            states.observer = true;
+        } else {
+            states.partial.reset();
+        }
+        for (catalogue_write& one : writes_of(s.name, states, true)) out.push_back(std::move(one));
     }
     return out;
 }
@@ -166,13 +172,16 @@ void enlisting::replace_old_name(std::vector<catalogue_write>& writes) {
 std::vector<member> enlisting::members_to_be() const {
     std::vector<member> out = membership_.planned_members();
     if (!membership_.is_removed() && membership_.listed().find(options_.name) == nullptr)
-        out.push_back(
-            {.name = options_.name, .url = addresses_.own().url(), .region = options_.region});
+        out.push_back({.name = options_.name,
+                       .url = addresses_.own().url(),
+                       .region = options_.region,
+                       .partial = options_.is_partial()});
     for (const auto& [id, s] : sessions_) {
         if (lacks(s))
             out.push_back({.name = s.name,
                            .url = *s.greeting.states.url,
-                           .region = *s.greeting.states.region});
+                           .region = *s.greeting.states.region,
+                           .partial = s.greeting.states.partial == true});
     }
     std::sort(out.begin(), out.end(),
               [](const member& x, const member& y) { return x.name < y.name; });

@@ -35,6 +35,17 @@ result<commit> replica::set_member(const std::string& name, const member_setting
     return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
         if (auto known = check_name(c.links.enlisting.members_to_be(), name); !known)
             return fail(known.error());
+        if (what.partial) {
+            return fail(
+                errc::invalid_argument,
+                "only a member itself says whether it is partial: by the areas that it holds");
+        }
+        if (what.observer == false) {
+            const listed_member* one = c.links.membership.listed().find(name);
+            if (one != nullptr && one->what.partial)
+                return fail(errc::invalid_argument,
+                            "'" + name + "' is a partial member, and so always an observer");
+        }
         if (what.cost && *what.cost == 0)
             return fail(errc::invalid_argument, "a cost of 0: 1 is the least");
         if (what.url && !what.url->empty()) {

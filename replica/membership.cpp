@@ -12,10 +12,15 @@ void membership::read_list() {
     catalogue_ = read_catalogue(history_.objects());
     ++news_;
     stale_.fill(true);
-    complete_mesh_ =
-        catalogue_.shape.kind == plan_kind::mesh &&
-        std::count_if(catalogue_.members.begin(), catalogue_.members.end(),
-                      [](const listed_member& one) { return one.what.url.empty(); }) < 2;
+    std::size_t only_dial = 0;
+    std::size_t partial = 0;
+    for (const listed_member& one : catalogue_.members) {
+        only_dial += one.what.url.empty() ? 1 : 0;
+        partial += one.what.partial ? 1 : 0;
+    }
+    // Two partial members have no link with each other, unless there is no full member.
+    complete_mesh_ = catalogue_.shape.kind == plan_kind::mesh && only_dial < 2 &&
+                     (partial < 2 || partial == catalogue_.members.size());
     for (const removal& one : catalogue_.void_removals) {
         if (!told_void_.insert(one.by).second) continue;
         turn_.report(

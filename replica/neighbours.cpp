@@ -87,8 +87,12 @@ void neighbours::make_plan() {
 
 void neighbours::follow_plan(std::vector<member> members) {
     auto& [wanted, dialed, all] = planned_;
+    // Two partial members stay without a link: else the death of the only full member would make a mesh of
+    // them all.
+    bool is_end = members[place_of(members, options_.name)].partial && has_both_kinds(members);
     auto with_everybody = [&] { // but those that neither side can dial
         for (const member& one : members) {
+            if (is_end && one.partial) continue;
             auto entry = peers_.named(one.name);
             bool met = entry && (peers_[*entry].session || peers_[*entry].given);
             if (met || !one.url.empty() || !addresses_.own().url().empty()) wanted.insert(one.name);

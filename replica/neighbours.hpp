@@ -32,6 +32,7 @@ namespace weft {
 //                 of a star dials the next best hub at once, and all choose the same one without talking. A
 //                 member that comes and goes has to stay for a while before others depend on it again, twice
 //                 as long each time
+//   partial       a partial member that lost all its links dials every full member, and no partial one
 //   leave         a link that is needed no longer stays a while, and then the side that dialed it closes it
 //   joins         who joins counts as a member until the list of members is there, also without a link
 class neighbours {

@@ -85,6 +85,8 @@ struct replica_options {
 
     // Of the options of a replica that is open.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
+    // Whether it neither votes nor becomes the primary.
+    [[nodiscard]] bool observes() const { return observer || read_only || is_partial(); }
 };
 
 // What an acknowledgement of a change means.

@@ -7,6 +7,7 @@
 #include "replica/options.hpp"
 #include "replica/snapshot_info.hpp"
 #include "replica/state/state_digest.hpp"
+#include "topology/members.hpp"
 #include "topology/shape.hpp"
 
 #include <optional>
@@ -174,6 +175,13 @@ struct member_status {
     std::uint64_t kept_bytes = 0;
     bool relays = false;  // the plan sends changes of others through it
     bool partial = false; // it holds only some areas
+    // Of a partial member that the plan links with a single full member: the name of that one.
+    std::string depends_on = {};
+
+    // What a plan needs to know about it.
+    [[nodiscard]] member planned() const {
+        return {name, url, region, cost, false, votes, partial};
+    }
 };
 
 struct cluster_status {

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "topology/cost.hpp"
 
 #include <algorithm>
 #include <map>
@@ -73,6 +74,16 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     }
     if (p.paused && !p.blocked) peer.state = peer_state::paused;
     return peer;
+}
+
+std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
+    auto is_partial = [](const listed_member& one) { return one.what.partial; };
+    if (std::none_of(all.members.begin(), all.members.end(), is_partial)) return {};
+    std::vector<member> members;
+    for (const listed_member& one : all.members) members.push_back(one.what);
+    auto made = plan(members, all.shape, 0);
+    if (!made) return {};
+    return sole_servers(members, *made);
 }
 
 } // namespace
@@ -157,6 +168,7 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
     const std::set<std::string> relaying = links.neighbours.relays();
+    const std::map<std::string, std::string> servers = sole_servers_in(all);
     for (const listed_member& one : all.members) {
         const std::string& name = one.what.name;
         member_status m;
@@ -171,6 +183,9 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
         m.state = member_state::relayed;
         m.ids = ids[name];
         m.relays = relaying.contains(name);
+        m.partial = one.what.partial;
+        if (auto server = servers.find(name); server != servers.end())
+            m.depends_on = server->second;
         if (one.what.name == basics.options.name) {
             m.state = member_state::self;
         } else if (auto found = links.peers.named(one.what.name)) {

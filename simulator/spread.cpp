@@ -91,6 +91,7 @@ private:
             const member& m = what_.members[next];
             replica_options options{
                 .name = m.name, .region = m.region, .sync = sync_policy::interval};
+            if (m.partial) options.hold = {""};
             if (next != origin) options.join = {"sim:" + what_.members[ways.before[next]].name};
             host& one = world_.add(std::move(options), !m.url.empty());
             if (auto started = one.start(); !started) return fail(started.error());
@@ -127,7 +128,9 @@ private:
         return first->engine().with_core([&](core& c) -> result<void> {
             std::vector<catalogue_write> writes = writes_of(what_.shape);
             for (const member& m : what_.members) {
-                auto more = writes_of(m.name, {m.url, m.region, {}}, true);
+                member_settings states{m.url, m.region};
+                if (m.partial) states.partial = states.observer = true;
+                auto more = writes_of(m.name, states, true);
                 auto cost = writes_of(m.name, {{}, {}, m.cost}, false);
                 writes.insert(writes.end(), more.begin(), more.end());
                 writes.insert(writes.end(), cost.begin(), cost.end());

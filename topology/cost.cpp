@@ -50,6 +50,37 @@ plan_cost cost_of(const std::vector<member>& members, const link_plan& plan) {
     return out;
 }
 
+std::map<std::string, std::string> sole_servers(const std::vector<member>& members,
+                                                const link_plan& plan) {
+    std::map<std::string_view, std::vector<std::string_view>> neighbours; // of partial members
+    for (const member& one : members) {
+        if (one.partial) neighbours[one.name];
+    }
+    for (const planned_link& link : plan.links()) {
+        if (auto at = neighbours.find(link.dialer); at != neighbours.end())
+            at->second.push_back(link.acceptor);
+        if (auto at = neighbours.find(link.acceptor); at != neighbours.end())
+            at->second.push_back(link.dialer);
+    }
+    std::map<std::string, std::string> out;
+    for (auto& [name, near] : neighbours) {
+        if (near.size() > 1)
+            std::erase_if(near, [&](std::string_view other) { return neighbours.contains(other); });
+        if (near.size() == 1) out.emplace(name, near.front());
+    }
+    return out;
+}
+
+result<void> check_hub(const std::vector<member>& members, const plan_shape& shape) {
+    bool partial = std::any_of(members.begin(), members.end(),
+                               [&](const member& m) { return m.partial && m.name == shape.hub; });
+    if (!partial || !has_both_kinds(members)) return {};
+    return fail(errc::invalid_argument,
+                "'" + shape.hub +
+                    "' cannot be the hub: it is a partial member, and passes on only the areas "
+                    "that it holds. Name a full member");
+}
+
 result<void> check_name(const std::vector<member>& members, std::string_view name) {
     constexpr std::size_t names_bytes_max = 200;
     std::string names;
@@ -75,6 +106,7 @@ result<void> check_names(const std::vector<member>& members, const plan_shape& s
 
 result<void> check_possible(const std::vector<member>& members, const plan_shape& shape) {
     if (auto known = check_names(members, shape); !known) return known;
+    if (auto full = check_hub(members, shape); !full) return full;
     auto made = plan(members, shape, 0);
     if (!made) return fail(made.error());
     std::uint64_t lost = members.empty() ? 0 : cost_of(members, *made).cut_off;

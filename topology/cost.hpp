@@ -2,6 +2,7 @@
 #include "topology/plan.hpp"
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,12 +24,19 @@ struct plan_cost {
 
 // not_found if no member has this name. The error lists the names that there are.
 [[nodiscard]] result<void> check_name(const std::vector<member>& members, std::string_view name);
+// invalid_argument if the hub is a partial member, although there are full ones.
+[[nodiscard]] result<void> check_hub(const std::vector<member>& members, const plan_shape& shape);
 // not_found if the plan names somebody who is no member.
 [[nodiscard]] result<void> check_names(const std::vector<member>& members, const plan_shape& shape);
-// The same, and invalid_argument if the plan cuts a member off.
+// The same, and invalid_argument if the plan cuts a member off or names a partial member as its hub.
 [[nodiscard]] result<void> check_possible(const std::vector<member>& members,
                                           const plan_shape& shape);
 
 [[nodiscard]] plan_cost cost_of(const std::vector<member>& members, const link_plan& plan);
+
+// The partial members that depend on a single other member, each with the name of that one. It is their only
+// neighbour in the plan, or their only full neighbour.
+[[nodiscard]] std::map<std::string, std::string> sole_servers(const std::vector<member>& members,
+                                                              const link_plan& plan);
 
 } // namespace weft

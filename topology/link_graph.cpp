@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 namespace weft {
 
 link_graph::link_graph(const std::vector<member>& members, const link_plan& plan)
-    : linked_(members.size()) {
+    : linked_(members.size()), is_end_(members.size()) {
+    if (has_both_kinds(members)) {
+        for (std::size_t i = 0; i < members.size(); ++i) is_end_[i] = members[i].partial;
+    }
     std::unordered_map<std::string_view, std::size_t> places;
     for (std::size_t i = 0; i < members.size(); ++i) places.emplace(members[i].name, i);
     for (const planned_link& link : plan.links()) {
@@ -25,26 +29,52 @@ void link_graph::find_ways(std::size_t origin, ways& out) const {
     out.before.assign(size(), origin);
     out.order.assign(1, origin);
     out.hops[origin] = 0;
-    for (std::size_t next = 0; next < out.order.size(); ++next) { // breadth first
-        std::size_t here = out.order[next];
+    auto go_on_from = [&](std::size_t here) {
         for (std::size_t there : linked_[here]) {
             if (out.hops[there] != unreached) continue;
             out.hops[there] = out.hops[here] + 1;
             out.before[there] = here;
             out.order.push_back(there);
         }
+    };
+    // Breadth first, in rounds. Each round starts at the partial members at which the round before stopped.
+    std::vector<std::size_t> stops{origin};
+    std::size_t next = 1;
+    while (!stops.empty() && out.order.size() < size()) {
+        const std::vector<std::size_t> starts = std::exchange(stops, {});
+        for (auto start = starts.begin(); start != starts.end() || next < out.order.size();) {
+            bool start_is_nearer =
+                start != starts.end() &&
+                (next == out.order.size() || out.hops[*start] <= out.hops[out.order[next]]);
+            if (start_is_nearer) {
+                go_on_from(*start++);
+            } else if (std::size_t here = out.order[next++]; is_end_[here]) {
+                stops.push_back(here);
+            } else {
+                go_on_from(here);
+            }
+        }
     }
+    auto nearer = [&](std::size_t one, std::size_t other) {
+        return out.hops[one] < out.hops[other];
+    };
+    if (!std::is_sorted(out.order.begin(), out.order.end(), nearer))
+        std::stable_sort(out.order.begin(), out.order.end(), nearer);
 }
 
 bool link_graph::relays(std::size_t which) const {
     const std::vector<std::size_t>& near = linked_[which];
     std::vector<bool> is_near(size());
     for (std::size_t one : near) is_near[one] = true;
-    return std::any_of(near.begin(), near.end(), [&](std::size_t one) {
+    bool between = std::any_of(near.begin(), near.end(), [&](std::size_t one) {
         auto shared = std::count_if(linked_[one].begin(), linked_[one].end(),
                                     [&](std::size_t other) { return is_near[other]; });
         return static_cast<std::size_t>(shared) + 1 < near.size();
     });
+    if (!between || !is_end_[which]) return between;
+    ways found;
+    find_ways(near.front(), found);
+    return std::find(found.before.begin(), found.before.end(), which) != found.before.end();
 }
 
 std::size_t link_graph::busiest() const {

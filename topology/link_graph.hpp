@@ -19,7 +19,8 @@ public:
         std::vector<std::uint32_t> hops; // how far each member is from the origin, or `unreached`
         std::vector<std::size_t> before; // the last stop on the way to each member that is reached
     };
-    // The shortest ways from `origin` to all others. A later call with the same `out` uses its memory again.
+    // The shortest ways from `origin` to all others. A way leads through a partial member only where every
+    // way does. A later call with the same `out` uses its memory again.
     void find_ways(std::size_t origin, ways& out) const;
 
     [[nodiscard]] std::size_t size() const { return linked_.size(); }
@@ -28,12 +29,14 @@ public:
     // The member with the most links. There must be a member, as for `middle`.
     [[nodiscard]] std::size_t busiest() const;
     // Whether changes of others pass through this member: two of its neighbours have no link with each other.
+    // A partial member relays only if there is no way around it.
     [[nodiscard]] bool relays(std::size_t which) const;
     // The middle of a long way through the graph: the hub of a star, the top of a tree.
     [[nodiscard]] std::size_t middle() const;
 
 private:
     std::vector<std::vector<std::size_t>> linked_;
+    std::vector<bool> is_end_; // partial, in a cluster that has full members
     std::size_t links_ = 0;
 };
 

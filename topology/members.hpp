@@ -1,6 +1,8 @@
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace weft {
 
@@ -21,5 +23,12 @@ struct member {
 
     bool operator==(const member&) const = default;
 };
+
+// Whether there are full and partial members. If all are partial, a plan treats them as full ones.
+[[nodiscard]] inline bool has_both_kinds(const std::vector<member>& all) {
+    auto is_partial = [](const member& m) { return m.partial; };
+    return std::any_of(all.begin(), all.end(), is_partial) &&
+           !std::all_of(all.begin(), all.end(), is_partial);
+}
 
 } // namespace weft

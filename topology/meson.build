@@ -1,5 +1,6 @@
 topology_sources = files(
   'cost.cpp',
+  'ends.cpp',
   'link_graph.cpp',
   'listed.cpp',
   'picture.cpp',

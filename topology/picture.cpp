@@ -203,9 +203,14 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
         double arrival = i < colours.arrivals.size() ? colours.arrivals[i] : -1;
         std::string fill = arrival < 0 ? "#bbb" : colour_at(latest == 0 ? 0 : arrival / latest);
         std::string name = escaped(members[i].name);
-        out += printed("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" fill=\"%s\"><title>",
-                       places[i].x, places[i].y, radius, fill.c_str());
-        out += name + (arrival < 0 ? ": not reached" : printed(": %.4g ", arrival) + colours.unit) +
+        std::string paint = members[i].partial
+                                ? printed("fill=\"#fff\" stroke=\"%s\" stroke-width=\"%.1f\"",
+                                          fill.c_str(), radius / 2)
+                                : printed("fill=\"%s\"", fill.c_str());
+        out += printed("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" %s><title>", places[i].x,
+                       places[i].y, members[i].partial ? radius * 0.75 : radius, paint.c_str());
+        out += name + (members[i].partial ? ", partial" : "") +
+               (arrival < 0 ? ": not reached" : printed(": %.4g ", arrival) + colours.unit) +
                "</title></circle>\n";
         if (!labelled) continue;
         out += printed("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" stroke=\"#fff\" "
@@ -218,6 +223,8 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
                        region.at.x, region.at.y);
         out += escaped(region.name) + "</text>\n";
     }
+    if (std::any_of(members.begin(), members.end(), [](const member& m) { return m.partial; }))
+        out += "<text x=\"780\" y=\"54\" text-anchor=\"end\">rings are partial members</text>\n";
     constexpr int steps = 20;
     for (int i = 0; i < steps; ++i) {
         out += printed("<rect x=\"%d\" y=\"44\" width=\"10\" height=\"10\" fill=\"%s\"/>\n",

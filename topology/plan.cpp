@@ -36,6 +36,19 @@ void link_voters(members_view members, std::vector<planned_link>& links) {
     }
 }
 
+// Full members are inside and partial ones at the ends. Listed links stay as they are listed.
+links_made links_of_all(members_view members, const plan_shape& shape) {
+    std::vector<const member*> full;
+    std::vector<const member*> partial;
+    for (const member* m : members) (m->partial ? partial : full).push_back(m);
+    if (full.empty() || partial.empty() || shape.kind == plan_kind::links)
+        return links_for(members, shape);
+    auto links = links_for(full, shape);
+    if (!links) return links;
+    if (auto done = link_ends(partial, full, shape, *links); !done) return fail(done.error());
+    return links;
+}
+
 result<void> check_shape(const plan_shape& shape) {
     auto refuse = [](const char* why) { return fail(errc::invalid_argument, why); };
     if (shape.kind == plan_kind::tree && shape.fan_out < 2)
@@ -129,7 +142,7 @@ result<link_plan> plan(std::vector<member> members, const plan_shape& shape, std
         return fail(errc::invalid_argument, "two members are named '" + twice->name + "'");
     }
     std::vector<const member*> each = pointers_to(members);
-    auto links = links_for(each, shape);
+    auto links = links_of_all(each, shape);
     if (!links) return fail(links.error());
     link_voters(each, *links);
     return link_plan(epoch, *std::move(links));

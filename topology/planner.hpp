@@ -31,6 +31,19 @@ using links_made = result<std::vector<planned_link>>;
 // The `count` members that are best on top, best first.
 [[nodiscard]] std::vector<const member*> best_of(members_view members, std::size_t count);
 
+// The hubs of a star of these members. There must be a member.
+[[nodiscard]] std::vector<const member*> hubs_of(members_view members, const plan_shape& shape);
+
+// Links each partial member with full members, whose own links are planned without the partial ones.
+//
+//   mesh      with all full members
+//   star      with the hubs
+//   tree      with `redundancy` of the cheapest full members
+//   regions   as the plan inside says, in its own region. If that region has too few full members that are
+//             up, also with full members elsewhere
+[[nodiscard]] result<void> link_ends(members_view partial, members_view full,
+                                     const plan_shape& shape, std::vector<planned_link>& links);
+
 // One function a plan. `members` are sorted by name.
 [[nodiscard]] links_made star_links(members_view members, const plan_shape& shape);
 [[nodiscard]] links_made tree_links(members_view members, const plan_shape& shape);

@@ -1,6 +1,7 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
+#include "node/commands/plan_report.hpp"
 #include "node/http/members_json.hpp"
 #include "node/terminal.hpp"
 
@@ -11,6 +12,11 @@ namespace {
 std::string heard(const member_status& m) {
     if (m.state == member_state::self) return "";
     return m.heard_ms < 0 ? "-" : std::to_string(m.heard_ms / 1000) + " s ago";
+}
+
+std::string role_of(const member_status& m) {
+    if (m.partial) return m.relays ? "partial relay" : "partial";
+    return m.relays ? "relay" : "leaf";
 }
 
 // Why there is no list, as far as this node can tell.
@@ -36,24 +42,24 @@ void print(const cluster_status& now, bool all) {
     std::vector<std::vector<std::string>> table{
         {"MEMBER", "STATE", "ROLE", "REGION", "URL", "COST", "HEARD", "LAG ops", "KEPT B", "IDS"}};
     std::size_t hidden = 0;
+    std::map<std::string, std::string> servers;
     for (const member_status& m : now.members) {
         if (m.state == member_state::removed && !all) {
             ++hidden;
             continue;
         }
+        if (!m.depends_on.empty()) servers[m.name] = m.depends_on;
         bool linked = m.state == member_state::linked;
         auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
         bool removed = m.state == member_state::removed;
-        table.push_back({m.name, std::string(to_string(m.state)),
-                         removed    ? "-"
-                         : m.relays ? "relay"
-                                    : "leaf",
+        table.push_back({m.name, std::string(to_string(m.state)), removed ? "-" : role_of(m),
                          or_dash(m.region), or_dash(m.url), removed ? "-" : std::to_string(m.cost),
                          heard(m), linked ? std::to_string(m.lag_ops) : "-",
                          removed ? "-" : std::to_string(m.kept_bytes),
                          std::to_string(m.ids.size())});
     }
     print_table(table, 5);
+    tell_sole_servers(servers);
     if (hidden > 0) say(counted(hidden, "removed member") + " left out: --all shows all");
 }
 

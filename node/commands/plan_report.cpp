@@ -88,6 +88,22 @@ std::string describe(const plan_shape& shape) {
     return out;
 }
 
+void tell_sole_servers(const std::map<std::string, std::string>& servers) {
+    constexpr std::size_t names_max = 5;
+    std::map<std::string, std::vector<std::string>> served;
+    for (const auto& [name, server] : servers) served[server].push_back(name);
+    for (const auto& [server, names] : served) {
+        std::string line = counted(names.size(), "partial member") +
+                           (names.size() == 1 ? " depends on " : " depend on ") + server +
+                           " alone: ";
+        for (std::size_t i = 0; i < std::min(names.size(), names_max); ++i)
+            line += (i == 0 ? "" : ", ") + names[i];
+        if (names.size() > names_max)
+            line += " and " + std::to_string(names.size() - names_max) + " more";
+        say(line);
+    }
+}
+
 result<void> save_picture(const std::string& path, const std::string& picture) {
     errno = 0;
     std::ofstream file(path, std::ios::binary);
@@ -126,10 +142,15 @@ int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
         json::array links;
         for (const planned_link& link : made->links())
             links.push_back({link.dialer, link.acceptor});
-        say_content(
-            to_text(json::object{{"plans", std::move(plans)}, {"links", std::move(links)}}));
+        json::object out{{"plans", std::move(plans)}, {"links", std::move(links)}};
+        for (const auto& [name, server] : sole_servers(members, *made)) {
+            json::value& known = out["depends_on"];
+            (known.is_null() ? known.emplace_object() : known.as_object())[name] = server;
+        }
+        say_content(to_text(out));
     } else {
         print(all);
+        tell_sole_servers(sole_servers(members, *made));
     }
     return done;
 }

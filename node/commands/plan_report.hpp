@@ -2,6 +2,7 @@
 #include "node/config.hpp"
 #include "topology/plan.hpp"
 
+#include <map>
 #include <vector>
 
 namespace weft {
@@ -15,5 +16,8 @@ int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
 
 // "star around berlin", "tree, 8 below each": a plan for people.
 [[nodiscard]] std::string describe(const plan_shape& shape);
+
+// Says which partial members depend on a single other member. `servers` is as from sole_servers.
+void tell_sole_servers(const std::map<std::string, std::string>& servers);
 
 } // namespace weft

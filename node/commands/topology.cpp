@@ -117,6 +117,7 @@ int run(const scenario_command& given) {
     auto what = read_scenario_file(given.file);
     if (!what) return complain(what.error());
     if (given.simulate) return simulate(*std::move(what), given.how);
+    if (auto full = check_hub(what->members, what->shape); !full) return complain(full.error());
     if (auto known = check_names(what->members, what->shape); !known)
         return complain(known.error());
     return tell_plans(what->members, what->shape, given.how);
@@ -138,7 +139,7 @@ int run(const topology_command& given) {
     std::string away;
     for (const member_status& m : now->members) {
         if (m.state == member_state::removed) continue;
-        members.push_back({m.name, m.url, m.region, m.cost, false, m.votes});
+        members.push_back(m.planned());
         if (m.state == member_state::away) away += (away.empty() ? "" : ", ") + m.name;
     }
     if (given.set && given.dry_run) {
@@ -165,6 +166,9 @@ int run(const topology_command& given) {
         if (!away.empty() && !given.set) say("not linked, though the plan says so: " + away);
         if (!shape.hub.empty() && !check_names(members, shape))
             say("'" + shape.hub + "' is no member any more: the cheapest one takes its place");
+        if (!check_hub(members, shape))
+            say("'" + shape.hub +
+                "' is a partial member now: the cheapest full one takes its place");
     }
     if (members.empty()) return done; // they are about to list themselves
     return tell_plans(members, shape, given.how);

@@ -4,6 +4,7 @@
 #include "json/text.hpp"
 #include "topology/plan.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace weft {
@@ -41,12 +42,10 @@ field_reader links(std::vector<planned_link>& into) {
 constexpr std::array states{member_state::self, member_state::linked, member_state::relayed,
                             member_state::away, member_state::removed};
 
-// Of a mesh all are linked.
 json::array planned_links(const cluster_status& now) {
     std::vector<member> all;
     for (const member_status& m : now.members) {
-        if (m.state != member_state::removed)
-            all.push_back({m.name, m.url, m.region, m.cost, false, m.votes});
+        if (m.state != member_state::removed) all.push_back(m.planned());
     }
     json::array out;
     if (auto made = plan(std::move(all), now.shape, 0)) {
@@ -78,6 +77,8 @@ json::object json_of(const cluster_status& now) {
                                        {"priority", m.priority},
                                        {"observer", m.observer},
                                        {"votes", m.votes},
+                                       {"partial", m.partial},
+                                       {"depends_on", m.depends_on},
                                        {"http", m.http},
                                        {"state", to_string(m.state)},
                                        {"replica_ids", std::move(ids)},
@@ -91,7 +92,10 @@ json::object json_of(const cluster_status& now) {
                      {"plan", json_of(now.shape)},
                      {"members", std::move(members)},
                      {"older_members", std::move(older)}};
-    if (now.shape.kind != plan_kind::mesh) out["links"] = planned_links(now);
+    // A mesh of full members links all of them, so its links are not listed.
+    bool partial = std::any_of(now.members.begin(), now.members.end(),
+                               [](const member_status& m) { return m.partial; });
+    if (now.shape.kind != plan_kind::mesh || partial) out["links"] = planned_links(now);
     return out;
 }
 
@@ -113,6 +117,11 @@ result<cluster_status> read_cluster(const json::value& answer) {
             m.observer = one.at("observer").as_bool();
             m.priority = one.at("priority").to_number<std::uint32_t>();
             m.http = json::value_to<std::string>(one.at("http"));
+        }
+        if (const json::value* partial =
+                one.as_object().if_contains("partial")) { // 0.1.0 does not say it
+            m.partial = partial->as_bool();
+            m.depends_on = json::value_to<std::string>(one.at("depends_on"));
         }
         for (member_state state : states) {
             if (json::value_to<std::string>(one.at("state")) == to_string(state)) m.state = state;

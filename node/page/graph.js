@@ -11,7 +11,7 @@ const members_max = 100; // of more a picture shows nothing
 // Who is planned to have a link with whom, as pairs of names.
 function linksOf(members, cluster) {
     if (!cluster || cluster.members.length === 0) return [];
-    if (cluster.plan.kind !== "mesh") return cluster.links;
+    if (cluster.links) return cluster.links;
     return members.flatMap((one, at) => members.slice(at + 1)
         .filter(other => !one.only_dials || !other.only_dials).map(other => [one.name, other.name]));
 }

@@ -13,6 +13,14 @@ struct member_story : story {
         start(fresh);
         return fresh;
     }
+    // The same for a partial member, which holds the common area alone.
+    host& join_partial(const std::string& name, const std::string& by) {
+        host& fresh = add(name, {});
+        fresh.options().join = {"sim:" + by};
+        fresh.options().hold = {""};
+        start(fresh);
+        return fresh;
+    }
     void join_all(const std::vector<std::string>& names) {
         for (const std::string& name : names)
             join(name, name == names.front() ? "" : names.front());
@@ -37,7 +45,7 @@ struct member_story : story {
         std::vector<member> planned;
         cluster_status now = *all().front()->operator*().cluster();
         for (const member_status& m : now.members)
-            planned.push_back({m.name, m.url, m.region, m.cost});
+            planned.push_back({m.name, m.url, m.region, m.cost, false, false, m.partial});
         auto made = plan(planned, shape, 0);
         return std::all_of(all().begin(), all().end(), [&](const auto& one) {
             std::string wanted;

@@ -30,6 +30,7 @@ sim_tests = files(
   'full_disk_test.cpp',
   'links_test.cpp',
   'members_test.cpp',
+  'partial_members_test.cpp',
   'network_test.cpp',
   'queues_test.cpp',
   'revert_test.cpp',
