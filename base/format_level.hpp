@@ -13,6 +13,12 @@ namespace weft {
 //
 // A replica writes something of a level only when every known member reads that level.
 inline constexpr std::uint32_t format_level = 4;
+// The highest level of any value or type. A member that reads this level reads every state, and every run of
+// format 2. Release 0.1.0 does.
+inline constexpr std::uint32_t types_level = 3;
+// The level from which on a member reads run format 3.
+inline constexpr std::uint32_t run_format_3_level = 4;
+static_assert(types_level <= format_level && run_format_3_level <= format_level);
 
 // Which level one member reads, as far as it is known. Of two statements the one with the higher version
 // holds. If the versions are equal, the lower level holds.

@@ -1,6 +1,7 @@
 #include "replica/formats.hpp"
 
 #include "base/limits.hpp"
+#include "replica/state/change_codec.hpp"
 
 #include <algorithm>
 
@@ -38,7 +39,7 @@ std::uint32_t level_in(const map_store& state) {
     std::uint32_t out = 1;
     for (const auto& child : state.children()) {
         out = std::max({out, level_of(child.key.type().kind), level_of(child.value)});
-        if (out >= format_level) break;
+        if (out >= types_level) break;
     }
     return out;
 }
@@ -57,6 +58,13 @@ std::uint32_t level_of(std::span<const operation> all) {
     std::uint32_t out = 1;
     for (const operation& op : all) out = std::max(out, level_of(op));
     return out;
+}
+
+bool is_readable(byte_view run, std::uint32_t level) {
+    if (is_of_format_3(run)) return level >= run_format_3_level;
+    if (level >= types_level) return true;
+    auto whole = decode_run(run);
+    return !whole || level_of((*whole)->operations) <= level;
 }
 
 void member_formats::start(std::string self, std::span<const member_format> kept, bool searches) {
@@ -179,14 +187,14 @@ std::uint32_t member_formats::held_level(const map_store& state) {
 }
 
 void member_formats::hold(std::span<const operation> applied) {
-    if (!knows_held_ || held_ >= format_level) return;
+    if (!knows_held_ || held_ >= types_level) return;
     std::uint32_t before = std::exchange(held_, std::max(held_, level_of(applied)));
     if (held_ > before) looked_at_ = 0;
 }
 
 bool member_formats::leave_out_too_old(const map_store& state) {
     if (std::exchange(looked_at_, revision_) == revision_) return false;
-    if (unable_to_read(format_level).empty()) return false;
+    if (unable_to_read(types_level).empty()) return false;
     bool news = false;
     for (const std::string& name : unable_to_read(held_level(state)))
         news = leave_out(name) || news;

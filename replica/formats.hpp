@@ -107,5 +107,7 @@ private:
 [[nodiscard]] std::uint32_t level_of(const operation& op);
 [[nodiscard]] std::uint32_t level_of(std::span<const operation> all);
 [[nodiscard]] std::uint32_t level_in(const map_store& state);
+// Whether a member of that level reads the run. From `types_level` on, the run's first byte decides.
+[[nodiscard]] bool is_readable(byte_view run, std::uint32_t level);
 
 } // namespace weft

@@ -2,6 +2,8 @@
 #include "replica/replica.hpp"
 #include "topology/cost.hpp"
 
+#include <algorithm>
+
 // The list of members and the plan that links them, as an application sees and changes them.
 namespace weft {
 
@@ -64,7 +66,11 @@ void replica::state_http(const std::string& url) {
 
 result<commit> replica::remove_member(const std::string& name) {
     auto done = driver_->with_open_core([&](core& c) -> result<bool> {
-        return c.links.old_members.leave_out(name) &&
+        // A linked member that reads all types is removed through the list, also if it is not listed yet.
+        std::vector<std::string> older = c.basics.formats.unable_to_read(types_level);
+        bool through_list = std::find(older.begin(), older.end(), name) == older.end() &&
+                            check_name(c.links.enlisting.members_to_be(), name).has_value();
+        return c.links.old_members.leave_out(name) && !through_list &&
                c.links.membership.listed().find(name) == nullptr;
     });
     if (!done) return fail(done.error());

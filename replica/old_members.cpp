@@ -51,7 +51,7 @@ bool old_members::is_new_and_old(const session& s, const hello_message& hello) c
     bool may_be_named = std::any_of(peers_.begin(), peers_.end(), [&](const peer_entry& p) {
         return p.configured && (!p.met || p.name == hello.name);
     });
-    return !may_be_named && formats_.unable_to_read(format_level).empty();
+    return !may_be_named && formats_.unable_to_read(types_level).empty();
 }
 
 // The news is stored for the next process, and heartbeats tell it to all peers soon. While a hundred members
@@ -74,7 +74,7 @@ bool old_members::leave_out(const std::string& name) {
 }
 
 bool old_members::reads_our_data(const session& s) {
-    return s.greeting.reads >= format_level ||
+    return s.greeting.reads >= types_level ||
            formats_.held_level(history_.objects().root()) <= s.greeting.reads;
 }
 

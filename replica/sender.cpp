@@ -142,12 +142,9 @@ bool sender::consider(session& s, const logged_run& run, runs_message& batch,
         durability_.ask_for_sync();
         return false;
     }
-    if (s.greeting.reads < format_level) {
-        auto whole = decode_run(run.bytes.view);
-        if (whole && level_of((*whole)->operations) > s.greeting.reads) {
-            old_members_.shut_out(s);
-            return false;
-        }
+    if (s.greeting.reads < format_level && !is_readable(run.bytes.view, s.greeting.reads)) {
+        old_members_.shut_out(s);
+        return false;
     }
     batch.runs.push_back(run.bytes);
     batch_bytes += run.bytes.view.size();

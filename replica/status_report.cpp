@@ -150,7 +150,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.rules = data.arbiter.conflicts().rules().all().size();
     out.rules_version = data.arbiter.conflicts().rules().version();
     basics.clocks.describe(out, now);
-    out.older_members = basics.formats.unable_to_read(format_level);
+    out.older_members = basics.formats.unable_to_read(types_level);
     for (const peer_entry& p : links.peers) {
         // Merged into a configured entry, or an address to join by that is not needed now.
         if (p.name.empty() && !p.configured && !(p.joins && p.dialing.dials)) continue;
@@ -164,7 +164,7 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
                           const link_parts& links, instant now) {
     const catalogue all =
         read_catalogue(data.history.objects()); // also what no step has looked at yet
-    cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(format_level)};
+    cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(types_level)};
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
     const std::set<std::string> relaying = links.neighbours.relays();

@@ -14,11 +14,47 @@ constexpr std::uint8_t run_version = 2; // 1 did not say what is settled
 // Written only for runs that need it. Its header says which optional fields follow.
 constexpr std::uint8_t wide_run_version = 3;
 constexpr std::uint64_t has_joint_part = 1;
+// Format 3: an operation that starts with this byte states its type, its action and its fields as varints.
+constexpr std::uint8_t escape_byte = 0xFF;
+constexpr std::uint64_t short_number_max = 14; // of a type or an action in half a byte
 // Below this a run is not worth compressing: headers cost more than they save.
 constexpr std::size_t compress_from_bytes = 128;
 
 std::string place_of(const run_header& header) {
     return "run " + to_string(dot{header.origin, header.first});
+}
+
+// What an operation starts with.
+struct operation_lead {
+    std::uint64_t type = 0;
+    std::uint64_t what = 0;
+    std::uint64_t fields = 0; // one bit for each optional field that follows; none is defined yet
+
+    [[nodiscard]] bool fits_one_byte() const {
+        return type <= short_number_max && what <= short_number_max && fields == 0;
+    }
+    // Whether this release reads such an operation. Format 2 has exactly these.
+    [[nodiscard]] bool is_known() const {
+        return fits_one_byte() && type != 0 &&
+               applies_to(static_cast<action>(what), static_cast<type_kind>(type));
+    }
+};
+static_assert(static_cast<std::uint64_t>(type_kind::list_objects) == short_number_max);
+
+operation_lead decode_escaped_lead(byte_reader& in) {
+    operation_lead out;
+    out.type = in.varint();
+    out.what = in.varint();
+    out.fields = in.varint();
+    if (out.fits_one_byte()) in.reject("escape of an operation that needs none");
+    return out;
+}
+
+error of_later_release(const run_header& header, const operation_lead& lead) {
+    return {errc::incompatible, place_of(header) + ": an operation of a later release (type " +
+                                    std::to_string(lead.type) + ", action " +
+                                    std::to_string(lead.what) + ", fields " +
+                                    std::to_string(lead.fields) + ")"};
 }
 
 bool may_settle(conflict_kind what, type_kind of) {
@@ -272,8 +308,17 @@ void run_encoder::write_path(std::span<const std::string_view> path) {
 
 void run_encoder::add(const operation& op) {
     WEFT_CHECK(applies_to(op.what, op.type.kind) && !op.path.empty());
-    body_.u8(static_cast<std::uint8_t>(static_cast<unsigned>(op.type.kind) << 4U |
-                                       static_cast<unsigned>(op.what)));
+    const operation_lead lead{static_cast<std::uint64_t>(op.type.kind),
+                              static_cast<std::uint64_t>(op.what)};
+    if (lead.fits_one_byte()) [[likely]] {
+        body_.u8(static_cast<std::uint8_t>(lead.type << 4U | lead.what));
+    } else {
+        wide_at_ = std::min(wide_at_, body_.size());
+        body_.u8(escape_byte);
+        body_.varint(lead.type);
+        body_.varint(lead.what);
+        body_.varint(lead.fields);
+    }
     write_path(op.path);
     if (is_set(op.type.kind)) body_.u8(static_cast<std::uint8_t>(op.type.element));
     encode_operation(body_, op);
@@ -291,6 +336,7 @@ void run_encoder::end_change() {
 
 void run_encoder::roll_back_change() {
     body_.shrink_to(change_at_);
+    if (wide_at_ >= change_at_) wide_at_ = SIZE_MAX;
     path_ = path_before_;
     newest_ = newest_before_;
     change_operations_ = 0;
@@ -307,7 +353,8 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
     bool pays = !packed.empty();
     byte_writer out;
     out.reserve(64 + (pays ? packed.size() : body_.size()));
-    out.u8(joint_ ? wide_run_version : run_version);
+    bool wide = std::exchange(wide_at_, SIZE_MAX) != SIZE_MAX || joint_;
+    out.u8(wide ? wide_run_version : run_version);
     out.u8(static_cast<std::uint8_t>(pays ? wanted : codec::none));
     out.u64(static_cast<std::uint64_t>(origin));
     out.varint(first);
@@ -321,9 +368,9 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
         out.text(who.region);
         out.u64(static_cast<std::uint64_t>(who.predecessor));
     }
+    if (wide) out.varint(joint_ ? has_joint_part : 0);
     if (auto part = std::exchange(joint_, std::nullopt)) {
         WEFT_CHECK(changes_ == 1);
-        out.varint(has_joint_part);
         out.u64(part->number);
         out.varint(part->parts);
     }
@@ -365,6 +412,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
     std::vector<path_range> paths;
     paths.reserve(static_cast<std::size_t>(operations));
     byte_reader in(body);
+    const bool wide = is_of_format_3(run);
     path_range path;
     hlc stamp = header.oldest;
     while (in.good() && !in.at_end()) {
@@ -379,14 +427,17 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
             if (change.dependencies.empty()) in.reject("dependencies without entries");
         }
         for (std::uint8_t lead_byte = in.u8(); lead_byte != 0 && in.good(); lead_byte = in.u8()) {
-            operation op;
-            op.type.kind = static_cast<type_kind>(lead_byte >> 4U);
-            op.what = static_cast<action>(lead_byte & 15U);
-            if (op.type.kind > type_kind::list_objects || op.type.kind < type_kind::lww_register ||
-                !applies_to(op.what, op.type.kind)) {
+            operation_lead start{std::uint64_t{lead_byte} >> 4U, lead_byte & 15U};
+            if (!start.is_known()) [[unlikely]] {
+                if (wide && lead_byte == escape_byte) start = decode_escaped_lead(in);
+                if (wide && in.good() && start.type != 0 && start.what != 0)
+                    return fail(of_later_release(header, start));
                 in.reject("unknown operation");
                 break;
             }
+            operation op;
+            op.type.kind = static_cast<type_kind>(start.type);
+            op.what = static_cast<action>(start.what);
             std::size_t size = 0;
             path.at = decode_path(in, out->path_parts, path.at, path.size, size);
             path.size = size;
@@ -414,6 +465,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
         (out->operations.size() != operations || out->changes.size() != header.changes)) {
         in.reject("fewer operations or other changes than the header says");
     }
+    if (wide && !header.joint) in.reject("run of format 3 that needs only format 2");
     if (!in.good()) return fail(errc::bad_run, place_of(header) + ": " + in.problem());
 
     // The vectors do not grow any more: now views into them are safe.

@@ -38,7 +38,8 @@ struct run_header {
     }
 };
 
-// bad_run unless `run` starts with a whole, sensible header. Does not look into the body.
+// bad_run unless `run` starts with a whole, sensible header. Does not look into the body. incompatible if
+// the header has a format, a codec or a field of a later release.
 [[nodiscard]] result<run_header> read_run_header(byte_view run);
 
 // Whether the run is of a format that only members of format level 4 read. Looks at one byte.
@@ -48,7 +49,8 @@ struct run_header {
 [[nodiscard]] run_hash hash_of(byte_view run);
 
 // Builds the open run of local changes. A change is written operation by operation and then ended or
-// rolled back; nothing of it is kept in between but its bytes.
+// rolled back; nothing of it is kept in between but its bytes. The run gets format 2, unless it needs format
+// 3.
 class run_encoder {
 public:
     void begin_change(hlc stamp, std::span<const version_vector::entry> dependencies);
@@ -95,6 +97,8 @@ private:
     hlc newest_;
     hlc newest_before_;
     std::optional<joint_part> joint_;
+    // Where the first operation starts that needs format 3; SIZE_MAX if there is none.
+    std::size_t wide_at_ = SIZE_MAX;
 };
 
 // A run, decoded whole and checked against every limit, so that applying it cannot fail. Borrows the run,
@@ -107,7 +111,8 @@ struct decoded_run {
     std::vector<operation> operations;
     std::vector<std::string_view> path_parts;
 };
-// bad_run, naming the run and the byte, for anything that run_encoder would not write.
+// incompatible for a run of format 3 with a type, an action or a field of a later release. bad_run, naming
+// the run and the byte, for anything else that run_encoder would not write.
 [[nodiscard]] result<std::unique_ptr<decoded_run>> decode_run(byte_view run);
 // Of a run whose header was read already.
 [[nodiscard]] result<std::unique_ptr<decoded_run>> decode_run(const run_header& header,

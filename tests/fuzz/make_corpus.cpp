@@ -48,6 +48,23 @@ bytes after(std::byte first, byte_view rest) {
     return out;
 }
 
+// A part of a change in two areas, and an operation with an escape.
+void keep_runs_of_format_3(corpus& out) {
+    static constexpr std::string_view key = "k";
+    for (type_kind kind : {type_kind::map, type_kind{200}}) {
+        operation op;
+        op.path = {&key, 1};
+        op.type = {kind};
+        op.what = action::remove;
+        run_encoder encoder;
+        encoder.begin_change({9}, {});
+        encoder.add(op);
+        encoder.end_change();
+        if (kind == type_kind::map) encoder.join({7, 2});
+        out.keep("run", "format_3", encoder.seal(replica_id{1}, 5, run_hash{7}, {}, codec::none));
+    }
+}
+
 } // namespace
 
 int main(int count, char** words) {
@@ -109,6 +126,7 @@ int main(int count, char** words) {
             if (name.starts_with("log-")) out.keep("segment", "raw", after(std::byte{0}, some));
         }
     }
+    keep_runs_of_format_3(out);
     digests_message digests{7, {{"", "b", {1, 2}}, {"b", "", {3, 4}}}, false};
     out.keep("message", "digests", encode_message(digests));
     version_vector vector{{replica_id{1}, 2}, {replica_id{3}, 4}};

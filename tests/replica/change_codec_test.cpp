@@ -175,6 +175,118 @@ BOOST_AUTO_TEST_CASE(an_operation_beyond_its_origin_is_refused) {
     BOOST_TEST(!decodes(create), "a counter whose rights begin with another");
 }
 
+// One change that increments `k` by 1, as a part of a change in two areas.
+static const std::string golden_format_3 = "03"               // format
+                                           "00"               // codec
+                                           "a100000000000000" // origin
+                                           "050101"           // first, operations, changes
+                                           "0700000000000000" // hash of the run before
+                                           "0900000000000000" // stamp
+                                           "01"               // fields: the joint part
+                                           "efbeadde00000000" // its number
+                                           "02"               // its parts
+                                           "00"               // the change
+                                           "3612016b02"       // the operation
+                                           "00";              // the end of the change
+
+static bytes run_of_hex(const std::string& hex) {
+    bytes out;
+    for (std::size_t i = 0; i < hex.size(); i += 2)
+        out.push_back(static_cast<std::byte>(std::stoi(hex.substr(i, 2), nullptr, 16)));
+    return out;
+}
+
+// The golden run with other bytes in one place.
+static bytes golden_with(const std::string& old_part, const std::string& new_part) {
+    std::string hex = golden_format_3;
+    return run_of_hex(hex.replace(hex.find(old_part), old_part.size(), new_part));
+}
+
+static bool is_refused_as(errc code, const bytes& run) {
+    auto decoded = decode_run(run);
+    return !decoded && decoded.error().code == code;
+}
+
+static void add_change(run_encoder& encoder, type_kind kind, action what) {
+    static constexpr std::string_view key = "k";
+    operation op;
+    op.path = {&key, 1};
+    op.type = {kind};
+    op.what = what;
+    op.amount = 1;
+    encoder.begin_change({9}, {});
+    encoder.add(op);
+}
+
+static bytes seal_fifth(run_encoder& encoder) {
+    return encoder.seal(origin, 5, run_hash{7}, {}, codec::none);
+}
+
+BOOST_AUTO_TEST_CASE(a_part_of_a_change_has_format_3_and_the_next_run_format_2) {
+    run_encoder encoder;
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.end_change();
+    encoder.join({0xDEADBEEF, 2});
+    const bytes golden = run_of_hex(golden_format_3);
+    BOOST_TEST((seal_fifth(encoder) == golden));
+    auto decoded = decode_run(golden);
+    BOOST_REQUIRE(decoded);
+    BOOST_TEST(((*decoded)->header.joint == joint_part{0xDEADBEEF, 2}));
+    BOOST_TEST((*decoded)->operations.at(0).amount == 1);
+    for (std::size_t size = 1; size < golden.size(); ++size)
+        BOOST_TEST(is_refused_as(errc::bad_run, run_of_hex(golden_format_3.substr(0, 2 * size))));
+
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.end_change();
+    bytes plain = golden_with("01efbeadde0000000002", "");
+    plain[0] = std::byte{2};
+    BOOST_TEST((seal_fifth(encoder) == plain));
+}
+
+BOOST_AUTO_TEST_CASE(a_type_beyond_four_bits_is_escaped_unless_its_change_is_rolled_back) {
+    run_encoder encoder;
+    add_change(encoder, type_kind{200}, action::remove);
+    encoder.end_change();
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.roll_back_change();
+    bytes escaped = seal_fifth(encoder);
+    BOOST_TEST(
+        (escaped == golden_with("01efbeadde0000000002003612016b02", "0000ffc8010a0012016b")));
+    BOOST_TEST(is_refused_as(errc::incompatible, escaped));
+
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.end_change();
+    add_change(encoder, type_kind{15}, action::remove);
+    encoder.roll_back_change();
+    BOOST_TEST(!is_of_format_3(seal_fifth(encoder)));
+}
+
+BOOST_AUTO_TEST_CASE(what_a_later_release_adds_is_incompatible_and_no_damage) {
+    for (const char* lead : {
+             "16",                         // an increment of a register
+             "ff0f0100",                   // a type
+             "ff030f00",                   // an action
+             "ff81020100",                 // a type whose lowest byte is a known one
+             "ff030601",                   // a field
+             "ff030680808080808080808001", // the last field
+         })
+        BOOST_TEST(is_refused_as(errc::incompatible, golden_with("36", lead)), lead);
+    BOOST_TEST(is_refused_as(errc::incompatible, golden_with("01efbe", "03efbe")), "in the header");
+    BOOST_TEST(is_refused_as(errc::incompatible, golden_with("0300a1", "0400a1")), "a format");
+}
+
+BOOST_AUTO_TEST_CASE(what_no_release_writes_is_a_bad_run) {
+    for (const char* lead : {"06", "30", "ff000f00", "ff0f0000", "ff030600", "ff8f000100"})
+        BOOST_TEST(is_refused_as(errc::bad_run, golden_with("36", lead)), lead);
+    BOOST_TEST(is_refused_as(errc::bad_run, golden_with("01efbeadde0000000002", "00")),
+               "format 3 without a need");
+    for (const std::string lead : {"16", "ff0f0100"}) {
+        bytes narrow = golden_with("01efbeadde00000000020036", "00" + lead);
+        narrow[0] = std::byte{2};
+        BOOST_TEST(is_refused_as(errc::bad_run, narrow), "format 2 has no " << lead);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(one_increment_alone_and_in_a_run_stays_small) {
     std::string key = "visits";
     std::vector<std::string_view> path = {key};

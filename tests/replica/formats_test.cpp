@@ -324,6 +324,48 @@ BOOST_AUTO_TEST_CASE(what_a_configured_peer_may_be_too_old_to_read_waits_for_its
     BOOST_TEST(refusal(other).find("peer test:d ") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(a_member_of_0_1_0_holds_back_run_format_3_and_nothing_else) {
+    engine a;
+    hello_message hello = hello_of("old", replica_id{20});
+    hello.formats = {{"old", 3, 1}};
+    greets(a, hello);
+    a.happens(received{wire, interest_message{}, 100});
+    BOOST_TEST(a.decisions.status(a.now).older_members == names{});
+    BOOST_TEST(a.decisions.cluster(a.now).older_members == names{});
+    BOOST_REQUIRE(write_value_to(a.decisions, json_value()).has_value());
+    a.happens(woken{});
+    BOOST_TEST(!a.sent<runs_message>().empty());
+    auto refused = a.decisions.data.changes.check_readable(run_format_3_level, "it");
+    BOOST_REQUIRE(!refused);
+    BOOST_TEST(refused.error().detail.find("'old'") != std::string::npos);
+    BOOST_TEST(a.decisions.links.old_members.leave_out("old"), "the remedy that the error names");
+    BOOST_TEST(a.decisions.data.changes.check_readable(run_format_3_level, "it").has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_run_of_format_3_is_not_sent_to_a_member_of_0_1_0) {
+    static constexpr std::string_view key = "k";
+    operation op;
+    op.path = {&key, 1};
+    op.what = action::write;
+    op.argument = 1;
+    run_encoder encoder;
+    encoder.begin_change({1}, {});
+    encoder.add(op);
+    encoder.end_change();
+    encoder.join({7, 2});
+    shared_bytes part(encoder.seal(replica_id{30}, 1, {}, {"far", "", {}}, codec::none));
+    for (std::uint32_t level : {3U, 4U}) {
+        engine a;
+        greets(a, modern("far", replica_id{30}));
+        a.receives(part);
+        hello_message hello = hello_of("late", replica_id{20});
+        hello.formats = {{"late", level, 1}};
+        a.opens(session_id{2}, hello);
+        BOOST_TEST(a.sent<runs_message>().size() == (level == 4 ? 1U : 0U));
+        BOOST_TEST(a.reported("member.too_old") == (level == 3));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(what_was_known_survives_a_restart) {
     core again({.name = "a"}, 1);
     again.start({.id = replica_id{10}, .formats = {{"away", 2, 1}, {"old", 1, 7}}}, {}, {});
