@@ -103,12 +103,13 @@ void volume_index::release(volume_file& file) {
     if (--file.handles == 0 && file.directory == nullptr) remove(file);
 }
 
-const volume_file* volume_index::finish_replay() {
+const volume_file* volume_index::finish_replay(std::uint64_t first) {
     std::erase_if(files_, [](const auto& each) { return each.second.directory == nullptr; });
     for (auto& [number, file] : files_) {
+        if (file.named_at <= first) return &file;
         file.extents.shrink_to_fit();
         for (const auto& each : file.extents) {
-            if (each.position == 0) return &file;
+            if (each.position <= first) return &file;
         }
     }
     return nullptr;

@@ -41,8 +41,9 @@ class volume_index {
 public:
     // Takes in an entry about a file. `position` is where the entry ends, or where a write's data starts.
     void apply(const volume_entry& entry, std::uint64_t position);
-    // Ends a replay: forgets the files without a name. Returns a file of which bytes are missing, or null.
-    [[nodiscard]] const volume_file* finish_replay();
+    // Ends a replay: forgets the files without a name. Returns a file of which the name or some bytes do not
+    // lie behind position `first`, or null.
+    [[nodiscard]] const volume_file* finish_replay(std::uint64_t first);
     // Gives back one of the file's handles.
     void release(volume_file& file);
 

@@ -36,7 +36,9 @@ public:
                 return damaged(cut_why_ + "; older segments were removed after that was durable");
             return missing(numbers_.front() - 1);
         }
-        if (const volume_file* lacking = index_.finish_replay())
+        const auto& needed =
+            out_.segments[static_cast<std::size_t>(out_.oldest_needed - numbers_.front())];
+        if (const volume_file* lacking = index_.finish_replay(needed.start))
             return damaged("bytes of the file '" + lacking->name + "' of area '" +
                            *lacking->directory + "' are missing");
         if (auto settled = settle(); !settled) return fail(settled.error());
