@@ -16,6 +16,7 @@ recovery_tests = files(
   'slow_strategies_test.cpp',
   'snapshot_test.cpp',
   'store_test.cpp',
+  'volume_test.cpp',
   'vote_file_test.cpp',
   'wal_crash_test.cpp',
   'wal_damage_test.cpp',
