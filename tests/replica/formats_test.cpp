@@ -325,7 +325,7 @@ BOOST_AUTO_TEST_CASE(what_a_configured_peer_may_be_too_old_to_read_waits_for_its
 }
 
 BOOST_AUTO_TEST_CASE(a_member_of_0_1_0_holds_back_run_format_3_and_nothing_else) {
-    engine a;
+    engine a({.name = "a", .sync = sync_policy::interval});
     hello_message hello = hello_of("old", replica_id{20});
     hello.formats = {{"old", 3, 1}};
     greets(a, hello);
