@@ -13,6 +13,8 @@ namespace weft {
 //
 // A replica writes something of a level only when every known member reads that level.
 inline constexpr std::uint32_t format_level = 4;
+// Members of a lower level know nothing of areas, and hold the common one alone.
+inline constexpr std::uint32_t areas_level = 4;
 // The highest level of any value or type. A member that reads this level reads every state, and every run of
 // format 2. Release 0.1.0 does.
 inline constexpr std::uint32_t types_level = 3;

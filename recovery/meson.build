@@ -46,6 +46,7 @@ recovery_sources = files(
   'disk/vote_file.cpp',
   'disk/wal.cpp',
   'durable_replica.cpp',
+  'open_area.cpp',
   'open_replica.cpp',
   'rejoin.cpp',
   'repair.cpp',

@@ -9,9 +9,11 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/transfer.hpp"
 #include "recovery/disk/vote_file.hpp"
+#include "recovery/open_area.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "recovery/slow_strategies.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 
 #include <algorithm>
@@ -96,6 +98,7 @@ result<void> check_options(const replica_options& options) {
                           " bytes is too small",
                       limits::audit_bytes_min);
     }
+    if (auto good = check_hold(options); !good) return good;
     if (options.rejoin && options.join.empty()) {
         return fail(errc::invalid_argument,
                     "who comes back needs the address of a member: give --join, too");
@@ -157,7 +160,7 @@ result<std::optional<identity>> find_identity(env& doors, const std::string& clu
 // Decides who the replica is from now on. `there` is what was replayed.
 identity identify(env& doors, const replica_options& options, const std::optional<identity>& known,
                   const directory_facts& facts, std::span<const snapshot_info> snapshots,
-                  const replayed_state& there) {
+                  const replayed_state& there, const engine_place& place, bool& may_be_copy) {
     const core& decisions = *there.start.state;
     const wal& log = *there.log;
     identity now;
@@ -179,6 +182,10 @@ identity identify(env& doors, const replica_options& options, const std::optiona
                         ", which may give those stamps again",
                     true};
     }
+    if (known && place.copied) decision = {false, "the member's directory was copied or restored"};
+    if (decision.keep && place.cut) decision = {false, "the end of the areas' files was cut", true};
+    may_be_copy = !decision.keep && !decision.inherits;
+
     now.policy = options.sync;
     now.durable = log.durable_position();
     if (log.size_bytes() > 0)
@@ -192,7 +199,7 @@ identity identify(env& doors, const replica_options& options, const std::optiona
     replica_id fresh{doors.random.draw() | 1U}; // never 0
     identity who = settle_identity(known, decision, now, fresh);
     if (decisions.applied().empty())
-        who.awaits_state = !options.peers.empty() || !options.join.empty();
+        who.awaits_state = !options.peers.empty() || !options.join.empty() || place.expects_state;
     // The snapshot holds a peer's state, and the process died before the identity said so.
     if (!who.base && !log.floor().covers(there.start.floor)) who.base = there.start.at;
     if (!decision.keep) {
@@ -271,11 +278,15 @@ result<std::unique_ptr<audit_log>> open_trail(env& doors, const replica_options&
 class kept_identity final : public identity_store {
 public:
     // The log outlives this.
-    kept_identity(env& doors, wal& log, identity who)
-        : files_(doors.files), run_(doors.run), log_(log), who_(std::move(who)) {}
+    kept_identity(env& doors, wal& log, identity who, bool of_area)
+        : files_(doors.files), run_(doors.run), log_(log), who_(std::move(who)), of_area_(of_area) {
+    }
 
     void store_later(const replica_identity& next,
                      std::function<void(result<void>)> done) override {
+        // An area_store keeps the order of writes. So no run waits for an identity, and none misses the
+        // record that has the other parts of its change.
+        if (of_area_) return done(store(next));
         take(next);
         auto finish = [this, done = std::move(done)](const result<void>& stored) {
             done(stored ? begin_log() : stored);
@@ -311,20 +322,15 @@ private:
     loop& run_;
     wal& log_;
     identity who_; // the newest that was to be stored
+    bool of_area_;
     std::shared_ptr<void> under_way_;
 };
 
 } // namespace
 
-result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& given) {
+result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options options,
+                                            engine_place place) {
     env& doors = home.doors;
-    if (auto good = check_options(given); !good) return fail(good.error());
-    replica_options options = given;
-    options.conflict_rules = watched(given.conflict_rules, doors);
-    fit_disk(options, doors.files.space().size);
-    leave_out_self(doors, options);
-    if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
-
     auto lock = doors.files.lock();
     if (!lock) return fail(lock.error());
     if (auto whole = check_restored(doors.files); !whole) return fail(whole.error());
@@ -349,7 +355,16 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
         if (!snapshots) return fail(snapshots.error());
     }
 
-    identity who = identify(doors, options, *known, *facts, (*snapshots)->kept(), *there);
+    bool may_be_copy = false;
+    identity who =
+        identify(doors, options, *known, *facts, (*snapshots)->kept(), *there, place, may_be_copy);
+    // The areas learn of a copy before the identity that is stored next forgets it.
+    if (options.area.empty()) {
+        auto areas = open_areas(home, options, start.state->applied(), may_be_copy);
+        if (!areas) return fail(areas.error());
+        place.ties->all = std::move(*areas);
+        start.state->basics.options.hold = options.hold;
+    }
     // Without any, the core takes the directory for one of a release that knew nothing of format levels.
     bool knew_levels = !*known || (*known)->spent_durably;
     if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
@@ -377,23 +392,42 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     if (!audits) return fail(audits.error());
     auto marks = open_marks(doors.files, doors.events, options.cluster, log->end());
     if (!marks) return fail(marks.error());
-    auto identities = std::make_unique<kept_identity>(doors, *log, who);
+    auto identities = std::make_unique<kept_identity>(doors, *log, who, !options.area.empty());
     bool same_place = *known && same_directory((*known)->where, *facts) && !log->report().put_back;
     auto votes = open_votes(doors.files, voter_id{doors.random.draw() | 1U}, same_place);
     if (!votes) return fail(votes.error());
     auto engine = std::make_shared<driver>(
         std::move(start.state),
-        driver_parts{doors, home.transports, std::move(*lock), std::move(log),
-                     std::move(*snapshots), std::move(*transfers), std::move(*audits),
-                     std::move(identities), std::move(*marks), std::move(votes->store),
-                     std::move(votes->on_disk), !*begun, home.on_fatal,
+        driver_parts{doors, home.transports, std::move(place.ties), std::move(*lock),
+                     std::move(log), std::move(*snapshots), std::move(*transfers),
+                     std::move(*audits), std::move(identities), std::move(*marks),
+                     std::move(votes->store), std::move(votes->on_disk), !*begun, home.on_fatal,
                      std::make_shared<const archive_doors>(home.archive)},
         options);
     if (auto started = engine->start(); !started) {
         (void)engine->close(); // a clean stop: the next attempt goes on under the same id
         return fail(started.error());
     }
-    write_again_later(doors, options, engine);
+    return engine;
+}
+
+result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& given) {
+    env& doors = home.doors;
+    if (auto good = check_options(given); !good) return fail(good.error());
+    replica_options options = given;
+    options.conflict_rules = watched(given.conflict_rules, doors);
+    fit_disk(options, doors.files.space().size);
+    leave_out_self(doors, options);
+    if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
+
+    auto opened = open_engine(home, options, {});
+    if (!opened) return fail(opened.error());
+    std::shared_ptr<driver> engine = std::move(*opened);
+    if (auto started = engine->ties().all->start(engine); !started) {
+        (void)engine->close();
+        return fail(started.error());
+    }
+    write_again_later(engine->doors(), engine->options(), engine);
     resume_revert(engine);
     if (!options.archive.url.empty()) {
         if (auto archiving = archive_continuously(engine); !archiving)

@@ -72,6 +72,7 @@ std::optional<access_token> find_access_token(const keyspace& state, std::string
 }
 
 result<std::map<std::string, access_token>> replica::tokens() const {
+    if (auto common = member(); common != driver_) return view_of(common)->tokens();
     std::map<std::string, access_token> out;
     auto read_all = read([&](const keyspace& state) {
         const map_store* all = all_tokens(state);
@@ -124,6 +125,7 @@ result<commit> replica::revoke_token(const std::string& name) {
 }
 
 result<commit> replica::change_tokens(const std::vector<catalogue_write>& writes) {
+    if (auto common = member(); common != driver_) return view_of(common)->change_tokens(writes);
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
         if (auto good = open.links.enlisting.check_catalogue_readable(); !good) return good;

@@ -19,6 +19,13 @@ void acks::send(session& s) {
         sessions_.send(s, std::move(*ack));
 }
 
+void acks::ask_for_durable(session& s) {
+    if (turn_.now < s.acks.next_asking) return;
+    s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (auto ack = s.make_ack(history_.applied(), durability_.durable(), true))
+        sessions_.send(s, std::move(*ack));
+}
+
 void acks::send_soon() {
     if (next_acks_ == instant::never()) next_acks_ = turn_.now.after_ms(limits::ack_delay_ms);
 }

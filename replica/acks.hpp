@@ -31,6 +31,8 @@ public:
     void send(session& s);
     // Something is to be acknowledged to all peers, after limits::ack_delay_ms.
     void send_soon();
+    // Asks the peer to sync its log, and to acknowledge at once.
+    void ask_for_durable(session& s);
     // More is durable here: peers that wait for it are told at once.
     void on_synced();
     void on_ack(session& s, const ack_message& ack);

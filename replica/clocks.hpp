@@ -39,6 +39,10 @@ public:
     void forget(const std::string& member) { members_.forget(member); }
     // Whether most others say that this machine's clock is wrong, or that it may be.
     [[nodiscard]] bool is_doubted() const { return !fault_.event.empty(); }
+    // By how much stamps are ahead of this machine's clock, because most others say that it is behind.
+    [[nodiscard]] std::uint64_t behind_ms() const {
+        return members_.time_ms(turn_.wall_ms) - turn_.wall_ms;
+    }
     [[nodiscard]] bool is_behind() const { return behind_; }
     // Fills in the fields of a status that are about clocks.
     void describe(replica_status& out, instant now) const;

@@ -29,6 +29,11 @@ public:
     void start(session_id id); // does nothing if it was closed meanwhile
     // To a session that is gone nothing is sent.
     void send(session_id id, const message& what);
+    // That wait in the session's link; 0 if it is gone.
+    [[nodiscard]] std::size_t queued_bytes(session_id id) const {
+        auto found = links_.find(id);
+        return found == links_.end() ? 0 : found->second->queued_bytes();
+    }
     // `instead` goes out in the place of what is queued.
     void close(session_id id, const std::optional<notice_message>& instead = {});
     void close_all() { links_.clear(); }

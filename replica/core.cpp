@@ -17,7 +17,9 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     data.history.start(who, there.log_floor);
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
-    data.first_state.start((who.awaits_state || applied().empty()) && !links.peers.empty());
+    data.first_state.start(is_area()
+                               ? who.awaits_state
+                               : (who.awaits_state || applied().empty()) && !links.peers.empty());
     data.snapshots.start(there.log_first, std::move(there.snapshots));
     data.transfer.start(there.staged);
     links.peers.start(who.met);
@@ -68,16 +70,22 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.receiver.tend();
 
     // The parts that write changes of their own come before the run is sealed.
-    links.enlisting.tend();
-    links.neighbours.follow_list();
+    if (is_area()) {
+        links.area_holders.tend();
+    } else {
+        links.enlisting.tend();
+        links.neighbours.follow_list();
+    }
     links.claims.answer_sent_rights();
     data.history.seal();
     data.arbiter.hand_out_audits(); // before a snapshot that holds what they are about
 
-    links.old_members.tend();
-    links.neighbours.tend();
-    links.lags.tend();
-    links.peers.look_for_first_state();
+    if (!is_area()) {
+        links.old_members.tend();
+        links.neighbours.tend();
+        links.lags.tend();
+        links.peers.look_for_first_state();
+    }
     links.watchdog.tend();
     links.acks.relay();
     links.exchange.want_state();
@@ -85,6 +93,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.acks.tend();
     links.claims.tend();
     links.exchange.tend();
+    if (is_area()) links.area_holders.look_for_first_state();
     links.digests.tend();
     basics.subscribers.tell_states(basics.turn, view());
     for (auto& [id, s] : links.sessions) {
@@ -104,11 +113,14 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
+    instant of_members =
+        is_area()
+            ? links.area_holders.due()
+            : std::min({links.old_members.due(), links.enlisting.due(), links.neighbours.due()});
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
-                     links.old_members.due(), links.receiver.due(), links.watchdog.due(),
-                     links.enlisting.due(), links.claims.due(), links.neighbours.due(),
-                     links.progress.deadline()});
+                     links.receiver.due(), links.watchdog.due(), links.claims.due(),
+                     links.progress.deadline(), of_members});
 }
 
 std::vector<effect> core::close() {

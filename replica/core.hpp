@@ -79,6 +79,9 @@ public:
 
     // What most callers read.
     [[nodiscard]] const std::string& name() const { return basics.options.name; }
+    // Whether this is the core of another area than the common one. Then the member's core has the list of
+    // members and the links, and the sessions here run over channels in those links.
+    [[nodiscard]] bool is_area() const { return !basics.options.area.empty(); }
     [[nodiscard]] const keyspace& state() { return data.history.state(); }
     [[nodiscard]] const version_vector& applied() const { return data.history.applied(); }
     [[nodiscard]] const conflict_index& conflicts() const { return data.arbiter.conflicts(); }

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/reused.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/elector.hpp"
 #include "replica/state/state_release.hpp"
 
@@ -24,13 +25,23 @@ constexpr std::size_t events_at_once = 16;      // that one call of the applicat
 
 driver::driver(std::unique_ptr<core> decisions, driver_parts parts, replica_options options)
     : core_(std::move(decisions)), parts_(std::move(parts)), options_(std::move(options)),
-      calls_(std::make_shared<callbacks>(parts_.doors.run, options_.callbacks)),
+      calls_(area().empty() ? std::make_shared<callbacks>(parts_.doors.run, options_.callbacks)
+                            : member()->calls_),
       connections_(options_.buffer_bytes_max),
       writes_(*parts_.log, *parts_.identities, parts_.doors.run, parts_.doors.time),
       elector_(std::make_shared<elector>(*this, std::move(parts_.votes), std::move(parts_.voted))) {
+    core_->data.history.parts().close();
 }
 
-driver::~driver() { WEFT_CHECK(closing_.closed || connections_.empty()); }
+driver*& driver::entered_area() {
+    thread_local driver* entered = nullptr;
+    return entered;
+}
+
+driver::~driver() {
+    WEFT_CHECK(closing_.closed || connections_.empty());
+    if (area().empty()) ties().all->end();
+}
 
 result<void> driver::start() {
     struct until_started {
@@ -51,15 +62,22 @@ result<void> driver::start() {
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
     auto drained = [this] {
         if (on_loop([this] { return core_->links.sessions.waits_for_room(); })) happened(woken{});
+        if (area().empty()) ties().all->on_drained();
     };
-    calls_->start({.threw =
-                       [weak](const std::string& what) {
-                           if (auto self = weak.lock()) self->report_thrown(what);
-                       },
-                   .calm =
-                       [weak] {
-                           if (auto self = weak.lock()) self->post(woken{});
-                       }});
+    // All areas share the member's callbacks.
+    if (area().empty())
+        calls_->start({.threw =
+                           [weak](const std::string& what) {
+                               if (auto self = weak.lock()) self->report_thrown(what);
+                           },
+                       .calm =
+                           [weak] {
+                               auto self = weak.lock();
+                               if (!self) return;
+                               self->post(woken{});
+                               if (!self->ties().all->in_use()) return;
+                               self->run().post([all = self->ties().all] { all->wake_areas(); });
+                           }});
     connections_.tell({.owner = weak, .happened = event_happened, .drained = drained});
     writes_.start({.owner = weak,
                    .happened = event_happened,
@@ -85,20 +103,11 @@ result<void> driver::start() {
     }
     on_loop([&] { core_->links.addresses.is_reached_at({options_.advertise, listening_}); });
     if (parts_.disk_full) writes_.start_full(core_->identity());
-    elector_->start();
+    if (area().empty()) elector_->start();
     happened(woken{});
     bundles_.start();
     return {};
 }
-
-namespace {
-
-struct set_at_end {
-    std::atomic<bool>& what;
-    ~set_at_end() { what = true; }
-};
-
-} // namespace
 
 void driver::report_thrown(const std::string& what) {
     log_event told{severity::error, "callback.threw",
@@ -108,81 +117,23 @@ void driver::report_thrown(const std::string& what) {
     run().post([self = shared_from_this(), told] { self->parts_.doors.events.on(told); });
 }
 
-error driver::why_closed() const {
-    if (!home_.left()) return {errc::closed, "the replica is closed"};
-    return {errc::closed,
-            "this process was made by fork(), and the replica runs only in the process that "
-            "opened it; open replicas after the fork"};
+void driver::unsubscribe(core& locked, subscription_id id) {
+    locked.unsubscribe(id);
+    if (!area().empty()) return;
+    elector_->unsubscribe(static_cast<std::uint64_t>(id));
+    ties().all->unsubscribe(id);
 }
 
-result<void> driver::close() {
-    if (performing_ && !closing_.closed) { // from a callback: first the effects behind it
-        parts_.doors.run.post([self = shared_from_this()] { (void)self->close(); });
-        return {};
+result<void> driver::takes_writes() const {
+    if (finishing() || ties().all->finishing()) return fail(why_closed());
+    if (options_.read_only) {
+        return fail(errc::read_only,
+                    "'" + options_.name +
+                        "' takes no local writes (read_only): write at another member");
     }
-    if (closing_.closed) return {};
-    closing_.closer = std::this_thread::get_id();
-    core_->basics.readers.shut();
-    closing_.closed = true;
-    result<void> outcome = end();
-    for (const auto& whom : std::exchange(closing_.closers, {})) whom(outcome);
-    closing_.closer = std::thread::id();
-    return outcome;
-}
-
-void driver::finish(std::function<void(result<void>)> done) {
-    if (closing_.closed) return done({});
-    closing_.closers.push_back(std::move(done));
-    if (closing_.finishing.exchange(true)) return;
-    elector_->stop(true); // who takes no writes is no primary
-    auto close_soon = [weak = weak_from_this()] {
-        auto self = weak.lock();
-        if (self) self->parts_.doors.run.post([self] { (void)self->close(); });
-    };
-    if (options_.close_ms_max == 0) return close_soon();
-    instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
-    closing_.last_moment = run().make_timer(close_soon);
-    closing_.last_moment->set(last);
-    // Whoever is waited for holds this, and lets go of it when done.
-    std::shared_ptr<void> waited_for(nullptr, [close_soon](void*) { close_soon(); });
-    for (const auto& begin : closing_.last_works)
-        begin([held = waited_for]() mutable { held.reset(); });
-    with_core([&](core& c) {
-        c.wait_for_linked(now(), last, [held = std::move(waited_for)](const result<void>&) {});
-    });
-}
-
-result<void> driver::end() {
-    set_at_end ends{closing_.ended};
-    elector_->stop(true);
-    writes_.stop();
-    auto [last, who] = on_loop([this] {
-        auto effects = core_->close();
-        return std::pair(std::move(effects), core_->identity());
-    });
-    perform(std::move(last));
-    auto written = writes_.write_all_now();
-    abandon();
-    if (!written) return written; // also where no space was left for the identity
-    if (auto done = parts_.log->close_clean(); !done) return done;
-    return parts_.identities->store(who);
-}
-
-void driver::abandon() {
-    core_->basics.readers.shut();
-    closing_.closed = true;
-    elector_->stop(false);
-    listeners_.clear();
-    connections_.close_all();
-    bundles_.stop();
-    pace_.at_deadline.reset();
-    pace_.after_gathering.reset();
-    closing_.last_moment.reset();
-    closing_.last_works.clear();
-    kept_.clear();
-    writes_.stop();
-    parts_.audits->stop();
-    tell_writers();
+    if (!ties().releasing) return {};
+    return fail(errc::not_held,
+                "area '" + area() + "' is being released by '" + options_.name + "'");
 }
 
 result<void> driver::wait_for_room() {
@@ -277,7 +228,13 @@ void driver::happened(decltype(event::what) what) {
                 [&] { core_->links.sessions.count_heard(got->session, parts_.doors.time.now()); });
             return elector_->take(got->session, *said);
         }
+        if (auto* said = std::get_if<area_message>(&got->what); said != nullptr && area().empty()) {
+            on_loop(
+                [&] { core_->links.sessions.count_came(got->session, got->frame_bytes, now()); });
+            return ties().all->on_frame(got->session, *said);
+        }
     }
+    core_glance glance;
     auto [effects, deadline] = on_loop([&] {
         pace_.stepped = parts_.doors.time.now();
         if (writers_.unlogged_bytes > 0) pace_.gathered = pace_.stepped;
@@ -290,8 +247,10 @@ void driver::happened(decltype(event::what) what) {
         writers_.unlogged_bytes = core_->unlogged_bytes();
         election_news_.newest = core_->links.membership.news();
         calm_bytes_ = core_->basics.subscribers.waits_for_calm();
+        glance = glance_at(*core_);
         return std::pair(std::move(asked), core_->deadline());
     });
+    ties().all->stepped(*this, glance);
     pace_.deadline = deadline;
     perform(std::move(effects));
     log_bytes_ = parts_.log->size_bytes();
@@ -301,7 +260,8 @@ void driver::happened(decltype(event::what) what) {
         return; // an event inside another leaves the rest to the outer one
     set_timer(pace_.deadline);
     pace_.busy_ns += parts_.doors.time.now().ns - pace_.stepped.ns;
-    if (std::exchange(election_news_.told, election_news_.newest) != election_news_.newest)
+    if (area().empty() &&
+        std::exchange(election_news_.told, election_news_.newest) != election_news_.newest)
         elector_->look();
 }
 
@@ -344,7 +304,10 @@ void driver::adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer) {
 
 void driver::perform(persist_identity& what) { writes_.store(what); }
 
-void driver::perform(append_log& what) { writes_.append(what); }
+void driver::perform(append_log& what) {
+    if (area().empty()) ties().all->joints().before_common_runs();
+    writes_.append(what);
+}
 
 void driver::perform(sync_log&) { writes_.sync(); }
 
@@ -515,7 +478,11 @@ void driver::perform(dial& what) {
         });
 }
 
+void driver::perform(part_ready& what) { ties().all->on_part_ready(*this, what); }
+
 void driver::perform(send_message& what) {
+    if (const auto* runs = std::get_if<runs_message>(&what.what))
+        ties().all->sends(*this, what.session, *runs);
     if (writes_.may_send(what)) connections_.send(what.session, what.what);
 }
 
@@ -614,24 +581,5 @@ void driver::find_audits(audit_query asked, std::function<void(result<audit_page
 void driver::perform(answer& what) { what.whom(std::move(what.outcome)); }
 
 void driver::perform(report& what) { parts_.doors.events.on(what.what); }
-
-void driver::fatal(const error& why) {
-    // Set before the core closes, so that callers who get the lock after that see it.
-    if (closing_.closed) return;
-    closing_.closer = std::this_thread::get_id();
-    core_->basics.readers.shut();
-    closing_.closed = true;
-    set_at_end ends{closing_.ended};
-    parts_.doors.events.on({severity::error, "replica.stopped", to_string(why)});
-    elector_->stop(true);
-    std::vector<effect> rest = on_loop([this] { return core_->close(); });
-    abandon();
-    // Whoever waits is told; nothing is logged or sent any more.
-    for (effect& e : rest) {
-        if (auto* waiting = std::get_if<answer>(&e)) waiting->whom(fail(why));
-    }
-    for (const auto& whom : std::exchange(closing_.closers, {})) whom(fail(why));
-    if (parts_.on_fatal) parts_.on_fatal(why);
-}
 
 } // namespace weft

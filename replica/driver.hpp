@@ -2,6 +2,7 @@
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
 #include "base/env.hpp"
+#include "replica/areas/area_ties.hpp"
 #include "replica/call_gate.hpp"
 #include "replica/callbacks.hpp"
 #include "replica/connections.hpp"
@@ -31,20 +32,21 @@ class elector;
 struct driver_parts {
     env doors;
     transport_registry& transports;
-    std::unique_ptr<directory_lock> lock;
-    std::unique_ptr<run_log> log;
-    std::unique_ptr<snapshot_store> snapshots;
-    std::unique_ptr<transfer_store> transfers;
-    std::unique_ptr<audit_trail> audits;
-    std::unique_ptr<identity_store> identities;
-    std::unique_ptr<mark_store> marks;
-    std::unique_ptr<vote_store> votes;
-    ballot voted;           // as it is there
+    std::unique_ptr<area_ties> ties;
+    std::unique_ptr<directory_lock> lock = {};
+    std::unique_ptr<run_log> log = {};
+    std::unique_ptr<snapshot_store> snapshots = {};
+    std::unique_ptr<transfer_store> transfers = {};
+    std::unique_ptr<audit_trail> audits = {};
+    std::unique_ptr<identity_store> identities = {};
+    std::unique_ptr<mark_store> marks = {};
+    std::unique_ptr<vote_store> votes = {};
+    ballot voted = {};      // as it is there
     bool disk_full = false; // the identity is not stored yet for lack of space: nothing is written
     // Called once, on the loop, when the log can no longer be trusted: nothing more is acknowledged, and
     // the process should stop.
-    std::function<void(const error&)> on_fatal;
-    std::shared_ptr<const archive_doors> archive;
+    std::function<void(const error&)> on_fatal = {};
+    std::shared_ptr<const archive_doors> archive = {};
 };
 
 // A call that holds the lock runs a function of the application, which may call the replica again. This is
@@ -79,6 +81,11 @@ class driver : public std::enable_shared_from_this<driver> {
 public:
     driver(std::unique_ptr<core> decisions, driver_parts parts, replica_options options);
     ~driver();
+    // A closed driver that stands for an area which cannot be opened: every call answers `why`.
+    [[nodiscard]] static std::shared_ptr<driver> refusing(const std::shared_ptr<driver>& member,
+                                                          std::string_view area, error why);
+    driver(driver& member, replica_options options,
+           std::unique_ptr<area_ties> ties); // for `refusing`
 
     // Listens and dials. On the loop.
     [[nodiscard]] result<void> start();
@@ -95,6 +102,35 @@ public:
     }
     // Stops as if the process had been killed. On the loop.
     void abandon();
+    // The disk cannot be trusted any more: stops, and tells whoever waits. On the loop.
+    void fatal(const error& why);
+    // Why a local write is refused now. Under the lock the answer holds until the change has ended.
+    [[nodiscard]] result<void> takes_writes() const;
+
+    // The name of this driver's area; empty for the common one.
+    [[nodiscard]] const std::string& area() const { return options_.area; }
+    [[nodiscard]] area_ties& ties() const { return *parts_.ties; }
+    // The driver of the common area, which has the list of members and the primary. Null once that is gone.
+    [[nodiscard]] std::shared_ptr<driver> member() {
+        return area().empty() ? shared_from_this() : ties().member.lock();
+    }
+    // The driver of another area than the common one inside whose transaction or read this thread is.
+    [[nodiscard]] static driver*& entered_area();
+    class entering {
+    public:
+        explicit entering(driver& of) : is_area_(!of.area().empty()) {
+            if (is_area_) outer_ = std::exchange(entered_area(), &of);
+        }
+        entering(const entering&) = delete;
+        entering& operator=(const entering&) = delete;
+        ~entering() {
+            if (is_area_) entered_area() = outer_;
+        }
+
+    private:
+        bool is_area_;
+        driver* outer_ = nullptr;
+    };
 
     // Runs `use` with the core, locked. Afterwards the loop is woken if there is something to do. In a
     // forked child closed() is true, and nothing is locked: the thread that held the lock may be missing.
@@ -214,6 +250,19 @@ public:
 
     void happened(decltype(event::what) what);                                     // on the loop
     void send(session_id to, const message& what) { connections_.send(to, what); } // the same
+    [[nodiscard]] std::size_t queued_bytes(session_id to) const {
+        return connections_.queued_bytes(to);
+    }
+    void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer);         // on the loop
+    [[nodiscard]] bool performs() const { return performing_; }                   // the same
+    [[nodiscard]] bool waits_for_calm() const { return calm_bytes_.has_value(); } // the same
+    [[nodiscard]] bool has_unlogged() const {
+        return writers_.unlogged_bytes > 0 || pace_.wake_posted;
+    }
+    // The gate of each subscription, while it may be called. Under the lock.
+    [[nodiscard]] std::map<subscription_id, std::weak_ptr<call_gate>>& gates() { return gates_; }
+    // Ends a subscription of any kind. `locked` is this driver's core.
+    void unsubscribe(core& locked, subscription_id id);
     [[nodiscard]] elector& election() { return *elector_; }
     [[nodiscard]] bundle_shelf& bundles() { return bundles_; }
     // For how long the loop has been busy with this replica, in all.
@@ -264,7 +313,6 @@ public:
 
 private:
     void wake(); // has the core decide again soon; from any thread
-    void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer);
     void perform(std::vector<effect> effects);
     void perform(effect& what);
     void perform(persist_identity& what);
@@ -290,6 +338,7 @@ private:
     void perform(notify_conflict& what);
     void perform(record_audit& what);
     void perform(answer& what);
+    void perform(part_ready& what);
     void perform(report& what);
     [[nodiscard]] result<void> end();
     void report_thrown(const std::string& what);
@@ -298,7 +347,7 @@ private:
     void write_audits();
     void once_audits_are_durable(std::function<void()> then);
     [[nodiscard]] std::uint64_t log_bytes_allowed() const;
-    void fatal(const error& why);
+    void stop();
     void set_timer(instant when);
     void tell_writers();
     void woken_up();
@@ -356,6 +405,7 @@ private:
         std::uint64_t told = 0;   // the same when the election looked last
     } election_news_;
     std::shared_ptr<callbacks> calls_;
+    std::map<subscription_id, std::weak_ptr<call_gate>> gates_;
     connections connections_;
     write_order writes_;
     std::vector<std::unique_ptr<listener>> listeners_;

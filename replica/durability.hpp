@@ -63,6 +63,7 @@ public:
               instant deadline, acknowledgements::callback whom);
     // Answers the callers whose wait is over.
     void answer_callers(bool knows_members);
+    [[nodiscard]] bool has_callers() const { return waiting_.size() > 0; }
     [[nodiscard]] bool waits_for_others() const { return waiting_.for_others(); }
     void cancel(const error& why);
 

@@ -2,6 +2,7 @@
 #include "base/env.hpp"
 #include "replica/mark_store.hpp"
 #include "replica/options.hpp"
+#include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/state_image.hpp"
 #include "replica/subscription.hpp"
@@ -107,14 +108,19 @@ struct answer { // calls back somebody who waits
     std::function<void(result<void>)> whom;
     result<void> outcome;
 };
+// All causes of a run are here, and it waits for the other parts of its change: part_gate.
+struct part_ready {
+    joint_part of;
+    dot last;
+};
 struct report {
     log_event what;
 };
 
-using effect =
-    std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot, remove_snapshot,
-                 verify_snapshot, set_aside_snapshot, find_log_cut, drop_log, read_state,
-                 stage_state, join_state, discard_staged, note_mark, release_state, dial,
-                 send_message, close_link, notify, notify_conflict, record_audit, answer, report>;
+using effect = std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot,
+                            remove_snapshot, verify_snapshot, set_aside_snapshot, find_log_cut,
+                            drop_log, read_state, stage_state, join_state, discard_staged,
+                            note_mark, release_state, dial, send_message, close_link, notify,
+                            notify_conflict, record_audit, answer, part_ready, report>;
 
 } // namespace weft

@@ -23,6 +23,12 @@ void first_state::meet(const std::string& peer, const version_vector& has) {
     }
 }
 
+void first_state::end_waiting() {
+    awaits_ = looks_ = false;
+    of_peers_.clear();
+    turn_.store_identity();
+}
+
 bool first_state::look(const version_vector& applied, dialed_peers dialed) {
     bool lacks =
         dialed.unanswered || std::any_of(of_peers_.begin(), of_peers_.end(),

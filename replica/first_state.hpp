@@ -29,6 +29,9 @@ public:
     // True if `awaits` changed.
     [[nodiscard]] bool look(const version_vector& applied, dialed_peers dialed);
 
+    // In an area, area_holders decides in place of `look`.
+    void end_waiting();
+
     [[nodiscard]] bool awaits() const { return awaits_; } // as in replica_identity
     // Whether the replica awaits a state that a peer is known to have.
     [[nodiscard]] bool is_on_its_way() const { return awaits_ && !of_peers_.empty(); }

@@ -148,6 +148,7 @@ void member_formats::take(knowledge& member, std::uint32_t level, std::uint64_t 
 }
 
 bool member_formats::learn(std::span<const member_format> stated) {
+    if (of_area_) return false;
     std::uint64_t before = revision_;
     for (const member_format& said : stated) {
         auto found = members_.find(said.member);
@@ -204,6 +205,7 @@ bool member_formats::leave_out_too_old(const map_store& state) {
 
 std::vector<std::string> member_formats::unable_to_read(std::uint32_t level) const {
     std::vector<std::string> out;
+    if (of_area_) return out;
     for (const auto& [name, member] : members_) {
         bool renamed = member.wrote && member.newest == 0;
         if (member.level < level && !renamed && name != self_) out.push_back(name);

@@ -33,6 +33,9 @@ public:
 
     // `kept` is what was known in an earlier life of the process. `searches`: see above.
     void start(std::string self, std::span<const member_format> kept, bool searches = false);
+    // In an area: all who hold one read the newest level. Nothing is learned, and nothing waits.
+    void leave_to_member() { of_area_ = true; }
+
     // Who stands behind a replica id whose changes are here. May be said again.
     void know(replica_id id, const incarnation& who);
 
@@ -95,6 +98,7 @@ private:
     std::uint64_t revision_ = 1;
     bool corrected_ = false; // that this replica is uncounted
     bool searches_ = false;
+    bool of_area_ = false;
     instant next_lapse_ = instant::never();
     std::uint64_t lapses_seen_ = 0; // the revision at which let_searches_lapse looked last
     std::uint32_t held_ = 1;        // as held_level, if `knows_held_`

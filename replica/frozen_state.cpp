@@ -128,6 +128,8 @@ std::size_t frozen_state::size() const {
 const version_vector& frozen_state::applied() const& { return content_->applied; }
 
 result<frozen_state> replica::freeze() const {
+    if (auto whole = check_whole(); !whole) return fail(whole.error());
+    if (auto alone = check_alone(); !alone) return fail(alone.error());
     return driver_->with_open_core([](core& c) -> result<frozen_state> {
         state_view now = c.view();
         return frozen_state(std::make_shared<frozen_state::content>(

@@ -21,7 +21,7 @@ result<void> object_handle::find(const std::function<void(const object&)>& see) 
         if (const object* there = now.objects.find(path, type_)) see(*there);
     };
     // A text or list remembers where it was read last: one thread at a time.
-    if (is_sequence(type_.kind)) return access_->read(std::ref(look));
+    if (is_sequence(type_.kind)) return access_->read_locked(path_.key(), std::ref(look));
     return access_->read_object(path_.key(), std::ref(look));
 }
 
@@ -171,7 +171,7 @@ result<std::int64_t> bounded_counter_handle::read() const {
 result<std::uint64_t> bounded_counter_handle::rights() const {
     std::uint64_t out = 0;
     object_path::parts path(path_);
-    auto looked = access_->read([&](const state_view& now) {
+    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found != nullptr)
             out = found->as<bounded_store>().chosen()->rights_of(now.rights.spendable());
@@ -183,7 +183,7 @@ result<std::uint64_t> bounded_counter_handle::rights() const {
 result<std::map<replica_id, std::uint64_t>> bounded_counter_handle::all_rights() const {
     std::map<replica_id, std::uint64_t> out;
     object_path::parts path(path_);
-    auto looked = access_->read([&](const state_view& now) {
+    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found == nullptr) return;
         const auto& chosen = *found->as<bounded_store>().chosen();

@@ -86,8 +86,8 @@ hello_message handshake::make_hello() const {
     hello.name = options_.name;
     hello.process_nonce = nonce_;
     hello.codecs = all_codecs;
-    hello.features =
-        feature_checks | feature_election | feature_bare_runs | feature_consent | feature_address;
+    hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
+                     feature_address | feature_areas | (options_.is_partial() ? 0 : feature_full);
     hello.clock = clocks_.last();
     hello.floor = history_.floor();
     hello.rules_version = arbiter_.conflicts().rules().version();
@@ -278,6 +278,9 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.nonce = hello.process_nonce;
     s.greeting.their_start = s.their_applied = s.known = std::move(has);
     s.greeting.our_start = history_.applied();
+    s.greeting.our_end = history_.tail().end();
+    s.greeting.gives_whole =
+        !options_.area.empty() && options_.is_partial() && first_state_.awaits();
     s.lag.probe_stale = true;
     s.greeting.their_floor = hello.floor;
     s.greeting.rules_version = hello.rules_version;
@@ -286,6 +289,8 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.states = {hello.url.empty() && sessions_.is_named_peer(s) ? entry.url : hello.url,
                          hello.region};
     if (hello.observer) s.greeting.states.observer = true;
+    if ((hello.features & (feature_areas | feature_full)) == feature_areas)
+        s.greeting.states.partial = true;
     s.greeting.rights = hello.rights;
     s.greeting.claims = hello.claims;
     if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {
@@ -302,7 +307,7 @@ void handshake::open(session& s, const hello_message& hello) {
     // The clock in a Hello is only a hint; the stamps of the peer's changes decide.
     clocks_.observe(hello.clock);
     acks_.send_soon();
-    addresses_.ask(s);
+    if (options_.area.empty()) addresses_.ask(s);
     if (forks_.check_hello(s, hello)) interests_.refresh();
 }
 

@@ -21,8 +21,12 @@ std::int64_t beat_ms(std::size_t links) {
                               : std::int64_t{limits::heartbeat_ms};
 }
 
-version_vector said_in_answer(const session& s, const version_vector& applied) {
-    if (applied.size() <= answer_entries_max) return applied;
+bool is_partial(const session& s) {
+    return (s.greeting.features & (feature_areas | feature_full)) == feature_areas;
+}
+
+version_vector said_in_answer(const session& s, const version_vector& applied, bool sparing) {
+    if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
     auto grown = applied.above(s.acks.reported_applied);
     version_vector out;
     if (grown.size() > answer_entries_max) return out;
@@ -35,24 +39,32 @@ version_vector said_in_answer(const session& s, const version_vector& applied) {
 
 } // namespace
 
-heartbeats::heartbeats(const turn& turn, clocks& clocks, const member_formats& formats,
-                       const history& history, sessions& sessions, addresses& addresses,
-                       digests& digests, old_members& old_members)
-    : turn_(turn), clocks_(clocks), formats_(formats), history_(history), sessions_(sessions),
-      addresses_(addresses), digests_(digests), old_members_(old_members) {}
+heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+                       const member_formats& formats, const history& history, sessions& sessions,
+                       addresses& addresses, digests& digests, old_members& old_members)
+    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
+      sessions_(sessions), addresses_(addresses), digests_(digests), old_members_(old_members) {}
+
+// How many links the pace of this one is chosen for. The link of a partial member is often slow or dear, so
+// it is paced like one of very many.
+std::size_t heartbeats::load_of(const session& s) const {
+    return options_.is_partial() || is_partial(s) ? many_links + 1 : sessions_.size();
+}
 
 void heartbeats::send(session& s, std::uint64_t pong) {
     heartbeat_message beat;
     beat.ping = pong == 0 ? static_cast<std::uint64_t>(turn_.now.ns) : 0;
     beat.pong = pong;
     beat.clocks = {turn_.wall_ms, clocks_.last(), 0, 0, {}};
-    if (pong != 0) beat.applied = said_in_answer(s, history_.applied());
+    if (pong != 0)
+        beat.applied =
+            said_in_answer(s, history_.applied(), options_.is_partial() || is_partial(s));
     if (pong == 0) {
         s.beats.pinged = turn_.now;
         beat.clocks = clocks_.report();
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool told = std::exchange(s.beats.told_applied, hash) == hash;
-        if (!told || sessions_.size() <= few_links) beat.applied = history_.applied();
+        if (!told || load_of(s) <= few_links) beat.applied = history_.applied();
         if (history_.own().is_sealed()) {
             beat.applied_hash = hash;
             beat.digest = history_.objects().digest().words;
@@ -63,11 +75,18 @@ void heartbeats::send(session& s, std::uint64_t pong) {
     sessions_.send(s, std::move(beat));
 }
 
+// In an area the member's link shows that the peer lives. There a heartbeat only follows changes, so that the
+// digests are compared.
 void heartbeats::tend(session& s) {
+    if (s.beats.next_heartbeat == instant::never() &&
+        s.beats.told_applied != hash_of_vector(history_.applied()))
+        s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
     if (turn_.now < s.beats.next_heartbeat) return;
     send(s, 0);
+    s.beats.next_heartbeat = instant::never();
+    if (!options_.area.empty()) return;
     addresses_.ask(s);
-    std::size_t links = sessions_.size();
+    std::size_t links = load_of(s);
     s.beats.next_heartbeat = turn_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
 }
 
@@ -84,12 +103,12 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     clocks_.observe(beat.clocks.newest);
     old_members_.hear(beat.formats);
     if (beat.ping == 0) return;
-    clocks_.hear(s.name, beat.clocks);
+    if (options_.area.empty()) clocks_.hear(s.name, beat.clocks);
     s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
     s.lag.probe_stale = true;
     send(s, beat.ping);
-    if (sessions_.size() > few_links) { // it is the other side's turn next time
-        std::int64_t pause_ms = beat_ms(sessions_.size());
+    if (load_of(s) > few_links && options_.area.empty()) { // it is the other side's turn next time
+        std::int64_t pause_ms = beat_ms(load_of(s));
         instant turn =
             std::min(turn_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));
         s.beats.next_heartbeat = std::max(s.beats.next_heartbeat, turn);

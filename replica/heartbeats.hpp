@@ -14,9 +14,9 @@ namespace weft {
 // heartbeats of peers.
 class heartbeats {
 public:
-    heartbeats(const turn& turn, clocks& clocks, const member_formats& formats,
-               const history& history, sessions& sessions, addresses& addresses, digests& digests,
-               old_members& old_members);
+    heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+               const member_formats& formats, const history& history, sessions& sessions,
+               addresses& addresses, digests& digests, old_members& old_members);
 
     // A ping, or with `pong` the answer to one.
     void send(session& s, std::uint64_t pong);
@@ -25,6 +25,9 @@ public:
     void on_heartbeat(session& s, const heartbeat_message& beat);
 
 private:
+    [[nodiscard]] std::size_t load_of(const session& s) const;
+
+    const replica_options& options_;
     const turn& turn_;
     clocks& clocks_;
     const member_formats& formats_;

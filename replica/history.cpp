@@ -151,6 +151,16 @@ open_change::made history::end_change(bool applied_later) {
     return out;
 }
 
+// A peer gets no part before it is durable: after a power cut it could have that part alone.
+open_change::made history::end_part(joint_part of) {
+    WEFT_CHECK(own_.is_sealed());
+    own_.join(of);
+    spends();
+    open_change::made out = end_change();
+    seal();
+    return out;
+}
+
 void history::roll_back_change() {
     own_.roll_back(state_);
     if (!own_.has_pending()) readers_.clear_pending();
@@ -263,6 +273,8 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
             return fail(*origins_[header.origin].refused);
         }
     }
+    if (!replaying && !parts_.passes(turn_, header)) return taken_run{run_outcome::missing_causes};
+
     if (!replaying) seal();
     known_origin& from = origins_[header.origin];
     if (const auto& who = header.who) {

@@ -11,6 +11,7 @@
 #include "replica/open_change.hpp"
 #include "replica/options.hpp"
 #include "replica/own_ids.hpp"
+#include "replica/part_gate.hpp"
 #include "replica/read_gate.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/state_image.hpp"
@@ -83,6 +84,8 @@ public:
     void spends() { run_spends_ = true; }
     // `applied_later`: a small change that read nothing may wait for the next call of `state`.
     [[nodiscard]] open_change::made end_change(bool applied_later = false);
+    // Ends the change as one part of a change in several areas, and seals it. The run holds nothing else.
+    [[nodiscard]] open_change::made end_part(joint_part of);
     void roll_back_change();
     // Closes the open run, and asks to append it to the log.
     void seal();
@@ -150,6 +153,7 @@ public:
     [[nodiscard]] const std::map<replica_id, known_origin>& origins() const { return origins_; }
     [[nodiscard]] const log_tail& tail() const { return tail_; }
     [[nodiscard]] const held_back& held() const { return held_back_; }
+    [[nodiscard]] part_gate& parts() { return parts_; }
     [[nodiscard]] const open_change& own() const { return own_; }
     // The bytes of all runs that this process replayed or logged.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
@@ -222,6 +226,7 @@ private:
     std::optional<log_index> base_; // as in replica_identity
 
     held_back held_back_;
+    part_gate parts_;
     bool retries_ = false;
     bool reserved_changed_ = true;
     bool rights_came_ = true; // at the start: the log and snapshots may hold some

@@ -37,6 +37,7 @@ result<version_vector> holders::known_to(std::string_view member) const {
 // After a start, only configured members are in the peer table. Another one that once wrote may be on its way
 // back. After members_return_ms it counts as gone.
 bool holders::members_may_return() const {
+    if (!options_.area.empty()) return false; // its holders are known
     if (turn_.now.ms_since(turn_.started) >= limits::members_return_ms) return false;
     return std::any_of(history_.origins().begin(), history_.origins().end(), [&](const auto& e) {
         const std::string& member = e.second.who.member;
@@ -95,13 +96,15 @@ std::string holders::fetchers_of(log_index snapshot) const {
     return out;
 }
 
-missing_part holders::only_here() const {
-    version_vector elsewhere = marks_.archived() ? marks_.archived()->upto : version_vector();
+missing_part holders::only_here() const { return history_.lacked_by(elsewhere()); }
+
+version_vector holders::elsewhere() const {
+    version_vector out = marks_.archived() ? marks_.archived()->upto : version_vector();
     for (const peer_entry& p : peers_) {
-        elsewhere.join(p.durable);
-        if (p.configured) elsewhere.join(durability_.of_members().seen_by(p.counted_as));
+        out.join(p.durable);
+        if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));
     }
-    return history_.lacked_by(elsewhere);
+    return out;
 }
 
 std::vector<region_exposure>

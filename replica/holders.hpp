@@ -34,6 +34,8 @@ public:
     [[nodiscard]] std::string behind(const version_vector& floor) const;
     // The names of peers that fetch this snapshot, for people; empty if nobody does.
     [[nodiscard]] std::string fetchers_of(log_index snapshot) const;
+    // What some other member, or the archive, has confirmed.
+    [[nodiscard]] version_vector elsewhere() const;
     // What would be lost with this machine: operations that no other member and no archive confirmed.
     [[nodiscard]] missing_part only_here() const;
     // What would be lost with each region.

@@ -21,7 +21,8 @@ void interests::forget(session_id id) {
 }
 
 bool interests::below_floor(const session& s) const {
-    return !history_.applied().covers(s.greeting.their_floor);
+    bool whole = s.greeting.gives_whole && !history_.base();
+    return !history_.applied().covers(whole ? s.greeting.their_start : s.greeting.their_floor);
 }
 
 // For each origin the session that is asked for its runs: the one that a repair found, else the plan's.

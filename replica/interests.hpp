@@ -24,13 +24,15 @@ public:
     // is asked for all changes.
     void follow(std::map<std::string, std::string> ways, bool takes_all);
     [[nodiscard]] const std::map<std::string, std::string>& ways() const { return ways_; }
+    [[nodiscard]] bool takes_all() const { return takes_all_; }
     // Sends an Interest to each peer that is to send something else than before.
     void refresh();
     // Looks whether the peer has something that does not come here. True if `refresh` is due.
     [[nodiscard]] bool look_for_repair(session& s);
     // Whether look_for_repair has something to look at.
     [[nodiscard]] bool may_need_repair(const session& s) const;
-    // Whether the peer holds operations only as state that are missing here.
+    // Whether the peer holds operations only as state that are missing here, or is to give them as
+    // state.
     [[nodiscard]] bool below_floor(const session& s) const;
     // The link is gone.
     void forget(session_id id);

@@ -8,12 +8,14 @@
 namespace weft {
 
 result<cluster_status> replica::cluster() const {
+    if (auto common = member(); common != driver_) return view_of(common)->cluster();
     return driver_->with_open_core(
         [&](core& c) -> result<cluster_status> { return c.cluster(driver_->now()); });
 }
 
 result<commit> replica::change_members(
     const std::function<result<std::vector<catalogue_write>>(const core&)>& how) {
+    if (auto common = member(); common != driver_) return view_of(common)->change_members(how);
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
         auto writes = how(open);
@@ -58,6 +60,7 @@ result<commit> replica::set_member(const std::string& name, const member_setting
 }
 
 void replica::state_http(const std::string& url) {
+    if (auto common = member(); common != driver_) return view_of(common)->state_http(url);
     (void)driver_->with_open_core([&](core& c) -> result<void> {
         c.links.enlisting.is_served_at(url);
         return {};
@@ -65,6 +68,7 @@ void replica::state_http(const std::string& url) {
 }
 
 result<commit> replica::remove_member(const std::string& name) {
+    if (auto common = member(); common != driver_) return view_of(common)->remove_member(name);
     auto done = driver_->with_open_core([&](core& c) -> result<bool> {
         // A linked member that reads all types is removed through the list, also if it is not listed yet.
         std::vector<std::string> older = c.basics.formats.unable_to_read(types_level);

@@ -31,6 +31,16 @@ void membership::read_list() {
     }
 }
 
+void membership::take_list(const std::set<std::string>& holders, const std::set<std::string>& gone,
+                           bool complete_mesh, bool knows) {
+    catalogue_ = {};
+    for (const std::string& name : holders) catalogue_.members.emplace_back().what.name = name;
+    for (const std::string& name : gone) catalogue_.removals.push_back({name, {}, {}});
+    complete_mesh_ = complete_mesh;
+    knows_holders_ = knows;
+    stale_.fill(false);
+}
+
 void membership::mark(stale what) {
     stale_[static_cast<std::size_t>(what)] = true;
     if (what == stale::plan) mark(stale::links);
@@ -58,6 +68,7 @@ bool membership::is_listed() const {
 
 bool membership::knows_members() const {
     if (first_state_.is_on_its_way()) return false;
+    if (!options_.area.empty()) return knows_holders_ && !first_state_.awaits();
     return options_.join.empty() || catalogue_.find(options_.name) != nullptr || is_removed();
 }
 

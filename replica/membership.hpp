@@ -32,6 +32,9 @@ public:
                const history& history, const first_state& first_state);
 
     void read_list();
+    // An area has no list of its own: its members are its holders. `knows` is what knows_members says.
+    void take_list(const std::set<std::string>& holders, const std::set<std::string>& gone,
+                   bool complete_mesh, bool knows);
     [[nodiscard]] const catalogue& listed() const { return catalogue_; }
     // All listed members, for plans.
     [[nodiscard]] std::vector<member> planned_members() const;
@@ -82,6 +85,7 @@ private:
     catalogue catalogue_;
     bool complete_mesh_ = true;
     bool founds_ = false;
+    bool knows_holders_ = true;
     std::optional<instant> told_removal_;
     std::set<dot> told_void_; // removals that were reported as void
     std::array<bool, 4> stale_{true, false, false, false};

@@ -63,6 +63,7 @@ public:
     [[nodiscard]] bool is_sealed() const { return run_.empty(); }
     [[nodiscard]] bool is_full() const; // the run is to be sealed
     [[nodiscard]] std::size_t run_bytes() const { return run_.body_bytes(); }
+    void join(joint_part with) { run_.join(with); } // as in run_encoder
     [[nodiscard]] bytes seal(run_hash previous, const incarnation& who, codec wanted);
     // Of the newest change.
     [[nodiscard]] const version_vector& dependencies() const { return dependencies_; }

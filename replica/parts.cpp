@@ -5,7 +5,11 @@
 namespace weft {
 
 basic_parts::basic_parts(replica_options given, std::uint64_t seed)
-    : options(std::move(given)), random(seed), clocks(options, turn) {}
+    : options(std::move(given)), random(seed),
+      readers(options.area.empty() ? read_gate::many_places : read_gate::few_places),
+      clocks(options, turn) {
+    if (!options.area.empty()) formats.leave_to_member();
+}
 
 history_parts::history_parts(basic_parts& basics, std::function<std::string()> unmet_peer)
     : ids(basics.turn, basics.readers), durability(basics.options, basics.turn),
@@ -38,15 +42,16 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
            sessions, interests, lags),
       forks(data.ids, data.history, sessions, hangups),
       old_members(basics.turn, basics.formats, data.history, membership, peers, sessions, hangups),
-      heartbeats(basics.turn, basics.clocks, basics.formats, data.history, sessions, addresses,
-                 digests, old_members),
+      heartbeats(basics.options, basics.turn, basics.clocks, basics.formats, data.history, sessions,
+                 addresses, digests, old_members),
       sender(basics.options, basics.turn, basics.formats, data.ids, data.durability, data.history,
              data.snapshots, membership, sessions, forks, old_members, heartbeats),
       receiver(basics.options, basics.turn, data.ids, data.durability, data.history, membership,
                sessions, holders, hangups, acks, forks),
-      exchange(basics.turn, data.ids, data.durability, data.history, data.snapshots, data.transfer,
-               sessions, interests, digests, acks, forks, old_members, receiver),
-      watchdog(basics.turn, data.history, sessions, interests, hangups, lags, heartbeats, exchange),
+      exchange(basics.options, basics.turn, data.ids, data.durability, data.history, data.snapshots,
+               data.transfer, sessions, interests, digests, acks, forks, old_members, receiver),
+      watchdog(basics.options, basics.turn, data.history, sessions, interests, hangups, lags,
+               heartbeats, exchange),
       enlisting(basics.options, basics.random, basics.turn, basics.formats, data.ids,
                 data.durability, data.history, data.first_state, data.changes, membership, peers,
                 sessions, addresses),
@@ -56,6 +61,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       second_writing(basics.options, data.ids, data.history, data.changes, enlisting),
       neighbours(basics.options, basics.random, basics.turn, data.durability, data.history,
                  membership, peers, sessions, interests, addresses, hangups, claims, removals),
+      area_holders(basics.options, basics.turn, data.durability, data.history, data.first_state,
+                   data.changes, membership, peers, sessions, interests),
       handshake(basics.options, basics.random, basics.turn, basics.clocks, basics.formats, data.ids,
                 data.durability, data.arbiter, data.history, data.first_state, membership, peers,
                 sessions, interests, addresses, hangups, acks, forks, old_members, claims,

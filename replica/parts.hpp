@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/area_holders.hpp"
 #include "replica/electoral_roll.hpp"
 #include "replica/holders.hpp"
 #include "replica/inbox.hpp"
@@ -72,6 +73,7 @@ struct link_parts {
     weft::removals removals;
     weft::second_writing second_writing;
     weft::neighbours neighbours;
+    weft::area_holders area_holders;
     weft::handshake handshake;
     weft::inbox inbox;
     weft::electoral_roll electoral_roll;

@@ -176,6 +176,7 @@ void peers::look_for_first_state() {
 
 // If nobody listens at any address, this may as well be the first member of its cluster.
 bool peers::state_comes() const {
+    if (!options_.area.empty()) return first_state_.is_on_its_way();
     return first_state_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
                bool nobody =
                    p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;

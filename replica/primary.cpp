@@ -81,20 +81,20 @@ void primary_task::end() {
 }
 
 result<primary_task> replica::while_primary(primary_task::function job) {
-    if (driver_->closed()) return fail(driver_->why_closed());
-    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
-    auto kept = std::make_shared<primary_task::state>(driver_, std::move(job));
+    if (member()->closed()) return fail(member()->why_closed());
+    if (auto possible = member()->may_wait(); !possible) return fail(possible.error());
+    auto kept = std::make_shared<primary_task::state>(member(), std::move(job));
     std::promise<void> added;
-    driver_->run().post([&] {
-        driver_->election().jobs_changed();
+    member()->run().post([&] {
+        member()->election().jobs_changed();
         kept->id =
-            driver_->election().jobs().add({[weak = std::weak_ptr(kept)](std::uint64_t token) {
-                                                if (auto self = weak.lock()) self->start(token);
-                                            },
-                                            [weak = std::weak_ptr(kept)](std::int64_t) {
-                                                if (auto self = weak.lock()) self->stop();
-                                            }});
-        driver_->election().jobs_changed();
+            member()->election().jobs().add({[weak = std::weak_ptr(kept)](std::uint64_t token) {
+                                                 if (auto self = weak.lock()) self->start(token);
+                                             },
+                                             [weak = std::weak_ptr(kept)](std::int64_t) {
+                                                 if (auto self = weak.lock()) self->stop();
+                                             }});
+        member()->election().jobs_changed();
         added.set_value();
     });
     added.get_future().wait();
@@ -182,7 +182,7 @@ private:
 
 std::function<void()> replica::add_primary_job(primary_job what) {
     auto id = std::make_shared<primary_jobs::job_id>(0); // the loop's
-    auto on_loop = [weak = std::weak_ptr(driver_)](std::function<void(elector&)> then) {
+    auto on_loop = [weak = std::weak_ptr(member())](std::function<void(elector&)> then) {
         auto engine = weak.lock();
         if (!engine || engine->closed()) return;
         engine->run().post([weak, then = std::move(then)] {
@@ -193,7 +193,7 @@ std::function<void()> replica::add_primary_job(primary_job what) {
             here->election().jobs_changed();
         });
     };
-    auto told = std::make_shared<told_job>(driver_, std::move(what), [id, on_loop] {
+    auto told = std::make_shared<told_job>(member(), std::move(what), [id, on_loop] {
         on_loop([id](elector& all) { all.jobs().ended(*id); });
     });
     on_loop([id, told](elector& all) { *id = all.jobs().add(told->callbacks()); });
@@ -204,9 +204,9 @@ std::function<void()> replica::add_primary_job(primary_job what) {
 }
 
 primary_status replica::primary() const {
-    if (driver_->left_by_fork()) return {};
-    primary_status out = driver_->election().now();
-    if (out.here && driver_->finishing()) {
+    if (member()->left_by_fork()) return {};
+    primary_status out = member()->election().now();
+    if (out.here && member()->finishing()) {
         out.here = false;
         out.name.clear();
     }
@@ -214,7 +214,7 @@ primary_status replica::primary() const {
 }
 
 result<void> replica::check_token(std::uint64_t token) const {
-    if (driver_->closed()) return fail(driver_->why_closed());
+    if (member()->closed()) return fail(member()->why_closed());
     std::uint64_t newest = primary().token;
     if (token >= newest) return {};
     return fail(errc::stale_token, "token " + std::to_string(token) +
@@ -224,7 +224,7 @@ result<void> replica::check_token(std::uint64_t token) const {
 
 void replica::ask_primary(const std::function<void(elector&, elector::answer)>& what,
                           std::function<void(result<void>)> done) {
-    driver_->post_while_open(std::move(done), [what](const auto& here, const auto& answer) {
+    member()->post_while_open(std::move(done), [what](const auto& here, const auto& answer) {
         what(here->election(), answer);
     });
 }
@@ -277,7 +277,7 @@ void replica::note_runbook(std::string text, bool runs, std::function<void(resul
 
 result<std::vector<region_exposure>>
 replica::exposure(const std::optional<std::string>& archive_region) const {
-    return driver_->with_open_core([&](core& c) -> result<std::vector<region_exposure>> {
+    return member()->with_open_core([&](core& c) -> result<std::vector<region_exposure>> {
         return c.links.holders.exposure(archive_region);
     });
 }

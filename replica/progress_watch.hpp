@@ -40,6 +40,8 @@ public:
     // Everybody who waits, with this outcome.
     void cancel(turn& step, const error& why);
 
+    [[nodiscard]] bool is_watched() const { return !waiting_.empty() || !subscribers_.empty(); }
+
 private:
     struct waiter {
         std::optional<peer_id> whom; // nothing: all that are linked

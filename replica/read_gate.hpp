@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace weft {
 
@@ -18,7 +19,7 @@ namespace weft {
 //            readers are refused, and take the lock. So a reader sees every change that ended before it came
 //   cost     a reader writes to memory that only threads with the same number share, so readers do not hold
 //            up each other. What readers look at lies apart from what each
-//            write changes. The gate takes some 66 KiB
+//            write changes. The gate takes some 66 KiB, or 3 KiB
 //   threads  readers: any. All other functions: the thread that holds the lock
 class read_gate {
     struct alignas(64) counter { // of readers inside; a cache line each
@@ -26,6 +27,13 @@ class read_gate {
     };
 
 public:
+    // How many places the pending keys are spread over, as a power of two. A member may have thousands of
+    // areas open, and each has few pending keys.
+    static constexpr unsigned many_places = 15;
+    static constexpr unsigned few_places = 8;
+    explicit read_gate(unsigned places = many_places)
+        : unused_bits_(64 - places), pending_(std::size_t{1} << places) {}
+
     // The state does not change while a pass lives. Whoever has one takes no lock and no other pass.
     class pass {
     public:
@@ -115,10 +123,11 @@ public:
 private:
     // The gate is mostly closed for some microseconds. Who looks so often waits longer than that.
     static constexpr int looks_max = 1'000;
-    static constexpr std::size_t pending_places = 32'768;
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_relaxed); }
-    [[nodiscard]] static std::size_t place_of(std::string_view key) { return hash_of(key) >> 49U; }
+    [[nodiscard]] std::size_t place_of(std::string_view key) const {
+        return hash_of(key) >> unused_bits_;
+    }
     [[nodiscard]] bool is_pending(std::string_view key) const {
         return pending_[place_of(key)].load(std::memory_order_relaxed) ==
                round_.load(std::memory_order_relaxed);
@@ -134,7 +143,8 @@ private:
     std::atomic<std::uint32_t> used_{0}; // a bit for each counter that a reader ever used
     // Since the pending changes were applied last. A key is pending if its place holds the current round.
     std::atomic<std::uint16_t> round_{1};
-    std::array<std::atomic<std::uint16_t>, pending_places> pending_{};
+    unsigned unused_bits_; // of a key's hash
+    std::vector<std::atomic<std::uint16_t>> pending_;
 };
 
 } // namespace weft

@@ -54,7 +54,9 @@ void receiver::on_runs(session& s, const runs_message& runs) {
     if (turn_.now < s.acks.at_once_until) durability_.ask_for_sync();
     // Runs that were dropped are asked for again by interests::look_for_repair. At once would be without a
     // pause, if the peer has more than can be held back.
-    if (s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
+    // Other areas wait until this one has caught up.
+    bool hurries = !options_.area.empty() && !s.caught_up;
+    if (hurries || s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         acks_.send(s);
     } else {
         acks_.send_soon();
@@ -123,7 +125,9 @@ void receiver::on_brought(const brought_runs& brought) {
     for (const shared_bytes& run : from.runs) {
         auto header = read_run_header(run.view);
         if (!header) return refuse(header.error().code, header.error().detail);
-        auto taken = history_.take(*header, run);
+        result<taken_run> taken; // a bundle is of one area, so its parts wait for no others
+        history_.parts().let_through(header->joint ? header->joint->number : 0,
+                                     [&] { taken = history_.take(*header, run); });
         if (!taken) return refuse(taken.error().code, taken.error().detail);
         if (taken->ahead) tell_clock_ahead(header->origin);
         if (taken->what == run_outcome::applied) {

@@ -26,6 +26,10 @@ public:
     // Runs that no link brought: replica/bundle.hpp.
     void on_brought(const brought_runs& brought);
     void retry_held_back();
+    // The part of that change which waits here is applied: part_gate.
+    void take_part(std::uint64_t number) {
+        history_.parts().let_through(number, [this] { retry_held_back(); });
+    }
     void tend() {
         if (history_.retries()) retry_held_back();
     }

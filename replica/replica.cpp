@@ -3,8 +3,10 @@
 #include "base/idle_thread.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 #include "replica/elector.hpp"
+#include "replica/waited_for.hpp"
 
 #include <algorithm>
 #include <new>
@@ -18,26 +20,16 @@ error why_closed(const std::shared_ptr<driver>& engine) {
     return engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
 }
 
-// Starts something that answers on the loop, once, and waits for the answer. `caller` is this thread. If it
-// did some work meanwhile, `known` says whether that was the answer.
-template <class Outcome, class Start>
-Outcome waited_for(Start start,
-                   const std::shared_ptr<idle_thread>& caller = std::make_shared<idle_thread>(),
-                   const std::function<bool()>& known = {}) {
-    auto outcome = std::make_shared<std::optional<Outcome>>();
-    // The wait ends, too, if whoever should answer is destroyed.
-    std::shared_ptr<void> asked(nullptr, [caller](void*) { caller->end(); });
-    driver::caller_waits() = true;
-    start([outcome, caller, asked = std::move(asked)](Outcome what) {
-        *outcome = std::move(what);
-        caller->end();
-    });
-    driver::caller_waits() = false;
-    while (!caller->wait()) {
-        if (known()) return {};
-    }
-    if (*outcome) return std::move(**outcome);
-    return fail(errc::closed, "the replica's loop ended before it answered");
+// A subscription is ended where it was made.
+error of_the_member() {
+    return {errc::invalid_argument,
+            "this is about the member: subscribe at the replica, not at one of its areas"};
+}
+
+error not_here_yet(const driver& engine) {
+    return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
+                                    engine.options().name +
+                                    "' yet. Try again once it is here: 'weft areas' says when"};
 }
 
 // Tells `done` when the change is acknowledged. `also` is called with the core, under the same lock.
@@ -89,6 +81,27 @@ newest_only(driver& engine, std::function<void(const Event&)> whom,
 
 void commit::when(ack_level level, std::int64_t timeout_ms,
                   std::function<void(result<void>)> done) const {
+    if (!others_) return when_part(level, timeout_ms, std::move(done));
+    struct gathered {
+        std::mutex mutex;
+        std::size_t left = 0;
+        result<void> outcome; // the first failure
+    };
+    auto all = std::make_shared<gathered>();
+    all->left = 1 + others_->size();
+    auto gather = [all, done = std::move(done)](result<void> one) {
+        std::unique_lock hold(all->mutex);
+        if (all->outcome) all->outcome = std::move(one);
+        if (--all->left > 0) return;
+        hold.unlock();
+        done(all->outcome);
+    };
+    when_part(level, timeout_ms, gather);
+    for (const commit& part : *others_) part.when_part(level, timeout_ms, gather);
+}
+
+void commit::when_part(ack_level level, std::int64_t timeout_ms,
+                       std::function<void(result<void>)> done) const {
     auto engine = driver_.lock();
     if (!engine) return done(fail(why_closed(engine)));
     if (engine->calls().waiting() >= limits::waiters_max) {
@@ -105,6 +118,11 @@ result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
     auto engine = driver_.lock();
     if (!engine || engine->closed()) return fail(why_closed(engine));
     if (auto possible = engine->may_wait(); !possible) return possible;
+    if (others_) {
+        engine.reset();
+        return waited_for<result<void>>(
+            [&](auto answer) { when(level, timeout_ms, std::move(answer)); });
+    }
     core::committed change{first_, end_, stamp_};
     bool lent = level.what == ack_level::kind::disk && timeout_ms >= limits::lent_wait_ms_min;
     auto caller = std::make_shared<idle_thread>();
@@ -129,6 +147,7 @@ replica::replica(std::shared_ptr<driver> engine)
 }
 
 replica::~replica() {
+    if (!owns_ && !driver_->left_by_fork()) return;
     if (driver_->left_by_fork()) {
         // Its files, sockets and threads belong to the parent: nothing of it may be destroyed.
         new (std::nothrow) std::shared_ptr<driver>(std::move(driver_));
@@ -147,19 +166,34 @@ replica::~replica() {
     }
 }
 
+result<void> replica::may_write() {
+    if (driver_->inside()) return fail(refuse_inside("a transaction"));
+    if (auto takes = driver_->takes_writes(); !takes) return takes;
+    if (driver_->ties().all->in_use()) {
+        if (auto alone = check_alone(); !alone) return alone;
+    }
+    return driver_->wait_for_room();
+}
+
+// Unless `waited_for`, threads do not share the count of who refers to the driver.
+commit replica::commit_of(dot first, std::uint64_t end, hlc stamp, bool waited_for) const {
+    commit out;
+    if (waited_for) out.driver_ = driver_;
+    if (waited_for && !driver_->area().empty()) out.keeps_ = driver_;
+    out.first_ = first;
+    out.end_ = end;
+    out.stamp_ = stamp;
+    return out;
+}
+
 result<commit> replica::transact_erased(const std::function<result<void>(transaction&)>& change,
                                         bool waited_for) {
-    if (driver_->inside()) return fail(refuse_inside("a transaction"));
-    if (driver_->finishing()) return fail(driver_->why_closed());
-    if (driver_->options().read_only) {
-        return fail(errc::read_only,
-                    "'" + driver_->options().name +
-                        "' takes no local writes (read_only): write at another member");
-    }
-    if (auto room = driver_->wait_for_room(); !room) return fail(room.error());
+    if (auto may = may_write(); !may) return fail(may.error());
+
     left_inside left;
     return driver_->with_core_behind([&](core& c) -> result<commit> {
-        if (driver_->finishing()) return fail(driver_->why_closed());
+        if (auto takes = driver_->takes_writes(); !takes) return fail(takes.error());
+        driver::entering inside(*driver_);
         if (auto begun = c.begin_change(driver_->wall_ms()); !begun) return fail(begun.error());
         struct roll_back {
             core* open;
@@ -176,12 +210,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         if (left.refused) return fail(*left.refused);
         core::committed made = c.end_change(true);
         unless_committed.open = nullptr;
-        commit out;
-        if (waited_for) out.driver_ = driver_;
-        out.first_ = made.first;
-        out.end_ = made.end;
-        out.stamp_ = made.stamp;
-        return out;
+        return commit_of(made.first, made.end, made.stamp, waited_for);
     });
 }
 
@@ -219,9 +248,11 @@ result<void> replica::read(const std::function<void(const state_view&)>& look) c
         look(driver_->unlocked_core().view());
         return {};
     }
+    if (auto alone = check_alone(); !alone) return alone;
     left_inside left;
     return driver_->with_core([&](core& c) -> result<void> {
         if (driver_->closed()) return fail(driver_->why_closed());
+        driver::entering inside(*driver_);
         driver_->leave_in(left);
         look(c.view());
         if (left.refused) return fail(*left.refused);
@@ -231,6 +262,11 @@ result<void> replica::read(const std::function<void(const state_view&)>& look) c
 
 result<void> replica::read_object(std::string_view key,
                                   const std::function<void(const state_view&)>& look) const {
+    const area_ties& ties = driver_->ties();
+    if (ties.all && ties.all->in_use()) {
+        if (ties.awaits) return read_locked(key, look);
+        if (auto alone = check_alone(); !alone) return alone;
+    }
     core& all = driver_->unlocked_core();
     if (auto inside = all.basics.readers.enter(key, [this] { return driver_->inside(); })) {
         look(all.view_inside());
@@ -239,11 +275,31 @@ result<void> replica::read_object(std::string_view key,
     return read(look);
 }
 
+result<void> replica::read_locked(std::string_view key,
+                                  const std::function<void(const state_view&)>& look) const {
+    bool is_missing = false;
+    auto done = read([&](const state_view& now) {
+        is_missing =
+            now.awaits_state && !driver_->area().empty() && now.objects.types_at({&key, 1}).empty();
+        if (!is_missing) look(now);
+    });
+    if (!is_missing) return done;
+    return fail(not_here_yet(*driver_));
+}
+
+// For who reads all objects.
+result<void> replica::check_whole() const {
+    if (!driver_->ties().awaits || driver_->closed()) return {};
+    return fail(not_here_yet(*driver_));
+}
+
 result<void> replica::read(const std::function<void(const keyspace&)>& look) const {
+    if (auto whole = check_whole(); !whole) return whole;
     return read([&](const state_view& now) { look(now.objects); });
 }
 
 result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
+    if (auto whole = check_whole(); !whole) return fail(whole.error());
     std::vector<std::string> out;
     auto done = read([&](const state_view& now) {
         const auto& children = now.objects.root().children();
@@ -273,8 +329,8 @@ result<subscription_id> replica::subscribe(std::function<void(const Event&)> who
         if (driver_->closed()) return fail(driver_->why_closed());
         auto made = begin(c, std::move(pass));
         if (!made) return made;
-        std::erase_if(calls_, [](const auto& one) { return one.second.expired(); });
-        calls_[*made] = calls;
+        std::erase_if(driver_->gates(), [](const auto& one) { return one.second.expired(); });
+        driver_->gates()[*made] = calls;
         return made;
     });
 }
@@ -312,7 +368,15 @@ result<subscription_id> replica::subscribe_conflicts(conflict_callback whom) {
     });
 }
 
+result<subscription_id> replica::on_area(area_callback whom) {
+    if (!driver_->area().empty()) return fail(of_the_member());
+    return subscribe(std::move(whom), [&](core&, area_callback pass) -> result<subscription_id> {
+        return driver_->ties().all->subscribe(std::move(pass));
+    });
+}
+
 result<subscription_id> replica::on_primary_change(primary_callback whom) {
+    if (!driver_->area().empty()) return fail(of_the_member());
     return subscribe(std::move(whom), [&](core&, primary_callback pass) -> result<subscription_id> {
         return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
             *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
@@ -352,10 +416,9 @@ result<audit_page> replica::audit(audit_query asked) {
 void replica::unsubscribe(subscription_id id) {
     if (driver_->left_by_fork()) return;
     auto end = [&](core& c) {
-        c.unsubscribe(id);
-        driver_->election().unsubscribe(static_cast<std::uint64_t>(id));
-        auto found = calls_.find(id);
-        auto calls = found == calls_.end() ? nullptr : found->second.lock();
+        driver_->unsubscribe(c, id);
+        auto found = driver_->gates().find(id);
+        auto calls = found == driver_->gates().end() ? nullptr : found->second.lock();
         if (calls) calls->end();
         return calls;
     };
@@ -383,7 +446,12 @@ result<std::vector<peer_verification>> replica::verify(std::string_view peer) {
 
 void replica::verify(std::string_view peer,
                      std::function<void(result<std::vector<peer_verification>>)> done) {
-    done = driver_->outward(std::move(done));
+    once_linked([peer = std::string(peer), done = driver_->outward(std::move(done))](
+                    replica& linked) { linked.verify_now(peer, done); });
+}
+
+void replica::verify_now(std::string_view peer,
+                         std::function<void(result<std::vector<peer_verification>>)> done) {
     auto asked = driver_->with_open_core([&](core& c) -> result<void> {
         std::optional<peer_id> whom;
         if (!peer.empty()) {
@@ -405,13 +473,15 @@ result<void> replica::claim_rights(const std::vector<std::string>& gone) {
 }
 
 void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
-    done = driver_->outward(std::move(done));
-    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
-        c.links.claims.claim(std::move(gone), driver_->now().after_ms(limits::check_ms_max),
-                             std::move(done));
-        return {};
-    });
-    if (!asked) done(asked);
+    once_linked(
+        [gone = std::move(gone), done = driver_->outward(std::move(done))](replica& linked) {
+            driver& engine = linked.engine();
+            auto asked = engine.with_open_core([&](core& c) -> result<void> {
+                c.links.claims.claim(gone, engine.now().after_ms(limits::check_ms_max), done);
+                return {};
+            });
+            if (!asked) done(asked);
+        });
 }
 
 void replica::snapshot(std::function<void(result<snapshot_info>)> done) {
@@ -432,6 +502,7 @@ result<peer_id> replica::peer_of(std::string_view name_url_or_id) const {
 }
 
 result<void> replica::command(std::string_view peer, bool pause) {
+    if (auto common = member(); common != driver_) return view_of(common)->command(peer, pause);
     auto found = peer_of(peer);
     if (!found) return fail(found.error());
     driver_->post(peer_command{*found, pause});
@@ -443,6 +514,7 @@ result<void> replica::pause_peer(std::string_view peer) { return command(peer, t
 result<void> replica::resume_peer(std::string_view peer) { return command(peer, false); }
 
 result<void> replica::add_peer(const std::string& url) {
+    if (auto common = member(); common != driver_) return view_of(common)->add_peer(url);
     if (driver_->closed()) return fail(driver_->why_closed());
     if (auto good = check_peer(url); !good) return good;
     if (driver_->inside()) {
@@ -458,6 +530,7 @@ result<void> replica::add_peer(const std::string& url) {
 result<void> replica::check_peer(const std::string& url) const { return driver_->check_url(url); }
 
 result<void> replica::remove_peer(std::string_view peer) {
+    if (auto common = member(); common != driver_) return view_of(common)->remove_peer(peer);
     auto found = peer_of(peer);
     if (!found) return fail(found.error());
     driver_->post(given_peer{{}, *found});
@@ -467,6 +540,27 @@ result<void> replica::remove_peer(std::string_view peer) {
 void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                         std::function<void(result<void>)> done) {
     done = driver_->outward(std::move(done));
+    if (driver_->area().empty() && !driver_->closed()) {
+        // Behind the common area come the others.
+        done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
+                done = std::move(done),
+                until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
+            auto engine = weak.lock();
+            if (!common || !engine) return done(common);
+            auto name = engine->with_open_core([&](core& c) -> result<std::string> {
+                return c.links.peers.find(peer).map(
+                    [&](peer_id id) { return c.links.peers[id].name; });
+            });
+            if (!name) return done(fail(name.error()));
+            engine->ties().all->when_peer(*name, what, until, done);
+        };
+    }
+    once_linked([peer = std::string(peer), what, timeout_ms, done = std::move(done)](
+                    replica& linked) { linked.when_peer_now(peer, what, timeout_ms, done); });
+}
+
+void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
+                            std::function<void(result<void>)> done) {
     auto found = peer_of(peer);
     if (!found) return done(fail(found.error()));
     auto asked = driver_->with_open_core([&](core& c) -> result<void> {
@@ -541,6 +635,8 @@ result<replica_status> replica::status() const {
         if (!out->log_held.empty() && out->log_held.back().bytes == 0)
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
         out->writers_waiting = driver_->writers_waiting();
+        if (driver_->area().empty() && driver::entered_area() == nullptr)
+            out->areas = driver_->ties().all->totals();
         out->audit_bytes = driver_->audit_bytes();
         out->backup = driver_->backup();
         out->arriving_bytes = driver_->arriving_bytes();
@@ -549,7 +645,7 @@ result<replica_status> replica::status() const {
     return out;
 }
 
-std::vector<std::string> replica::listening() const { return driver_->listening(); }
+std::vector<std::string> replica::listening() const { return member()->listening(); }
 
 std::uint64_t replica::wall_ms() const { return driver_->wall_ms(); }
 
@@ -563,6 +659,8 @@ replica_id replica::id() const {
 }
 
 result<void> replica::close() {
+    if (auto common = member(); common != driver_) return view_of(common)->close();
+    if (!driver_->area().empty()) return {}; // the member is gone
     if (driver_->left_by_fork()) return fail(driver_->why_closed());
     if (driver_->inside())
         return fail(
@@ -585,6 +683,9 @@ result<void> replica::close() {
 }
 
 void replica::close_then(std::function<void(result<void>)> done) {
+    if (auto common = member(); common != driver_)
+        return view_of(common)->close_then(std::move(done));
+    if (!driver_->area().empty()) return done({}); // the member is gone
     if (driver_->left_by_fork()) return done(fail(driver_->why_closed()));
     driver_->run().post([engine = driver_, done = std::move(done)] {
         engine->finish([calls = &engine->calls(), done](const result<void>& outcome) {

@@ -49,6 +49,9 @@ public:
 
 private:
     friend class replica;
+    void when_part(ack_level level, std::int64_t timeout_ms,
+                   std::function<void(result<void>)> done) const;
+
     std::weak_ptr<driver> driver_;
     dot first_;
     std::uint64_t end_ = 0;
@@ -131,7 +134,8 @@ public:
     // An area of this member, as a replica of its own: docs/areas.md. The empty name is the common area.
     // Calls about objects, changes, conflicts, snapshots, bundles and `verify` are about that area. Calls
     // about members, peers' links, tokens, the primary and `close` are about the member. The result, and each
-    // handle and subscription from it, keeps the area in memory. Not inside a transaction: see `transact`.
+    // handle and subscription from it, keeps the area in memory. The common area's result must not outlive
+    // this replica. Not inside a transaction: see `transact`.
     //
     //   r.area("site:42").map("door").put("state", "open");
     //
@@ -176,6 +180,9 @@ public:
     result<void> read(const std::function<void(const state_view&)>& look) const override;
     result<void> read_object(std::string_view key,
                              const std::function<void(const state_view&)>& look) const override;
+    result<void> read_locked(std::string_view key,
+                             const std::function<void(const state_view&)>& look) const override;
+
     // The whole state as it is now, to be read at leisure while others write.
     [[nodiscard]] result<frozen_state> freeze() const;
     // The keys with that prefix, in order, each once. O(answer).
@@ -391,7 +398,26 @@ public:
     [[nodiscard]] driver& engine() { return *driver_; }
 
 private:
+    friend class area_set;
     friend class scoped_subscription;
+
+    // What `area` gives. It keeps another replica, and its handles use `objects`.
+    replica(const std::shared_ptr<replica>& kept, const access_ref& objects);
+    // A replica whose end closes nothing.
+    [[nodiscard]] static std::shared_ptr<replica> view_of(std::shared_ptr<driver> engine);
+    // The driver of the common area; once that is gone, this one's, which is closed then.
+    [[nodiscard]] std::shared_ptr<driver> member() const;
+    [[nodiscard]] result<void> check_alone() const;
+    [[nodiscard]] result<void> may_write();
+    [[nodiscard]] commit commit_of(dot first, std::uint64_t end, hlc stamp,
+                                   bool waited_for = true) const;
+    // Calls `then` with this area once it is linked with its holders, as far as they can be reached.
+    void once_linked(std::function<void(replica&)> then);
+    void verify_now(std::string_view peer,
+                    std::function<void(result<std::vector<peer_verification>>)> done);
+    void when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
+                       std::function<void(result<void>)> done);
+    [[nodiscard]] result<void> check_whole() const;
     // Unless `waited_for` nobody waits for the commit: threads then do not share the count of who refers to
     // the driver.
     result<commit> transact_erased(const std::function<result<void>(transaction&)>& change,
@@ -415,8 +441,8 @@ private:
     life_mark life_;        // of this object
     life_mark change_life_; // of the transaction that is open
     std::shared_ptr<driver> driver_;
-    // The gate of each subscription, while it may be called. Under the driver's lock.
-    std::map<subscription_id, std::weak_ptr<call_gate>> calls_;
+    std::shared_ptr<replica> kept_;
+    bool owns_ = true; // its end closes the driver
 };
 
 } // namespace weft

@@ -11,7 +11,8 @@ namespace weft {
 scoped_subscription::scoped_subscription(replica& of, subscription_id id)
     : driver_(of.driver_), id_(id) {
     (void)of.driver_->with_open_core([&](core& /*locked*/) -> result<void> {
-        if (auto found = of.calls_.find(id); found != of.calls_.end()) calls_ = found->second;
+        if (auto found = of.driver_->gates().find(id); found != of.driver_->gates().end())
+            calls_ = found->second;
         return {};
     });
 }
@@ -33,8 +34,7 @@ void scoped_subscription::end() {
     bool inside = engine->inside();
     // While the replica is open its loop is there, and can be asked.
     auto on_loop = engine->with_open_core([&](core& c) -> result<bool> {
-        c.unsubscribe(id_);
-        engine->election().unsubscribe(static_cast<std::uint64_t>(id_));
+        engine->unsubscribe(c, id_);
         return engine->run().in_loop_thread();
     });
     if (on_loop && *on_loop) return; // in this call, or in none

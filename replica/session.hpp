@@ -18,6 +18,10 @@ struct session_greeting {
     bool greeted = false;      // our Hello was sent
     version_vector told_floor; // the floor in our Hello
     version_vector our_start;  // what we had applied at the peer's Hello
+    log_index our_end{};       // of our log then
+    // This member takes an area, which must not be seen in pieces: unless another state comes first, it asks
+    // for the peer's state and not for its log.
+    bool gives_whole = false;
     // The Hello of a removed member, until the member has told its own list of removals.
     std::optional<hello_message> held;
     bool told_removals = false;
@@ -74,6 +78,7 @@ struct session_state {
     instant bad_state_until; // the peer is not asked for its state before: the last one was no good
 
     std::optional<snapshot_ref> serving; // our snapshot that the peer fetches
+    std::optional<state_request> asked;  // in an area: waits for a snapshot that is new enough
     std::uint64_t serve_next = 0;
     std::uint64_t serve_until = 0;
     bool serve_reading = false; // a read_state is under way

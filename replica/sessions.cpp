@@ -63,6 +63,7 @@ std::size_t sessions::room(const session& s) const {
     std::size_t share = limits::buffer_share(options_.buffer_bytes_max);
     std::size_t own = std::clamp(share / std::max<std::size_t>(all_.size(), 1),
                                  limits::batch_bytes_target, link_bytes_max);
+    if (!options_.area.empty()) own = limits::batch_bytes_target; // many areas share one link
     std::uint64_t limit = s.flow.acked_bytes + limits::credit_bytes;
     if (s.flow.undrained_bytes >= own || sending_bytes_ >= share || s.flow.sent_bytes >= limit)
         return 0;
@@ -116,6 +117,13 @@ void sessions::count_heard(session_id id, instant when) {
     session* s = find(id);
     if (s == nullptr) return;
     s->last_heard = s->flow.moved = when; // what it confirms may stand behind that frame
+}
+
+void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) {
+    count_heard(id, when);
+    session* s = find(id);
+    if (peer_entry* entry = s == nullptr ? nullptr : entry_of(*s))
+        entry->traffic.bytes_in += frame_bytes;
 }
 
 void sessions::count_drained(session_id id, instant when) {

@@ -66,6 +66,8 @@ public:
     void count_taken(session_id id, std::uint64_t frame_bytes, instant when);
     // A part of a frame arrived: a peer that sends a large one over a slow link is not silent.
     void count_heard(session_id id, instant when);
+    // A frame came that is not for this core.
+    void count_came(session_id id, std::size_t frame_bytes, instant when);
     // The session's link has sent everything. If waits_for_room() then, call core::step with `woken`.
     void count_drained(session_id id, instant when);
     [[nodiscard]] bool waits_for_room() const;

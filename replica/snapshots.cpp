@@ -48,7 +48,10 @@ bool snapshots::grew_since_newest() const {
 // When the next snapshot is due, if nobody asks for one and nothing more is written.
 instant snapshots::next_due() const {
     if (under_way_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
-    bool by_size = options_.snapshot_log_bytes > 0 && bytes_since() >= options_.snapshot_log_bytes;
+    std::uint64_t most = options_.snapshot_log_bytes;
+    if (!options_.area.empty()) // thousands of small areas must not each keep a long log
+        most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
+    bool by_size = most > 0 && bytes_since() >= most;
     return std::max(by_size || replacing_ ? turn_.now : next_, not_before_);
 }
 

@@ -12,14 +12,15 @@ constexpr std::int64_t others_first_ms = 3'000;
 
 } // namespace
 
-state_exchange::state_exchange(turn& turn, const own_ids& ids, const durability& durability,
-                               const history& history, snapshots& snapshots,
-                               state_transfer& transfer, sessions& sessions, interests& interests,
-                               digests& digests, acks& acks, const forks& forks,
-                               old_members& old_members, receiver& receiver)
-    : turn_(turn), ids_(ids), durability_(durability), history_(history), snapshots_(snapshots),
-      transfer_(transfer), sessions_(sessions), interests_(interests), digests_(digests),
-      acks_(acks), forks_(forks), old_members_(old_members), receiver_(receiver) {}
+state_exchange::state_exchange(const replica_options& options, turn& turn, const own_ids& ids,
+                               const durability& durability, const history& history,
+                               snapshots& snapshots, state_transfer& transfer, sessions& sessions,
+                               interests& interests, digests& digests, acks& acks,
+                               const forks& forks, old_members& old_members, receiver& receiver)
+    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
+      snapshots_(snapshots), transfer_(transfer), sessions_(sessions), interests_(interests),
+      digests_(digests), acks_(acks), forks_(forks), old_members_(old_members),
+      receiver_(receiver) {}
 
 // ---- fetching
 
@@ -131,6 +132,13 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     }
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
+    // The reader of an area is to get all that was here when it came. It is answered once a snapshot has
+    // that.
+    s.state.asked.reset();
+    if (!options_.area.empty() && !has_snapshot_for(s)) {
+        s.state.asked = asked;
+        return snapshots_.take_for_peer(false);
+    }
     bool reads_old_only = s.greeting.reads < level_of(newest_image_format);
     bool readable = !kept.empty() && (!reads_old_only || snapshots_.has_old_format(kept.back().at));
     if (!readable) return snapshots_.take_for_peer(reads_old_only); // the peer asks again
@@ -156,7 +164,13 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     s.state.serve_until = std::min(until, ref.size);
 }
 
+bool state_exchange::has_snapshot_for(const session& s) const {
+    const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
+    return !kept.empty() && kept.back().at >= s.greeting.our_end;
+}
+
 void state_exchange::serve(session& s) {
+    if (s.state.asked && has_snapshot_for(s)) on_request(s, state_request(*s.state.asked));
     if (ids_.forked() != replica_id{})
         s.state.serving.reset(); // a state holds the ids after the fork, too
     if (!s.open || !s.state.serving || s.state.serve_reading ||

@@ -21,10 +21,11 @@ namespace weft {
 // fetched, and which peer gets a snapshot of ours.
 class state_exchange {
 public:
-    state_exchange(turn& turn, const own_ids& ids, const durability& durability,
-                   const history& history, snapshots& snapshots, state_transfer& transfer,
-                   sessions& sessions, interests& interests, digests& digests, acks& acks,
-                   const forks& forks, old_members& old_members, receiver& receiver);
+    state_exchange(const replica_options& options, turn& turn, const own_ids& ids,
+                   const durability& durability, const history& history, snapshots& snapshots,
+                   state_transfer& transfer, sessions& sessions, interests& interests,
+                   digests& digests, acks& acks, const forks& forks, old_members& old_members,
+                   receiver& receiver);
 
     // Asks a peer for its state, if no log reaches this replica any more.
     void want_state();
@@ -46,8 +47,10 @@ public:
 private:
     [[nodiscard]] session* state_source();
     [[nodiscard]] bool state_is_needless(replica_id from) const;
+    [[nodiscard]] bool has_snapshot_for(const session& s) const;
     [[nodiscard]] std::optional<error> no_state_for(const session& s) const;
 
+    const replica_options& options_;
     turn& turn_;
     const own_ids& ids_;
     const durability& durability_;

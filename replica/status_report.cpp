@@ -88,6 +88,15 @@ std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
 
 } // namespace
 
+std::uint64_t users_objects(const keyspace& state) {
+    const auto& keys = state.root().children();
+    std::uint64_t out = state.objects();
+    for (auto at = keys.lower_bound(child_ref{reserved_prefix, before_all_types});
+         at != keys.end() && is_reserved(at->key.name()); ++at)
+        out -= at->value.live() ? 1 : 0;
+    return out;
+}
+
 replica_status status_of(const basic_parts& basics, const history_parts& data,
                          const link_parts& links, instant now) {
     replica_status out;
@@ -97,11 +106,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.cluster = basics.options.cluster;
     out.region = basics.options.region;
     out.sync = basics.options.sync;
-    const auto& keys = data.history.objects().root().children();
-    out.objects = data.history.objects().objects();
-    for (auto at = keys.lower_bound(child_ref{reserved_prefix, before_all_types});
-         at != keys.end() && is_reserved(at->key.name()); ++at)
-        out.objects -= at->value.live() ? 1 : 0;
+    out.area = basics.options.area;
+    out.objects = users_objects(data.history.objects());
     out.vector = data.history.applied();
     out.durable = data.durability.durable();
     out.digest = data.history.objects().digest();
@@ -155,6 +161,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         // Merged into a configured entry, or an address to join by that is not needed now.
         if (p.name.empty() && !p.configured && !(p.joins && p.dialing.dials)) continue;
         if (p.listed && !p.plan.should_link && !p.session) continue; // linked through others
+        if (!out.area.empty() && !p.session && !p.blocked)
+            continue; // a channel is there only when needed
         out.peers.push_back(status_of(p, data, links, now));
     }
     return out;

@@ -24,6 +24,11 @@ public:
                                      const std::function<void(const state_view&)>& look) const {
         return read(look);
     }
+    // The same for a `look` that must run alone, such as one at a text or list.
+    virtual result<void> read_locked(std::string_view /*key*/,
+                                     const std::function<void(const state_view&)>& look) const {
+        return read(look);
+    }
 };
 
 // For handles inside of `look` of store_access::read_object: they read that state.

@@ -6,13 +6,28 @@ namespace weft {
 
 transaction::transaction(core& decisions) : object_scope(*this, {}), core_(decisions) {}
 
-transaction::transaction(core& decisions, life_mark& life)
-    : object_scope(*this, {}), core_(decisions), life_(&life) {
+transaction::transaction(core& decisions, life_mark& life, joint_transaction* part_of)
+    : object_scope(*this, {}), core_(decisions), life_(&life), part_of_(part_of) {
     access_ = access_ref(*this, life);
 }
 
 transaction::~transaction() {
     if (life_ != nullptr) life_->renew();
+}
+
+// For a name that is none of the parts this gives itself, which has failed then and writes nothing.
+transaction& transaction::area(std::string_view name) {
+    if (name == core_.basics.options.area) return *this;
+    if (part_of_ != nullptr) {
+        if (auto found = part_of_->parts.find(name); found != part_of_->parts.end())
+            return *found->second;
+    }
+    if (failure_) return *this;
+    failure_ = error{errc::invalid_argument,
+                     "area '" + std::string(name) +
+                         "' is not one of this transaction: name it first, as in r.transact({\"" +
+                         std::string(name) + "\"}, ...)"};
+    return *this;
 }
 
 void transaction::abort(std::string why) {

@@ -2,11 +2,18 @@
 #include "base/result.hpp"
 #include "replica/sequence_handles.hpp" // IWYU pragma: export
 
+#include <map>
 #include <optional>
 
 namespace weft {
 
 class core;
+class transaction;
+
+// The parts of one transaction in several areas.
+struct joint_transaction {
+    std::map<std::string, transaction*, std::less<>> parts; // by area
+};
 
 // One atomic change in the making, across any number of objects. Reads see its own writes and one stable
 // state. The first write that is refused fails the whole transaction, also if its result is ignored.
@@ -15,7 +22,7 @@ class transaction final : public object_scope, private store_access {
 public:
     transaction(core& decisions);
     // Handles are told when it ends: `life` is of one transaction at a time.
-    transaction(core& decisions, life_mark& life);
+    transaction(core& decisions, life_mark& life, joint_transaction* part_of = nullptr);
     ~transaction() override;
     transaction(const transaction&) = delete;
     transaction& operator=(const transaction&) = delete;
@@ -48,6 +55,7 @@ private:
 
     core& core_;
     life_mark* life_ = nullptr;
+    joint_transaction* part_of_ = nullptr;
     std::optional<error> failure_;
 };
 

@@ -194,7 +194,7 @@ untyped_handle untyped_handle::as(std::optional<type_id> type) const {
 result<void>
 untyped_handle::look(const std::function<void(const state_view&, path_names)>& see) const {
     object_path::parts path(path_);
-    return access_->read([&](const state_view& now) { see(now, path); });
+    return access_->read_locked(path_.key(), [&](const state_view& now) { see(now, path); });
 }
 
 std::string untyped_handle::place() const { return shown(object_path::parts(path_)); }
@@ -202,7 +202,8 @@ std::string untyped_handle::place() const { return shown(object_path::parts(path
 result<std::vector<type_id>> untyped_handle::types() const {
     std::vector<type_id> out;
     object_path::parts path(path_);
-    auto looked = access_->read([&](const state_view& now) { out = now.objects.types_at(path); });
+    auto looked = access_->read_locked(
+        path_.key(), [&](const state_view& now) { out = now.objects.types_at(path); });
     if (!looked) return fail(looked.error());
     if (asked_) std::erase_if(out, [&](type_id t) { return t != *asked_; });
     return out;
@@ -307,7 +308,7 @@ result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
 result<untyped_handle> untyped_handle::object_at(std::uint64_t at) const {
     object_path::parts path(path_);
     result<std::string> name = fail(errc::wrong_type, place() + " is no list");
-    auto looked = access_->read([&](const state_view& now) {
+    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
         const auto* there = now.objects.find(path, {type_kind::list});
         if (there != nullptr) name = object_in(there->as<sequence_store>().items(), at);
     });

@@ -11,18 +11,21 @@ namespace {
 constexpr std::int64_t doubt_ms = 1'000;
 static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_ms_max);
 
-instant doubted_from(const session& s) {
+} // namespace
+
+watchdog::watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
+                   interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
+                   const state_exchange& exchange)
+    : options_(options), turn_(turn), history_(history), sessions_(sessions), interests_(interests),
+      hangups_(hangups), lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
+
+// A channel of an area may be silent, and its Hello may wait behind frames of other areas. The member's link
+// is watched.
+instant watchdog::doubted_from(const session& s) const {
+    if (!options_.area.empty()) return instant::never();
     return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
                   : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
 }
-
-} // namespace
-
-watchdog::watchdog(turn& turn, history& history, sessions& sessions, interests& interests,
-                   hangups& hangups, lags& lags, heartbeats& heartbeats,
-                   const state_exchange& exchange)
-    : turn_(turn), history_(history), sessions_(sessions), interests_(interests), hangups_(hangups),
-      lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
 
 // Why a session has to end: no Hello came, or nothing at all for too long. A process that stood still, or has
 // much to do, may find a peer silent only because it has not read yet what came. So there are two looks, with

@@ -16,15 +16,18 @@ namespace weft {
 // Gives heartbeats, lags and repairs their turns on each link.
 class watchdog {
 public:
-    watchdog(turn& turn, history& history, sessions& sessions, interests& interests,
-             hangups& hangups, lags& lags, heartbeats& heartbeats, const state_exchange& exchange);
+    watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
+             interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
+             const state_exchange& exchange);
 
     void tend();
     [[nodiscard]] instant due() const;
 
 private:
+    [[nodiscard]] instant doubted_from(const session& s) const;
     [[nodiscard]] std::optional<error> why_lost(session& s) const;
 
+    const replica_options& options_;
     turn& turn_;
     history& history_;
     sessions& sessions_;

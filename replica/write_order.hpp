@@ -39,6 +39,11 @@ public:
     write_order(run_log& log, identity_store& identities, loop& run, time_source& time)
         : log_(log), identities_(identities), run_(run), time_(time) {}
 
+    // One that is never started.
+    struct idle {};
+    write_order(const write_order& like, idle /*tag*/)
+        : write_order(like.log_, like.identities_, like.run_, like.time_) {}
+
     void start(listener whom);
     // There was no space to store the identity: nothing may be written before it.
     void start_full(const replica_identity& who);

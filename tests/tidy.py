@@ -59,6 +59,7 @@ PART_HEADERS = {"replica_options": "replica/options.hpp", "random_generator": "b
 ENGINE = ["replica", "election"]
 MEMBERS_MAX = 30
 MORE_MEMBERS = {
+    "replica_options": "what applications choose: its fields are released, and it decides nothing",
     "replica_status": "a report that applications read: its fields are released, and it decides nothing",
 }
 

@@ -1,0 +1,139 @@
+#include "recovery/open_area.hpp"
+
+#include "recovery/archive/revert.hpp"
+#include "recovery/disk/volume.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view all_areas = "*";
+// In the member's own directory of the volume. It is empty, and says that the member is partial.
+constexpr std::string_view partial_name = "partial.weft";
+
+// An area's log is dropped by segments, and is kept for members that are away. A member has many areas.
+constexpr std::uint64_t area_segment_bytes = 128U << 10U;
+constexpr std::uint64_t area_log_bytes_max = 64U << 20U;
+
+// The doors that an area has of its own.
+class area_doors final : public time_source, public event_sink {
+public:
+    area_doors(const env& member, area_opening& how)
+        : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
+          clock_behind_ms_(*how.clock_behind_ms) {}
+
+    instant now() override { return time_.now(); }
+    // Only the common area compares its clock with those of other members.
+    std::uint64_t wall_ms() override { return time_.wall_ms() + clock_behind_ms_; }
+
+    // Areas open, link and take snapshots all the time: that is not worth telling.
+    void on(const log_event& event) override {
+        constexpr std::array routine = {"session.", "identity.", "snapshot.", "state.",
+                                        "transfer."};
+        auto begins = [&](std::string_view with) { return event.what.starts_with(with); };
+        bool is_routine =
+            event.level <= severity::info && std::any_of(routine.begin(), routine.end(), begins);
+        if (is_routine || event.what == "disk.space") return; // the area_set tells of the disk once
+        events_.on({event.level, event.what, "area '" + name_ + "': " + event.text});
+    }
+
+    std::unique_ptr<disk> files;
+
+private:
+    time_source& time_;
+    event_sink& events_;
+    std::string name_;
+    const std::atomic<std::uint64_t>& clock_behind_ms_;
+};
+
+// What all areas have of the member's options. The member's core links and votes.
+replica_options options_of_areas(replica_options options) {
+    options.listen = options.peers = options.join = {};
+    options.advertise.clear();
+    options.tls = {};
+    options.rejoin = false;
+    options.backups = {};
+    options.snapshot_interval_ms = 0;
+    options.log_segment_bytes = std::min(options.log_segment_bytes, area_segment_bytes);
+    options.log_bytes_max = std::min(options.log_bytes_max, area_log_bytes_max);
+    if (options.is_partial()) options.hold = {""};
+    return options;
+}
+
+result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_options options,
+                                          area_opening how) {
+    options.area = how.name;
+    options.cluster = cluster_of_area(options.cluster, how.name);
+    auto doors = std::make_shared<area_doors>(member.doors, how);
+    how.ties->doors = doors;
+    auto stop_member = [weak = how.ties->member](const error& why) {
+        if (auto common = weak.lock()) common->fatal(why);
+    };
+    replica_home home{{*doors, member.doors.random, *doors->files, member.doors.run, *doors},
+                      member.transports,
+                      stop_member,
+                      member.archive};
+    auto engine = open_engine(std::move(home), std::move(options),
+                              {std::move(how.ties), how.expects_state, how.copied, how.cut});
+    if (engine) resume_revert(*engine);
+    return engine;
+}
+
+// Decides whether the member is partial, and has the directory remember it.
+result<void> settle_hold(area_store& store, replica_options& options, const std::string& place) {
+    auto own = store.directory("");
+    bool was_partial = own->open(partial_name).has_value();
+    if (options.hold == std::vector<std::string>{std::string(all_areas)}) {
+        options.hold.clear();
+        return was_partial ? own->remove(partial_name) : result<void>();
+    }
+    if (was_partial) options.hold.emplace_back();
+    if (was_partial || !options.is_partial()) return {};
+    for (const std::string& name : store.names()) {
+        if (name.empty() ||
+            std::find(options.hold.begin(), options.hold.end(), name) != options.hold.end())
+            continue;
+        return fail(
+            errc::invalid_argument,
+            place + " is the directory of a full member, and holds area '" + name +
+                "', which --hold does not name. Others may rely on it: start it without --hold, or "
+                "start the partial member in an empty directory");
+    }
+    return write_whole(*own, partial_name, {});
+}
+
+} // namespace
+
+result<void> check_hold(const replica_options& options) {
+    if (!options.area.empty())
+        return fail(errc::invalid_argument,
+                    "replica_options::area is weft's own: name areas in `hold`");
+    if (options.hold.size() == 1 && options.hold.front() == all_areas) return {};
+    for (const std::string& name : options.hold) {
+        auto good = name.empty() ? result<void>() : check_area_name(name);
+        if (!good) return fail(good.error().code, "hold '" + name + "': " + good.error().detail);
+    }
+    return {};
+}
+
+result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_options& options,
+                                             const version_vector& common, bool copied) {
+    env doors = home.doors;
+    auto store =
+        open_volume(doors, {.cluster = options.cluster, .common = common, .copied = copied});
+    if (!store) return fail(store.error());
+    if (auto settled = settle_hold(**store, options, doors.files.place()); !settled) {
+        (*store)->abandon();
+        return fail(settled.error());
+    }
+    return std::make_shared<area_set>(
+        std::move(*store), [home, of_areas = options_of_areas(options)](area_opening how) {
+            return open_area(home, of_areas, std::move(how));
+        });
+}
+
+} // namespace weft

@@ -1,0 +1,39 @@
+#pragma once
+#include "recovery/open_replica.hpp"
+#include "replica/areas/area_ties.hpp"
+
+#include <memory>
+
+// How the engines of a member's areas are opened. Each opens as a replica does, in its directory of the
+// volume.
+namespace weft {
+
+class area_set;
+class driver;
+
+// What an engine is told beside its options.
+struct engine_place {
+    std::unique_ptr<area_ties> ties = std::make_unique<area_ties>();
+    // Of another area than the common one, as in area_opening.
+    bool expects_state = false;
+    bool copied = false;
+    bool cut = false;
+};
+
+// Replays the directory of one area, the common one too, and starts its driver. In open_replica.cpp.
+[[nodiscard]] result<std::shared_ptr<driver>>
+open_engine(replica_home home, replica_options options, engine_place place);
+
+// invalid_argument if `hold` names no areas, or does not fit the other options.
+[[nodiscard]] result<void> check_hold(const replica_options& options);
+
+// Opens the volume of a member. The directory remembers that its member is partial, so `options.hold` may
+// change: afterwards it is empty only for a full member. `common` and `copied` are as in volume_options.
+//
+//   invalid_argument   a full member has areas that `hold` does not name
+[[nodiscard]] result<std::shared_ptr<area_set>> open_areas(const replica_home& home,
+                                                           replica_options& options,
+                                                           const version_vector& common,
+                                                           bool copied);
+
+} // namespace weft

@@ -1,0 +1,72 @@
+#pragma once
+#include "replica/interests.hpp"
+#include "replica/local_changes.hpp"
+#include "replica/sessions.hpp"
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What the core of an area is told of the cluster. The core of the common area knows all of it.
+struct member_circle {
+    std::set<std::string>
+        full; // the members that hold all areas; a URL for a peer that never answered
+    std::set<std::string> gone;              // removed for good
+    std::set<std::string> near;              // that this member should be linked with
+    std::map<std::string, std::string> ways; // as in interests::follow, and so is `takes_all`
+    bool takes_all = false;
+    bool complete_mesh = true;
+    bool knows_members = true;
+
+    bool operator==(const member_circle&) const = default;
+};
+
+// In the core of an area this part stands in for `enlisting` and `neighbours`. It owns who holds the area,
+// and decides when the area's first state is here.
+//
+// The holders are the full members, and the partial ones that name themselves under a reserved key of the
+// area. So only those who hold an area learn who else does.
+class area_holders {
+public:
+    area_holders(const replica_options& options, turn& turn, durability& durability,
+                 history& history, first_state& first_state, local_changes& changes,
+                 membership& membership, peers& peers, sessions& sessions, interests& interests);
+
+    // `expected`: a peer may have something of the area, so a first state is worth waiting for.
+    void tell(std::shared_ptr<const member_circle> circle, bool expected);
+    // While this member gives the area up, it does not name itself as a holder.
+    void leave(bool leaves);
+
+    void tend();
+    void look_for_first_state();
+    [[nodiscard]] instant due() const;
+
+    [[nodiscard]] const std::vector<std::string>& partial() const { return partial_; } // by name
+
+private:
+    void read_partial();
+    void name_self();
+    void count_holders();
+
+    const replica_options& options_;
+    turn& turn_;
+    durability& durability_;
+    history& history_;
+    first_state& first_state_;
+    local_changes& changes_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    interests& interests_;
+
+    std::shared_ptr<const member_circle> circle_; // null until `tell`
+    std::vector<std::string> partial_;
+    bool expected_ = true;
+    bool leaves_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,195 @@
+#include "replica/areas/area_channels.hpp"
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+
+#include <vector>
+
+namespace weft {
+namespace {
+
+// Before this side has said Hello, a peer has little to say.
+constexpr std::size_t early_frames_max = 16;
+
+} // namespace
+
+struct area_channels::channel {
+    session_id over{};
+    std::string area;
+    std::string url;
+    std::optional<link_handlers> handlers; // from `start` until the channel closes
+    std::deque<bytes> early;               // frames that came before `start`, and those behind them
+    std::optional<channel_close> closed;   // what this side said
+    std::optional<error> lost;             // why it ended, if the core was not the one to close it
+    std::size_t queued_bytes = 0;
+    std::uint64_t taken_bytes = 0;
+
+    // The core may close the channel from inside a handler, so each call has its own copy.
+    void deliver() {
+        while (handlers && !early.empty()) {
+            auto on_frame = handlers->on_frame;
+            bytes body = std::move(early.front());
+            early.pop_front();
+            on_frame(std::move(body));
+        }
+        if (handlers && lost) std::exchange(handlers, std::nullopt)->on_closed(*lost);
+    }
+};
+
+class area_channels::channel_link final : public link {
+public:
+    channel_link(std::weak_ptr<area_channels> all, std::shared_ptr<channel> of)
+        : all_(std::move(all)), of_(std::move(of)) {}
+    ~channel_link() override { channel_link::close(); }
+    channel_link(const channel_link&) = delete;
+    channel_link& operator=(const channel_link&) = delete;
+
+    void start(link_handlers handlers) override {
+        of_->handlers = std::move(handlers);
+        if (auto all = all_.lock()) all->run_.post([of = of_] { of->deliver(); });
+    }
+    void send(bytes body) override {
+        auto all = all_.lock();
+        if (all && !of_->closed && !of_->lost)
+            all->queue(of_->over, channel_data{of_->area, std::move(body)}, of_);
+    }
+    std::size_t queued_bytes() const override { return of_->queued_bytes; }
+    std::uint64_t taken_bytes() const override { return of_->taken_bytes; }
+    void close() override {
+        of_->handlers.reset();
+        auto all = all_.lock();
+        if (all && !of_->lost) all->close(*of_);
+    }
+    void close_with(bytes last) override {
+        send(std::move(last));
+        close();
+    }
+    std::string peer() const override { return of_->url; }
+
+private:
+    std::weak_ptr<area_channels> all_;
+    std::shared_ptr<channel> of_;
+};
+
+void area_channels::add_link(session_id id, std::string url) { links_[id].url = std::move(url); }
+
+void area_channels::remove_link(session_id id) {
+    auto gone = links_.extract(id);
+    if (gone.empty()) return;
+    for (const auto& [area, one] : gone.mapped().channels)
+        one->lost = error{errc::link_lost, "the link of the two members ended"};
+    for (const auto& [area, one] : gone.mapped().channels) one->deliver();
+}
+
+std::shared_ptr<area_channels::channel> area_channels::find(session_id id,
+                                                            const std::string& area) const {
+    auto over = links_.find(id);
+    if (over == links_.end()) return nullptr;
+    auto found = over->second.channels.find(area);
+    return found == over->second.channels.end() ? nullptr : found->second;
+}
+
+bool area_channels::has(session_id id, const std::string& area) const {
+    return find(id, area) != nullptr;
+}
+
+std::unique_ptr<link> area_channels::open(session_id id, const area_standing& of) {
+    member_link& over = links_.at(id);
+    auto fresh = std::make_shared<channel>();
+    fresh->over = id;
+    fresh->area = of.area;
+    fresh->url = over.url;
+    bool is_new = over.channels.emplace(of.area, fresh).second;
+    WEFT_CHECK(is_new);
+    queue(id, channel_open{of}, nullptr);
+    return std::make_unique<channel_link>(weak_from_this(), std::move(fresh));
+}
+
+void area_channels::close(channel& which) {
+    if (which.closed) return;
+    which.closed = listener_.closing(which.area);
+    queue(which.over, *which.closed, nullptr);
+}
+
+// ---- frames that come
+
+void area_channels::take(session_id id, const channel_open& said) {
+    if (!links_.contains(id) || has(id, said.of.area)) return;
+    listener_.asked(id, said.of);
+    if (!links_.contains(id) || has(id, said.of.area)) return;
+    auto refused = std::make_shared<channel>();
+    refused->over = id;
+    refused->area = said.of.area;
+    links_.at(id).channels.emplace(said.of.area, refused);
+    close(*refused);
+}
+
+void area_channels::take(session_id id, channel_data said) {
+    auto to = find(id, said.area);
+    if (!to || to->closed) return;
+    to->early.push_back(std::move(said.body));
+    if (!to->handlers && to->early.size() > early_frames_max) {
+        close(*to);
+        to->lost = error{errc::bad_message, "the peer said too much before Hello"};
+    }
+    to->deliver();
+}
+
+void area_channels::take(session_id id, const channel_close& said) {
+    auto ends = find(id, said.of.area);
+    if (!ends) return;
+    close(*ends);
+    links_.at(id).channels.erase(said.of.area);
+    ends->lost =
+        error{errc::closed, said.idle ? "the area is idle" : "the peer closed the channel"};
+    ends->deliver();
+    listener_.ended(id, *ends->closed, said);
+}
+
+// ---- frames that go
+
+void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr<channel> of) {
+    auto over = links_.find(id);
+    if (over == links_.end()) return;
+    std::size_t counted = 0;
+    if (of) counted = std::get<channel_data>(what).body.size() + limits::frame_header_bytes;
+    if (of) of->queued_bytes += counted;
+    over->second.waiting.push_back({encode_area_frame(what), std::move(of), counted});
+    if (std::exchange(pump_posted_, true)) return;
+    run_.post([weak = weak_from_this()] {
+        if (auto self = weak.lock()) self->pump();
+    });
+}
+
+void area_channels::pump() {
+    auto keep = shared_from_this();
+    pump_posted_ = false;
+    std::vector<session_id> busy;
+    for (const auto& [id, over] : links_) {
+        if (!over.waiting.empty()) busy.push_back(id);
+    }
+    for (session_id id : busy) pump(id);
+}
+
+// Sending may end the link, and a core that is told may send more. So the link is looked up for each frame.
+void area_channels::pump(session_id id) {
+    std::vector<std::shared_ptr<channel>> drained;
+    for (auto over = links_.find(id); over != links_.end() && !over->second.waiting.empty() &&
+                                      listener_.queued_bytes(id) < 2 * limits::batch_bytes_target;
+         over = links_.find(id)) {
+        waiting_frame next = std::move(over->second.waiting.front());
+        over->second.waiting.pop_front();
+        listener_.send(id, std::move(next.content));
+        if (!next.of) continue;
+        next.of->queued_bytes -= next.counted_bytes;
+        next.of->taken_bytes += next.counted_bytes;
+        if (next.of->queued_bytes == 0) drained.push_back(std::move(next.of));
+    }
+    for (const auto& one : drained) {
+        if (!one->handlers || !one->handlers->on_drained) continue;
+        auto on_drained = one->handlers->on_drained;
+        on_drained();
+    }
+}
+
+} // namespace weft

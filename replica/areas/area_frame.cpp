@@ -1,0 +1,98 @@
+#include "replica/areas/area_frame.hpp"
+
+#include "base/limits.hpp"
+#include "replica/area_status.hpp"
+
+namespace weft {
+namespace {
+
+void write_fields(byte_writer&, std::monostate) {}
+void write_fields(byte_writer& out, const area_standing& what) {
+    out.text(what.area);
+    out.u64(what.hash);
+}
+void write_fields(byte_writer& out, const channel_open& what) { write_fields(out, what.of); }
+void write_fields(byte_writer& out, const channel_data& what) {
+    out.reserve(2 + what.area.size() + what.body.size());
+    out.text(what.area);
+    out.raw(what.body);
+}
+void write_fields(byte_writer& out, const channel_close& what) {
+    write_fields(out, what.of);
+    out.u8(what.idle ? 1 : 0);
+}
+void write_fields(byte_writer& out, const area_offer& what) {
+    out.u8(what.last ? 1 : 0);
+    out.varint(what.areas.size());
+    for (const area_standing& one : what.areas) write_fields(out, one);
+}
+void write_fields(byte_writer& out, const area_withdrawal& what) { out.text(what.area); }
+void write_fields(byte_writer& out, const change_parts& what) {
+    out.u64(what.number);
+    out.varint(what.parts.size());
+    for (const part_place& one : what.parts) {
+        out.text(one.area);
+        out.u64(static_cast<std::uint64_t>(one.last.replica));
+        out.varint(one.last.counter);
+    }
+}
+
+std::string read_area_name(byte_reader& in, bool may_be_common = false) {
+    std::string_view name = in.text(limits::name_bytes_max);
+    if (!(name.empty() && may_be_common) && !check_area_name(name)) in.reject("no name of an area");
+    return std::string(name);
+}
+
+area_standing read_standing(byte_reader& in) { return {read_area_name(in), in.u64()}; }
+
+area_offer read_offer(byte_reader& in) {
+    area_offer out;
+    out.last = in.u8() != 0;
+    std::size_t count = in.count(10);
+    if (count > offered_areas_max) in.reject("too many areas in one offer");
+    for (; count > 0 && in.good(); --count) out.areas.push_back(read_standing(in));
+    return out;
+}
+
+change_parts read_change_parts(byte_reader& in) {
+    change_parts out;
+    out.number = in.u64();
+    std::size_t count = in.count(10);
+    if (count > limits::change_areas_max) in.reject("a change of too many parts");
+    for (; count > 0 && in.good(); --count)
+        out.parts.push_back({read_area_name(in, true), {replica_id{in.u64()}, in.varint()}});
+    return out;
+}
+
+} // namespace
+
+// The first byte is the frame's place in area_frame.
+bytes encode_area_frame(const area_frame& what) {
+    byte_writer out;
+    out.u8(static_cast<std::uint8_t>(what.index()));
+    std::visit([&](const auto& fields) { write_fields(out, fields); }, what);
+    return out.take();
+}
+
+result<area_frame> decode_area_frame(byte_view content) {
+    byte_reader in(content);
+    area_frame out;
+    switch (in.u8()) {
+        case 1: out = channel_open{read_standing(in)}; break;
+        case 2: {
+            std::string area = read_area_name(in);
+            byte_view body = in.raw(in.left());
+            out = channel_data{std::move(area), bytes(body.begin(), body.end())};
+            break;
+        }
+        case 3: out = channel_close{read_standing(in), in.u8() != 0}; break;
+        case 4: out = read_offer(in); break;
+        case 5: out = area_withdrawal{read_area_name(in)}; break;
+        case 6: out = read_change_parts(in); break;
+        default: break;
+    }
+    if (!in.good()) return fail(errc::bad_message, "a frame about an area: " + in.problem());
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,75 @@
+#pragma once
+#include "base/bytes.hpp"
+#include "base/codec.hpp"
+#include "clock/dot.hpp"
+
+#include <string>
+#include <variant>
+#include <vector>
+
+// What two members say about areas, inside of their link: docs/protocol.md, "Areas". A frame that names an
+// area goes only to a member that holds the area.
+namespace weft {
+
+// How far a member has come in an area. Two members with equal hashes have nothing to tell each other.
+struct area_standing {
+    std::string area;
+    std::uint64_t hash = 0; // of version vector and digest; 0: the area is empty
+
+    bool operator==(const area_standing&) const = default;
+};
+
+// Where one part of a change in several areas is.
+struct part_place {
+    std::string area; // empty: the common one
+    dot last;         // the part's last operation
+
+    bool operator==(const part_place&) const = default;
+};
+
+// A channel is the link of two cores of one area. Each side opens it once and closes it once.
+struct channel_open {
+    area_standing of;
+    bool operator==(const channel_open&) const = default;
+};
+struct channel_data {
+    std::string area;
+    bytes body; // a frame of the channel
+    bool operator==(const channel_data&) const = default;
+};
+struct channel_close {
+    area_standing of;
+    bool idle = false; // nothing went wrong: the area leaves the sender's memory
+    bool operator==(const channel_close&) const = default;
+};
+
+// The sender holds these areas.
+struct area_offer {
+    std::vector<area_standing> areas;
+    bool last = false; // a partial member has named all that it holds
+    bool operator==(const area_offer&) const = default;
+};
+// The sender holds the area no more.
+struct area_withdrawal {
+    std::string area;
+    bool operator==(const area_withdrawal&) const = default;
+};
+
+// Comes with each run that is a part of that change: the parts that the sender knows of and the reader holds.
+struct change_parts {
+    std::uint64_t number = 0;
+    std::vector<part_place> parts;
+    bool operator==(const change_parts&) const = default;
+};
+
+// std::monostate is a frame of a later release. It is passed over, and never sent.
+using area_frame = std::variant<std::monostate, channel_open, channel_data, channel_close,
+                                area_offer, area_withdrawal, change_parts>;
+
+inline constexpr std::size_t offered_areas_max = 1'000; // in one frame
+
+[[nodiscard]] bytes encode_area_frame(const area_frame& what);
+// bad_message for what is cut short or names no area. Bytes behind the known fields are passed over.
+[[nodiscard]] result<area_frame> decode_area_frame(byte_view content);
+
+} // namespace weft

@@ -1,0 +1,417 @@
+// How an area_set finds out which channels are needed, and opens them.
+#include "base/format_level.hpp"
+#include "base/limits.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+#include "replica/replica.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t channels_at_once = 16; // that one turn of the loop opens
+constexpr std::int64_t linking_ms_max = 3'000;
+
+// Of an area that was not closed cleanly and cannot be opened. It is no hash of an area.
+constexpr std::uint64_t unknown_hash = 1;
+
+bool says_full(const session& s) {
+    return (s.greeting.features & feature_areas) != 0 && (s.greeting.features & feature_full) != 0;
+}
+
+// A peer that never answered may be a full member, so acknowledgements count it.
+member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
+    member_circle out;
+    const catalogue& list = c.links.membership.listed();
+    std::vector<std::string> older = c.basics.formats.unable_to_read(areas_level);
+    for (const listed_member& one : list.members) {
+        auto said = is_full.find(one.what.name);
+        bool is_older = std::binary_search(older.begin(), older.end(), one.what.name);
+        if (said == is_full.end() ? !one.what.partial && !is_older : said->second)
+            out.full.insert(one.what.name);
+    }
+    for (const peer_entry& p : c.links.peers) {
+        auto said = is_full.find(p.name);
+        bool counts = !p.counted_as.empty() && !p.listed;
+        if (counts && (said == is_full.end() || said->second)) out.full.insert(p.shown_name());
+        if (p.plan.should_link || p.session) out.near.insert(p.shown_name());
+    }
+    out.full.erase(c.name());
+    if (!c.basics.options.is_partial()) out.full.insert(c.name());
+    for (const removal& one : list.removals) {
+        if (list.is_gone(one.member)) out.gone.insert(one.member);
+    }
+    out.ways = c.links.interests.ways();
+    out.takes_all = c.links.interests.takes_all();
+    out.complete_mesh = c.links.membership.complete_mesh();
+    out.knows_members = c.links.membership.knows_members();
+    return out;
+}
+
+} // namespace
+
+area_channels::listener area_set::channel_listener() {
+    return {
+        .send =
+            [this](session_id to, bytes content) {
+                member_->send(to, area_message{shared_bytes(std::move(content))});
+            },
+        .queued_bytes =
+            [this](session_id to) {
+                return member_ == nullptr ? SIZE_MAX : member_->queued_bytes(to);
+            },
+        .asked = [this](session_id from, const area_standing& theirs) { on_asked(from, theirs); },
+        .closing =
+            [this](const std::string& name) {
+                held_area* area = find(name);
+                bool idle = area != nullptr && area->open && area->open->closing;
+                // An open area's hash is not known here: its core may be in a step.
+                return channel_close{{name, idle ? area->summary.hash : unknown_hash}, idle};
+            },
+        .ended = [this](session_id over, const channel_close& ours,
+                        const channel_close& theirs) { on_ended(over, ours, theirs); }};
+}
+
+// ---- the member's links
+
+void area_set::follow_member() {
+    followed_.is_stale = false;
+    struct open_link {
+        std::string name;
+        std::string url;
+        bool full = false;
+    };
+    std::map<session_id, open_link> links;
+    auto circle = std::make_shared<member_circle>();
+    member_->with_core([&](core& c) {
+        for (const auto& [id, s] : c.links.sessions) {
+            if (!s.open) continue;
+            followed_.is_full[s.name] = says_full(s);
+            if ((s.greeting.features & feature_areas) != 0)
+                links[id] = {s.name, s.url, says_full(s)};
+        }
+        std::erase_if(followed_.is_full,
+                      [&](const auto& e) { return !c.links.peers.named(e.first); });
+        followed_.last = glance_at(c);
+        *circle = circle_of(c, followed_.is_full);
+    });
+
+    std::vector<session_id> gone;
+    for (const auto& [id, peer] : offers_.links()) {
+        if (!links.contains(id)) gone.push_back(id);
+    }
+    auto channels = channels_;
+    for (session_id id : gone) {
+        offers_.remove_link(id);
+        untold_parts_.erase(id);
+        channels->remove_link(id);
+    }
+    if (member_ == nullptr) return;
+    std::vector<held_area*> all;
+    for (auto& [id, one] : links) {
+        if (offers_.find(id) != nullptr) continue;
+        if (all.empty()) {
+            for (auto& [name, area] : held_) all.push_back(&area);
+        }
+        channels->add_link(id, std::move(one.url));
+        offers_.add_link(id, std::move(one.name), one.full);
+        for (const std::string& name : open_) find(name)->open->linked = false;
+        offer(id, all, true);
+    }
+
+    bool awaited = std::exchange(followed_.told_awaits, followed_.last.awaits);
+    if (*circle == *circle_ && awaited == followed_.last.awaits) return;
+    std::unique_lock hold(mutex_);
+    circle_ = std::move(circle);
+    hold.unlock();
+    for (const std::string& name : std::set(open_)) {
+        if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
+    }
+}
+
+void area_set::tell_circle(held_area& area) {
+    std::shared_ptr<driver> engine = area.open->engine;
+    engine->with_core([&](core& c) { c.links.area_holders.tell(circle_, expects_state(area)); });
+    engine->happened(woken{});
+}
+
+void area_set::on_drained() {
+    if (auto channels = channels_; channels && in_use()) channels->pump();
+}
+
+void area_set::on_frame(session_id over, const area_message& said) {
+    auto keep = shared_from_this();
+    if (member_ == nullptr) return;
+    in_use_ = true;
+    if (followed_.is_stale || offers_.find(over) == nullptr) follow_member();
+    area_offers::peer* from = member_ == nullptr ? nullptr : offers_.find(over);
+    if (from == nullptr) return;
+    auto frame = decode_area_frame(said.content.view);
+    if (!frame) {
+        return member_->with_core([&](core& c) {
+            c.links.hangups.drop(
+                over, {frame.error().code, from->name + ": " + frame.error().detail}, true);
+        });
+    }
+    auto channels = channels_;
+    if (auto* data = std::get_if<channel_data>(&*frame)) {
+        if (held_area* area = find(data->area); area != nullptr && area->open)
+            area->open->used = now();
+        return channels->take(over, std::move(*data));
+    }
+    if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
+    if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
+    if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
+    if (auto* parts = std::get_if<change_parts>(&*frame)) joints_.on_told(*parts, now());
+    if (auto* gone = std::get_if<area_withdrawal>(&*frame)) {
+        from->holds.erase(gone->area);
+        from->told.erase(gone->area);
+    }
+    soon();
+}
+
+// ---- offers
+
+// A full member is told of all areas. A partial member is told only by another partial one, of the areas that
+// name it as a holder: it offers its areas to full members itself.
+void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool last) {
+    area_offers::peer& peer = *offers_.find(to);
+    if (!partial_ && !peer.full) return;
+    area_offer out;
+    for (held_area* area : areas) {
+        area_summary summary = summary_now(*area);
+        const std::vector<std::string>& holders = summary.partial_holders;
+        if (!peer.full && (!std::binary_search(holders.begin(), holders.end(), peer.name) ||
+                           !peer.told.insert(area->name).second))
+            continue;
+        if (summary.awaits_state || summary.only_here > 0) offers_.want(to, area->name);
+        if (!partial_ && summary.hash == 0) continue;
+        out.areas.push_back({area->name, area->stopped ? unknown_hash : summary.hash});
+        if (out.areas.size() == offered_areas_max) channels_->send(to, std::exchange(out, {}));
+    }
+    out.last = last && partial_;
+    if (!out.last && out.areas.empty()) return;
+    channels_->send(to, out);
+    soon();
+}
+
+void area_set::on_offer(session_id from, const area_offer& said) {
+    area_offers::peer& peer = *offers_.find(from);
+    for (const auto& [name, hash] : said.areas) {
+        if (!holds(name)) {
+            channels_->send(from, area_withdrawal{name});
+            continue;
+        }
+        if (!peer.full && peer.holds.size() < limits::areas_max) peer.holds.insert(name);
+        held_area* area = find(name);
+        if (area == nullptr && hash != 0) {
+            auto added = add(name);
+            if (!added) report_seldom("area.refused", added.error().detail);
+            if (!added) continue;
+            area = *added;
+            std::lock_guard hold(mutex_);
+            area->expected = true;
+        }
+        if (area == nullptr) continue;
+        if (area->open) area->open->linked = false;
+        area_summary own = summary_now(*area);
+        if (own.hash != hash || own.awaits_state || own.only_here > 0) offers_.want(from, name);
+    }
+    if (!said.last) return;
+    peer.named_all = true;
+    for (std::uint64_t number : untold_parts_[from]) tell_parts(from, number);
+    untold_parts_.erase(from);
+}
+
+// ---- channels
+
+// Partial members that learn of each other from the area's state offer it to each other.
+void area_set::link(held_area& area, bool urgent) {
+    for (auto& [id, peer] : offers_.links()) {
+        if (partial_ && !peer.full && !peer.told.contains(area.name)) offer(id, {&area}, false);
+        if (!peer.has(area.name) || channels_->has(id, area.name)) continue;
+        if (offers_.want(id, area.name, urgent)) soon();
+    }
+    if (area.open) area.open->linked = true;
+}
+
+void area_set::link_now(const std::string& name) {
+    if (held_area* area = find(name)) link(*area, true);
+}
+
+// A member that awaits its own first state links no area: it cannot tell yet what its cluster has.
+void area_set::open_channels() {
+    if (followed_.last.awaits) return;
+    for (std::size_t opened = 0; member_ != nullptr; ++opened) {
+        if (opened == channels_at_once) return soon();
+        auto turn = offers_.next(now());
+        if (!turn) return;
+        held_area* area = find(turn->area);
+        bool opens = area != nullptr && !channels_->has(turn->over, turn->area) &&
+                     open_area(*area) && offers_.find(turn->over) != nullptr;
+        if (opens) {
+            open_channel(turn->over, *area);
+        } else if (area != nullptr && area->open && !area->open->last.caught_up) {
+            area->open->catching_up = true; // the peer was first to open it
+        } else {
+            offers_.caught_up(turn->over, turn->area);
+        }
+    }
+}
+
+void area_set::on_asked(session_id from, const area_standing& theirs) {
+    area_offers::peer& peer = *offers_.find(from);
+    if (!holds(theirs.area)) return channels_->send(from, area_withdrawal{theirs.area});
+    if (!peer.full && peer.holds.size() < limits::areas_max) peer.holds.insert(theirs.area);
+    if (followed_.last.awaits) return;
+    bool is_new = find(theirs.area) == nullptr;
+    auto area = add(theirs.area);
+    if (!area) return report_seldom("area.refused", area.error().detail);
+    if (is_new) {
+        std::lock_guard hold(mutex_);
+        (*area)->expected = theirs.hash != 0;
+    }
+    if (open_area(**area) && offers_.find(from) != nullptr) open_channel(from, **area);
+}
+
+// Who gives an area up takes nothing more from partial members: a full member could lack it.
+void area_set::open_channel(session_id over, held_area& area) {
+    held_area::in_memory& open = *area.open;
+    if (open.closing || (open.engine->ties().releasing && !offers_.find(over)->full)) {
+        offers_.caught_up(over, area.name);
+        return offers_.want_again(over, area.name, now());
+    }
+    auto fresh = std::make_shared<std::unique_ptr<weft::link>>(
+        channels_->open(over, {area.name, summary_now(area).hash}));
+    open.catching_up = true;
+    ++open.channels_to_come;
+    auto adopt = [weak = open.engine->weak_from_this(), fresh](const result<void>& synced) {
+        auto engine = weak.lock();
+        if (!synced || !engine || engine->closed()) return;
+        held_area::in_memory& still = *engine->ties().held->open;
+        still.durable = true;
+        --still.channels_to_come;
+        engine->adopt(std::move(*fresh), std::nullopt);
+    };
+    if (open.durable) return member_->run().post([adopt] { adopt({}); });
+    store_->sync_later(adopt);
+}
+
+// A side that closes an idle area says its hash, and the other side opens a new channel if it has more. Any
+// other end is followed by a new channel: cores close links to say Hello again.
+void area_set::on_ended(session_id over, const channel_close& ours, const channel_close& theirs) {
+    const std::string& name = theirs.of.area;
+    if (member_ == nullptr) return;
+    offers_.caught_up(over, name);
+    held_area* area = find(name);
+    if (area == nullptr || area->stopped) return;
+    if (area->open) area->open->linked = false;
+    if (!ours.idle && !theirs.idle) return offers_.want_again(over, name, now());
+    std::uint64_t shared = theirs.idle ? theirs.of.hash : ours.of.hash;
+    if (summary_now(*area).hash != shared) offers_.want(over, name);
+}
+
+bool area_set::is_linked(held_area& area) {
+    if (!area.open) return true;
+    link(area, true);
+    return area.open->engine->with_core([&](core& c) {
+        return std::all_of(offers_.links().begin(), offers_.links().end(), [&](const auto& e) {
+            auto entry = c.links.peers.named(e.second.name);
+            return !e.second.has(area.name) || (entry && c.links.peers[*entry].session);
+        });
+    });
+}
+
+void area_set::when_linked(const std::string& name, std::function<void()> then) {
+    auto kept = open(name);
+    if (!kept) return then();
+    link_now(name);
+    wait({[this, name] { return find(name) == nullptr || is_linked(*find(name)); },
+          now().after_ms(linking_ms_max),
+          [kept = *kept, then = std::move(then)](bool) { then(); }});
+}
+
+// First every area that differs gets its channel and catches up. Then each channel is asked as a link is.
+void area_set::when_peer(const std::string& peer, peer_wait what, instant until, answer done) {
+    if (member_ == nullptr || !in_use()) return done({});
+    for (const std::string& name : std::set(open_)) {
+        if (auto engine = engine_of(name); engine && engine->has_unlogged())
+            engine->happened(woken{});
+    }
+    auto link_of = [this, peer]() -> std::optional<session_id> {
+        for (const auto& [id, one] : offers_.links()) {
+            if (one.name == peer) return id;
+        }
+        return std::nullopt;
+    };
+    auto have_caught_up = [this, link_of] {
+        auto id = link_of();
+        if (!id) return true;
+        if (!offers_.find(*id)->named_all || !offers_.coming(*id).empty()) return false;
+        return std::all_of(open_.begin(), open_.end(), [&](const std::string& name) {
+            const held_area::in_memory& open = *find(name)->open;
+            return !channels_->has(*id, name) ||
+                   (open.channels_to_come == 0 && open.last.caught_up);
+        });
+    };
+    auto ask_channels = [this, link_of, peer, what, until, done = std::move(done)](bool in_time) {
+        if (member_ == nullptr) return done(fail(errc::closed, "the replica is closed"));
+        if (!in_time) return done(fail(errc::timed_out, "its areas did not get that far in time"));
+        auto outcome = std::shared_ptr<result<void>>(new result<void>, [done](result<void>* first) {
+            done(*std::unique_ptr<result<void>>(first));
+        });
+        auto id = link_of();
+        for (const std::string& name : open_) {
+            if (!id || !channels_->has(*id, name)) continue;
+            find(name)->open->engine->with_core([&](core& c) {
+                auto entry = c.links.peers.named(peer);
+                if (!entry || !c.links.peers[*entry].session) return;
+                c.wait_for_peer(
+                    *entry, what, now(), until, [outcome, name](const result<void>& one) {
+                        if (one || !*outcome) return;
+                        *outcome =
+                            fail(one.error().code, "area '" + name + "': " + one.error().detail);
+                    });
+            });
+        }
+    };
+    wait({have_caught_up, until, std::move(ask_channels)});
+}
+
+// ---- changes in several areas
+
+void area_set::sends(driver& engine, session_id to, const runs_message& runs) {
+    for (const shared_bytes& run : runs.runs) {
+        if (!is_of_format_3(run.view) || member_ == nullptr) continue;
+        auto header = read_run_header(run.view);
+        if (!header || !header->joint) continue;
+        std::string peer = engine.with_core([to](core& c) {
+            const session* s = c.links.sessions.find(to);
+            return s == nullptr ? std::string() : s->name;
+        });
+        in_use_ = true;
+        // In a later task, because the change may not be in `joints_` yet.
+        member_->run().post([self = shared_from_this(), peer, number = header->joint->number] {
+            if (self->member_ != nullptr && self->followed_.is_stale) self->follow_member();
+            if (self->member_ != nullptr) self->joints_.before_record();
+            for (const auto& [id, one] : self->offers_.links()) {
+                if (self->member_ != nullptr && one.name == peer) self->tell_parts(id, number);
+            }
+        });
+    }
+}
+
+void area_set::tell_parts(session_id to, std::uint64_t number) {
+    const area_offers::peer& peer = *offers_.find(to);
+    if (!peer.named_all) {
+        std::vector<std::uint64_t>& later = untold_parts_[to];
+        if (later.size() < limits::joint_changes_kept) later.push_back(number);
+        return;
+    }
+    change_parts out{number, joints_.parts_of(number)};
+    std::erase_if(out.parts, [&](const part_place& one) { return !peer.has(one.area); });
+    channels_->send(to, out);
+}
+
+} // namespace weft

@@ -1,0 +1,73 @@
+#pragma once
+#include "base/env.hpp"
+#include "base/ids.hpp"
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace weft {
+
+// Owns which areas each linked member holds, and which channels are still to be opened. Decides which channel
+// is opened next: only a few areas catch up on one link at the same time, so that a member with thousands of
+// areas does not read them all at once. No I/O, no time of its own.
+class area_offers {
+public:
+    struct peer {
+        std::string name;
+        bool full = false;
+        bool named_all = false;      // a partial member has offered all that it holds
+        std::set<std::string> holds; // of a partial member
+
+        [[nodiscard]] bool has(const std::string& area) const {
+            return area.empty() || full || holds.contains(area);
+        }
+
+        std::set<std::string> told; // the areas that a partial member was offered
+
+    private:
+        friend class area_offers;
+        struct retry {
+            instant at = instant::never();
+            unsigned failures = 0;
+            instant failed;
+        };
+        std::deque<std::string> wanted_;
+        std::deque<std::string> urgent_;
+        std::map<std::string, bool> waiting_; // in one of these two, and whether it is urgent
+        std::map<std::string, instant> catching_up_; // until when each counts as that
+        std::map<std::string, retry> retries_;
+    };
+
+    void add_link(session_id id, std::string name, bool full);
+    void remove_link(session_id id) { peers_.erase(id); }
+    [[nodiscard]] std::map<session_id, peer>& links() { return peers_; }
+    [[nodiscard]] peer* find(session_id id);
+
+    // That area needs a channel on that link. An urgent one does not wait for others to catch up. False
+    // if that changes nothing.
+    bool want(session_id id, const std::string& area, bool urgent = false);
+    // The same after a channel failed: with a pause that grows with each failure.
+    void want_again(session_id id, const std::string& area, instant now);
+    // Whether a channel of that area waits for its turn on that link, or catches up.
+    [[nodiscard]] bool is_coming(session_id id, const std::string& area) const;
+    // The areas for which that is so.
+    [[nodiscard]] std::set<std::string> coming(session_id id) const;
+
+    struct turn {
+        session_id over{};
+        std::string area;
+    };
+    // The channel to open now, if any. It counts as catching up until `caught_up`.
+    [[nodiscard]] std::optional<turn> next(instant now);
+    void caught_up(session_id id, const std::string& area);
+    // When `next` may give something though nothing else happens.
+    [[nodiscard]] instant due() const;
+
+private:
+    std::map<session_id, peer> peers_;
+};
+
+} // namespace weft

@@ -1,0 +1,176 @@
+// How a partial member gives an area up.
+#include "base/limits.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+#include "replica/replica.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view scrub_prefix = "scrub-";
+
+bool is_full_holder(const session& s) {
+    return s.caught_up && !s.blocked && (s.greeting.features & feature_full) != 0;
+}
+
+// Gives all rights on bounded counters that this replica may spend to another replica.
+result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
+    struct held_rights {
+        std::string key;
+        bounded_spec spec;
+        std::uint64_t amount = 0;
+    };
+    std::vector<held_rights> all;
+    for_each_bounded(c.state(), [&](std::string_view key, const bounded_store::instance& one) {
+        if (std::uint64_t amount = one.rights_of(c.data.ids.rights().spendable()); amount > 0)
+            all.push_back({std::string(key), one.spec, amount});
+    });
+    for (const held_rights& one : all) {
+        auto given = c.data.changes.make(wall_ms, [&] {
+            std::string_view key = one.key;
+            operation op;
+            op.path = {&key, 1};
+            op.type = {type_kind::bounded_counter};
+            op.what = action::transfer;
+            op.amount = static_cast<std::int64_t>(one.amount);
+            op.extra = std::make_unique<operation_extra>();
+            op.extra->spec = one.spec;
+            op.extra->to = to;
+            return c.apply(std::move(op));
+        });
+        if (!given) return given;
+    }
+    return {};
+}
+
+// One look at a release. Nothing if the area may be erased; else what it waits for.
+//
+// What full members sent here is with them. So it is enough that one of them has on its disk all that is
+// here of this member and of other partial ones. Only changes of full members may be newer here.
+std::optional<std::string> release_waits_for(core& c, std::optional<version_vector>& target,
+                                             std::uint64_t wall_ms) {
+    c.links.hangups.drop_those(
+        [](const session& s) { return s.open && (s.greeting.features & feature_full) == 0; },
+        {errc::closed, "this member gives the area up"}, false);
+    if (c.data.history.seen().empty()) return std::nullopt;
+    if (auto why = why_stopped(c)) return why->detail;
+    auto taker = std::find_if(c.links.sessions.begin(), c.links.sessions.end(),
+                              [](const auto& e) { return is_full_holder(e.second); });
+    if (taker == c.links.sessions.end()) return "no full member is linked";
+
+    dot wrote_before = c.data.history.last_operation();
+    if (auto given = give_rights(c, taker->second.their_id, wall_ms); !given)
+        return "its rights on bounded counters cannot be given back: " + given.error().detail;
+    c.links.area_holders.leave(true);
+    if (c.data.durability.disk_full()) return "the disk is full";
+    if (!target || c.data.history.last_operation() != wrote_before) target = c.data.history.seen();
+    for (auto& [id, s] : c.links.sessions) {
+        if (!is_full_holder(s)) continue;
+        if (s.their_durable.covers(*target)) return std::nullopt;
+        c.links.acks.ask_for_durable(s);
+    }
+    return "'" + taker->second.name + "' has not confirmed that it has all of it on its disk";
+}
+
+} // namespace
+
+void area_set::release(const std::string& name, std::int64_t timeout_ms, answer done) {
+    if (member_ != nullptr && !partial_) {
+        return done(
+            fail(errc::invalid_argument,
+                 "'" + subscribers_.member +
+                     "' is a full member, and holds all areas: only a member that was started "
+                     "with --hold gives one up"));
+    }
+    auto kept = open(name);
+    if (!kept) return done(fail(kept.error()));
+    std::shared_ptr<driver> engine = engine_of(name);
+    // Under the lock, so that no transaction is under way.
+    if (engine->with_core([&](core&) { return engine->ties().releasing.exchange(true); }))
+        return done(fail(errc::outdated, "area '" + name + "' is being released already"));
+
+    struct progress {
+        std::optional<version_vector> target;
+        std::optional<std::string> waits_for;
+    };
+    auto so_far = std::make_shared<progress>();
+    auto is_handed_over = [this, name, engine, so_far] {
+        if (engine->closed()) return true;
+        link_now(name);
+        so_far->waits_for = engine->with_core(
+            [&](core& c) { return release_waits_for(c, so_far->target, engine->wall_ms()); });
+        return !so_far->waits_for;
+    };
+    auto end = [this, name, engine, so_far, done = std::move(done)](bool handed_over) {
+        if (engine->closed()) return done(fail(engine->why_closed()));
+        if (handed_over) return erase(name, done);
+        engine->ties().releasing = false;
+        engine->with_core([](core& c) { c.links.area_holders.leave(false); });
+        done(fail(errc::timed_out, "area '" + name + "' is still held, and takes writes again: " +
+                                       so_far->waits_for.value_or("the replica closes")));
+    };
+    wait({is_handed_over, now().after_ms(timeout_ms), end});
+}
+
+// A file in the member's own directory says that the store still has bytes of a released area.
+void area_set::scrub(answer done) {
+    std::string name =
+        std::string(scrub_prefix) + to_string(replica_id{member_->doors().random.draw()});
+    (void)write_whole(*store_->directory(""), name, {});
+    store_->scrub_later([this, name, done = std::move(done)](const result<void>& outcome) {
+        if (outcome) (void)store_->directory("")->remove(name);
+        done(outcome);
+    });
+}
+
+void area_set::resume_scrubbing() {
+    auto own = store_->directory("");
+    bool was_cut = false;
+    for (const std::string& name : own->list().value_or(std::vector<std::string>())) {
+        if (name.starts_with(scrub_prefix)) was_cut = own->remove(name).has_value() || was_cut;
+    }
+    if (was_cut) scrub([](const result<void>&) {});
+}
+
+void area_set::erase(const std::string& name, answer done) {
+    std::shared_ptr<driver> engine = engine_of(name);
+    engine->ties().why_closed =
+        error{errc::not_held, "area '" + name + "' was released by '" + subscribers_.member + "'"};
+    for (auto& [id, peer] : offers_.links()) {
+        if (peer.has(name) || peer.told.contains(name)) channels_->send(id, area_withdrawal{name});
+        peer.holds.erase(name);
+        peer.told.erase(name);
+    }
+    if (auto closed = engine->close(); !closed) return done(closed);
+    joints_.forget(name);
+    store_->remove(name);
+    tell(*find(name), area_state::released);
+    std::unique_lock hold(mutex_);
+    held_.erase(name);
+    hold.unlock();
+
+    const std::vector<std::string>& named = member_->options().hold;
+    if (std::find(named.begin(), named.end(), name) != named.end()) {
+        member_->doors().events.on({severity::warning, "area.still_named",
+                                    "area '" + name +
+                                        "' is released, and --hold names it: take it out there, or "
+                                        "the next start takes the area again"});
+    }
+    // The store drops its callbacks when it closes. So the answer comes from a waiter.
+    auto scrubbed = std::make_shared<std::optional<result<void>>>();
+    scrub([this, scrubbed](const result<void>& outcome) {
+        *scrubbed = outcome;
+        soon();
+    });
+    wait({[scrubbed] { return scrubbed->has_value(); }, instant::never(),
+          [scrubbed, name, done = std::move(done)](bool) {
+              done(scrubbed->value_or(fail(
+                  errc::closed, "area '" + name +
+                                    "' is released; the replica closed before its bytes left the "
+                                    "disk, and the next start removes them")));
+          }});
+}
+
+} // namespace weft

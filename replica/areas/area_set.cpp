@@ -1,0 +1,645 @@
+#include "replica/areas/area_set.hpp"
+
+#include "base/limits.hpp"
+#include "replica/driver.hpp"
+#include "replica/replica.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t waiters_look_ms = 50;
+constexpr std::size_t opened_at_once = 8; // in one turn of the loop
+
+std::string quoted(const std::vector<std::string>& names, std::size_t count) {
+    std::string out;
+    for (const std::string& name : names) out += (out.empty() ? "'" : ", '") + name + "'";
+    if (count > names.size()) out += " and " + std::to_string(count - names.size()) + " more";
+    return out;
+}
+
+} // namespace
+
+area_set::area_set(std::unique_ptr<area_store> store, opener open_area)
+    : store_(std::move(store)), open_area_(std::move(open_area)), joints_(*this, *store_) {}
+
+area_set::~area_set() = default;
+
+instant area_set::now() const { return member_->now(); }
+
+result<void> area_set::start(const std::shared_ptr<driver>& member) {
+    member_ = member.get();
+    const replica_options& options = member->options();
+    partial_ = options.is_partial();
+    in_use_ = partial_;
+    subscribers_.member = options.name;
+    if (const std::string& url = options.archive.url; !url.empty())
+        archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
+    channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
+    pace_.next = member->run().make_timer([this] { tend(); });
+    store_->tell({.before_record = [this] { joints_.before_record(); },
+                  .disk_full =
+                      [this](bool full) {
+                          disk_.full = full;
+                          soon();
+                      },
+                  .failed = [this](const error& why) { member_->fatal(why); }});
+    member->before_close([this](std::function<void()> over) { finish(std::move(over)); });
+
+    for (const std::string& name : store_->names()) {
+        if (name.empty()) continue;
+        held_area& area = held_[name];
+        area.name = name;
+        area.summary = read_summary(*store_->directory(name)).value_or(area_summary{});
+        in_use_ = true;
+    }
+    if (!in_use_) return {};
+    resume_scrubbing();
+    follow_member();
+    for (auto& [name, area] : held_) {
+        if (!area.summary.closed || area.summary.state_bytes > limits::area_stays_bytes) {
+            (void)open_area(area); // a damaged area stops alone
+        } else if (area.summary.archived_at != archive_ && archive_ != 0) {
+            unarchived_.push_back(name);
+        }
+    }
+    for (const std::string& name : options.hold) {
+        if (name.empty() || held_.contains(name)) continue;
+        if (auto taken = hold(name); !taken) return taken;
+    }
+    soon();
+    return {};
+}
+
+// ---- opening
+
+held_area* area_set::find(std::string_view name) {
+    auto found = held_.find(name);
+    return found == held_.end() ? nullptr : &found->second;
+}
+
+bool area_set::holds(const std::string& name) const {
+    return name.empty() || !partial_ || held_.contains(name);
+}
+
+std::shared_ptr<replica> area_set::find_open(std::string_view name) {
+    std::lock_guard hold(mutex_);
+    held_area* area = find(name);
+    if (area == nullptr || !area->open || area->open->closing) return nullptr;
+    area->asked_for = true;
+    return area->open->shown;
+}
+
+std::shared_ptr<driver> area_set::engine_of(const std::string& name) {
+    if (member_ == nullptr) return nullptr;
+    if (name.empty()) return member_->shared_from_this();
+    held_area* area = find(name);
+    return area != nullptr && area->open ? area->open->engine : nullptr;
+}
+
+result<std::shared_ptr<driver>> area_set::open_engine(const std::string& name) {
+    if (name.empty()) return engine_of(name);
+    auto area = open_area(name);
+    if (!area) return fail(area.error());
+    return (*area)->open->engine;
+}
+
+result<std::shared_ptr<replica>> area_set::open(const std::string& name) {
+    auto area = open_area(name);
+    if (!area) return fail(area.error());
+    return (*area)->open->shown;
+}
+
+result<held_area*> area_set::add(const std::string& name) {
+    if (held_area* there = find(name)) return there;
+    if (held_.size() >= limits::areas_max) {
+        return fail(errc::over_limit, "area '" + name +
+                                          "' is one too many: a member holds at most " +
+                                          std::to_string(limits::areas_max));
+    }
+    in_use_ = true;
+    std::lock_guard hold(mutex_);
+    held_area& fresh = held_[name];
+    fresh.name = name;
+    fresh.summary.closed = true;
+    fresh.summary.doubted = store_->doubted();
+    return &fresh;
+}
+
+result<held_area*> area_set::open_area(const std::string& name) {
+    if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
+    if (!holds(name)) return fail(not_held(name));
+    auto area = add(name);
+    if (!area) return area;
+    if (auto opened = open_area(**area); !opened) return fail(opened.error());
+    return area;
+}
+
+result<void> area_set::open_area(held_area& area) {
+    if (area.open) {
+        area.open->used = now();
+        return {};
+    }
+    if (area.stopped) return fail(*area.stopped);
+    if (finishing_) return fail(errc::closed, "the replica is closed");
+    if (followed_.is_stale) follow_member();
+
+    area_opening how{area.name, std::make_unique<area_ties>(), store_->directory(area.name),
+                     expects_state(area)};
+    how.ties->all = shared_from_this();
+    how.ties->member = member_->weak_from_this();
+    area_store::doubts doubted = store_->doubted();
+    how.copied = doubted.copies != area.summary.doubted.copies;
+    how.cut = doubted.cuts != area.summary.doubted.cuts;
+    how.clock_behind_ms = &clock_behind_ms_;
+    auto engine = open_area_(std::move(how));
+    if (!engine) {
+        std::unique_lock hold(mutex_);
+        area.stopped =
+            error{engine.error().code, "area '" + area.name + "': " + engine.error().detail};
+        hold.unlock();
+        member_->doors().events.on({severity::error, "area.stopped", to_string(*area.stopped)});
+        tell(area, area_state::stopped);
+        return fail(*area.stopped);
+    }
+
+    auto open = std::make_unique<held_area::in_memory>();
+    open->engine = *engine;
+    open->shown = replica::view_of(*engine);
+    open->used = now();
+    (*engine)->with_core([&](core& c) {
+        open->last = glance_at(c);
+        if (area.summary.closed && area.summary.only_here == 0) open->confirmed = c.applied();
+    });
+    (*engine)->ties().awaits = open->last.awaits;
+    (*engine)->ties().held = &area;
+    {
+        std::lock_guard hold(mutex_);
+        area.open = std::move(open);
+        area.summary.closed = false;
+        area.summary.doubted = doubted;
+    }
+    open_.insert(area.name);
+    (void)write_summary(*store_->directory(area.name),
+                        area.summary); // else the store tells its listener
+    if (disk_.told) (*engine)->happened(disk_state{true});
+    tell_circle(area);
+    if (area.open->last.awaits) link(area, false);
+    pace_.next_idle_look = std::min(pace_.next_idle_look, now().after_ms(limits::area_idle_ms_min));
+    soon();
+    return {};
+}
+
+error area_set::not_held(const std::string& name) const {
+    constexpr std::size_t named_max = 5;
+    std::vector<std::string> own;
+    for (auto at = held_.begin(); at != held_.end() && own.size() < named_max; ++at)
+        own.push_back(at->first);
+    std::vector<std::string> full(circle_->full.begin(), circle_->full.end());
+    full.resize(std::min(full.size(), named_max));
+    std::string who = full.empty() ? "full members hold"
+                                   : quoted(full, circle_->full.size()) +
+                                         (circle_->full.size() == 1 ? " holds" : " hold");
+    return {errc::not_held,
+            "'" + subscribers_.member + "' holds " +
+                (own.empty() ? "the common area alone" : quoted(own, held_.size())) + "; " + who +
+                " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
+}
+
+// A partial member that has no way to any other member waits for nothing.
+bool area_set::expects_state(const held_area& area) const {
+    if (!partial_) return area.expected || followed_.last.awaits;
+    const replica_options& options = member_->options();
+    return !options.peers.empty() || !options.join.empty() || !options.listen.empty() ||
+           !circle_->near.empty();
+}
+
+result<void> area_set::hold(const std::string& name) {
+    if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
+    if (!partial_) return {};
+    if (held_area* there = find(name)) {
+        if (!there->open || !there->open->engine->ties().releasing) return {};
+        return fail(errc::outdated,
+                    "area '" + name + "' is being released: take it again afterwards");
+    }
+    if (followed_.is_stale) follow_member();
+    auto area = add(name);
+    if (!area) return fail(area.error());
+    if (auto opened = open_area(**area); !opened) return opened;
+    for (const auto& [id, peer] : offers_.links()) offer(id, {*area}, false);
+    store_->sync_later([](const result<void>&) {}); // so that it is still held after a power cut
+    return {};
+}
+
+void area_set::when_here(const std::string& name, std::int64_t timeout_ms, answer done) {
+    auto kept = open(name);
+    if (!kept) return done(fail(kept.error()));
+    driver* engine = &(*kept)->engine();
+    wait({[engine] { return engine->closed() || !engine->ties().awaits; },
+          now().after_ms(timeout_ms),
+          [this, name, kept = *kept, engine, done = std::move(done)](bool in_time) {
+              if (engine->closed()) return done(fail(engine->why_closed()));
+              if (in_time) return done({});
+              bool asked = std::any_of(offers_.links().begin(), offers_.links().end(),
+                                       [](const auto& e) { return e.second.full; });
+              done(fail(errc::timed_out,
+                        "area '" + name + "' is held, and its state is not here yet: " +
+                            (asked ? "it is on its way" : "no full member is linked")));
+          }});
+}
+
+// ---- status
+
+area_summary area_set::summary_now(held_area& area) {
+    if (!area.open || area.open->closing) return area.summary;
+    area_summary out = area.open->engine->with_core(
+        [&](core& c) { return summary_of(c, area.open->confirmed, archive_); });
+    out.doubted = area.summary.doubted;
+    return out;
+}
+
+std::vector<area_status> area_set::status(bool with_holders) {
+    struct entry {
+        area_status shown;
+        area_summary summary;
+        std::shared_ptr<driver> engine;
+        version_vector confirmed;
+    };
+    std::vector<entry> all;
+    std::unique_lock hold(mutex_);
+    std::shared_ptr<const member_circle> circle = circle_;
+    for (const auto& [name, area] : held_) {
+        entry& one = all.emplace_back();
+        one.shown.name = name;
+        one.summary = area.summary;
+        one.summary.awaits_state = area.summary.awaits_state || area.expected;
+        if (area.stopped) one.shown.error = to_string(*area.stopped);
+        if (!area.open || area.open->closing) continue;
+        one.engine = area.open->engine;
+        one.confirmed = area.open->confirmed;
+    }
+    hold.unlock();
+
+    std::vector<area_status> out;
+    for (entry& each : all) {
+        area_status& shown = each.shown;
+        area_summary& summary = each.summary;
+        const std::shared_ptr<driver>& engine = each.engine;
+        if (engine) {
+            shown.open = true;
+            shown.disk_bytes = engine->log_bytes();
+            engine->with_core([&](core& c) {
+                summary = summary_of(c, each.confirmed, archive_);
+                if (auto why = why_stopped(c)) shown.error = to_string(*why);
+                for (const snapshot_info& one : c.data.snapshots.kept().snapshots())
+                    shown.disk_bytes += one.size_bytes;
+            });
+        } else {
+            shown.disk_bytes = summary.disk_bytes;
+        }
+        // Somebody only looked into it.
+        if (!partial_ && summary.hash == 0 && !summary.awaits_state && shown.error.empty())
+            continue;
+        shown.state = engine && engine->ties().releasing ? area_state::releasing
+                      : !shown.error.empty()             ? area_state::stopped
+                      : summary.awaits_state             ? area_state::not_here_yet
+                                                         : area_state::here;
+        shown.objects = summary.objects;
+        shown.state_bytes = summary.state_bytes;
+        shown.only_here = summary.only_here;
+        shown.conflicts_waiting = summary.conflicts_waiting;
+        out.push_back(std::move(shown));
+        if (!with_holders) continue;
+        std::set<std::string> holders = circle->full;
+        holders.insert(summary.partial_holders.begin(), summary.partial_holders.end());
+        holders.insert(subscribers_.member);
+        std::set_difference(holders.begin(), holders.end(), circle->gone.begin(),
+                            circle->gone.end(), std::back_inserter(out.back().holders));
+    }
+    return out;
+}
+
+area_totals area_set::totals() {
+    area_totals out;
+    out.partial = partial_;
+    if (!in_use()) return out;
+    for (const area_status& one : status(false)) {
+        ++out.held;
+        out.open += one.open ? 1 : 0;
+        out.not_here_yet += one.state == area_state::not_here_yet ? 1 : 0;
+        out.stopped += one.state == area_state::stopped ? 1 : 0;
+        out.objects += one.objects;
+        out.only_here += one.only_here;
+        out.conflicts_waiting += one.conflicts_waiting;
+    }
+    out.disk_bytes = store_->size_bytes();
+    return out;
+}
+
+subscription_id area_set::subscribe(area_callback whom) {
+    std::lock_guard hold(mutex_);
+    subscription_id id{subscribers_.next++};
+    subscribers_.all[id] = std::move(whom);
+    return id;
+}
+
+void area_set::unsubscribe(subscription_id id) {
+    std::lock_guard hold(mutex_);
+    subscribers_.all.erase(id);
+}
+
+// A later task calls back, because a callback may do anything with areas.
+void area_set::tell(const held_area& area, area_state state) {
+    member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
+        std::unique_lock hold(self->mutex_);
+        auto all = self->subscribers_.all;
+        hold.unlock();
+        for (const auto& one : all) {
+            if (self->member_ == nullptr) return;
+            self->member_->calls().add([whom = one.second, what] { whom(what); });
+        }
+    });
+}
+
+void area_set::report_seldom(const std::string& what, const std::string& text) {
+    member_->with_core([&](core& c) {
+        c.basics.turn.report_seldom(severity::warning, what, text, "see docs/areas.md");
+    });
+}
+
+// ---- turns
+
+void area_set::stepped(driver& engine, const core_glance& glance) {
+    if (member_ == nullptr) return;
+    if (&engine == member_) {
+        if (joints_.depends())
+            joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
+        if (std::exchange(followed_.last, glance) == glance) return;
+        clock_behind_ms_ = glance.clock_behind_ms;
+        followed_.is_stale = true;
+        if (in_use()) soon();
+        return;
+    }
+    held_area* area = engine.ties().held;
+    if (area == nullptr || area->open->closing) return;
+    held_area::in_memory& open = *area->open;
+    core_glance before = std::exchange(open.last, glance);
+    if (glance.operations != before.operations) {
+        open.used = now();
+        if (!open.linked || partial_) link(*area, false);
+    }
+    if (before.awaits && !glance.awaits) {
+        engine.ties().awaits = false;
+        tell(*area, area_state::here);
+    }
+    if (area->expected && !glance.awaits) {
+        std::lock_guard hold(mutex_);
+        area->expected = false;
+    }
+    if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
+    if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
+        open.catching_up = false;
+        for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
+        soon();
+    }
+    if (!waiters_.empty() || joints_.waits()) soon();
+}
+
+void area_set::on_part_ready(driver& engine, const part_ready& ready) {
+    if (member_ == nullptr) return;
+    joints_.on_ready(engine.area(), ready, now());
+    in_use_ = true;
+    soon();
+}
+
+void area_set::wake_areas() {
+    for (const std::string& name : open_) {
+        driver& engine = *find(name)->open->engine;
+        if (engine.waits_for_calm()) engine.post(woken{});
+    }
+}
+
+void area_set::wait(waiter one) {
+    waiters_.push_back(std::move(one));
+    soon();
+}
+
+void area_set::soon() {
+    if (member_ == nullptr || std::exchange(pace_.posted, true)) return;
+    member_->run().post([weak = weak_from_this()] {
+        auto self = weak.lock();
+        if (!self) return;
+        self->pace_.posted = false;
+        self->tend();
+    });
+}
+
+// Whatever is called here may close the member.
+void area_set::tend() {
+    auto keep = shared_from_this();
+    auto member = engine_of("");
+    if (!member) return;
+    if (followed_.is_stale) follow_member();
+    if (std::exchange(disk_.told, disk_.full) != disk_.full) {
+        member->doors().events.on(
+            {disk_.full ? severity::error : severity::info, "disk.space",
+             disk_.full ? "the disk is full: writes in areas are refused until there is space"
+                        : "the disk has space for areas again"});
+        for (const std::string& name : std::set(open_)) {
+            if (auto engine = engine_of(name)) engine->happened(disk_state{disk_.told});
+        }
+    }
+    if (member_ != nullptr) open_channels();
+    if (member_ != nullptr) joints_.tend(now());
+    for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
+        bool over = at->is_over();
+        if (!over && now() < at->until) {
+            ++at;
+            continue;
+        }
+        auto then = std::move(at->then);
+        at = waiters_.erase(at);
+        then(over);
+    }
+    if (member_ == nullptr) return;
+    for (std::size_t i = 0; i < opened_at_once && !unarchived_.empty(); ++i) {
+        if (open_.size() >= 2 * limits::areas_open_many) break;
+        if (held_area* area = find(unarchived_.back())) (void)open_area(*area);
+        unarchived_.pop_back();
+    }
+    if (now() >= pace_.next_idle_look || open_.size() > limits::areas_open_max) close_idle(now());
+    if (member_ == nullptr) return;
+
+    instant due =
+        std::min(pace_.next_idle_look, followed_.last.awaits ? instant::never() : offers_.due());
+    if (!waiters_.empty() || joints_.waits()) due = std::min(due, now().after_ms(waiters_look_ms));
+    if (due == instant::never()) return pace_.next->cancel();
+    pace_.next->set(due);
+}
+
+// ---- closing
+
+// With `must`, too many areas are open: then an area also closes before peers and the archive have it all.
+bool area_set::may_close(held_area& area, bool must) {
+    held_area::in_memory& open = *area.open;
+    auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
+    if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
+    if (open.engine->with_core([](core& c) { return is_in_use(c); })) return false;
+    area_summary summary = summary_now(area);
+    if (summary.state_bytes > limits::area_stays_bytes) return false;
+    bool has_channel =
+        std::any_of(offers_.links().begin(), offers_.links().end(),
+                    [&](const auto& e) { return channels_->has(e.first, area.name); });
+    bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_;
+    if (!must && (owes || open.last.stopped)) return false;
+    // From here on no caller gets the area. One may have written, or subscribed, just before.
+    std::lock_guard hold(mutex_);
+    open.closing = !is_kept() && !area.asked_for;
+    return open.closing;
+}
+
+void area_set::close_idle(instant when) {
+    std::erase_if(retired_, [](const auto& engine) { return engine.use_count() == 1; });
+    std::vector<std::pair<instant, std::string>> by_use;
+    {
+        std::lock_guard hold(mutex_);
+        for (const std::string& name : open_) {
+            held_area& area = *find(name);
+            if (std::exchange(area.asked_for, false)) area.open->used = when;
+            by_use.emplace_back(area.open->used, name);
+        }
+    }
+    std::sort(by_use.begin(), by_use.end());
+    bool too_many = open_.size() > limits::areas_open_max;
+    for (const auto& [used, name] : by_use) {
+        bool must = too_many && open_.size() > limits::areas_open_max * 7 / 8;
+        bool many = open_.size() > limits::areas_open_many;
+        if (!must && when.ms_since(used) < (many ? limits::area_idle_ms_min : limits::area_idle_ms))
+            break;
+        auto* area = member_ == nullptr ? nullptr : find(name);
+        if (area == nullptr || !area->open || !may_close(*area, must)) continue;
+        (void)std::shared_ptr(area->open->engine)
+            ->close(); // if the store fails, it tells its listener
+    }
+    bool hurries = open_.size() > limits::areas_open_many || !unarchived_.empty();
+    pace_.next_idle_look =
+        open_.empty() && retired_.empty() && unarchived_.empty()
+            ? instant::never()
+            : when.after_ms(hurries ? limits::area_idle_ms_min / 2 : limits::area_idle_ms / 3);
+}
+
+// The member finishes: each open area waits for its peers and its archive, as the common one does.
+void area_set::finish(std::function<void()> over) {
+    std::shared_ptr<void> all(nullptr, [over = std::move(over)](void*) { over(); });
+    finishing_ = true;
+    for (const std::string& name : std::set(open_)) {
+        std::shared_ptr<driver> engine = engine_of(name);
+        if (!engine) continue;
+        engine->happened(woken{}); // what was written last asks for channels
+        auto is_linked = [this, name] {
+            return std::none_of(offers_.links().begin(), offers_.links().end(),
+                                [&](const auto& e) { return offers_.is_coming(e.first, name); });
+        };
+        wait({is_linked, now().after_ms(limits::handshake_ms_max),
+              [engine, all](bool) { engine->finish([all](const result<void>&) {}); }});
+    }
+}
+
+bool area_set::performs() {
+    return std::any_of(open_.begin(), open_.end(), [this](const std::string& name) {
+        return find(name)->open->engine->performs();
+    });
+}
+
+void area_set::before_close(driver& engine) {
+    if (member_ == nullptr) return;
+    if (&engine == member_) {
+        finishing_ = true;
+        for (const std::string& name : std::set(open_)) {
+            if (auto one = engine_of(name)) (void)one->close();
+        }
+        return;
+    }
+    held_area* area = engine.ties().held;
+    if (area == nullptr) return;
+    area_summary summary = engine.with_core([&](core& c) {
+        c.data.history.seal();
+        return summary_of(c, area->open->confirmed, archive_);
+    });
+    summary.doubted = area->summary.doubted;
+    summary.closed = true;
+    std::lock_guard hold(mutex_);
+    area->open->closing = true;
+    area->summary = std::move(summary);
+}
+
+void area_set::after_close(driver& engine, result<void>& outcome) {
+    if (member_ == nullptr) return;
+    if (&engine == member_) {
+        joints_.before_record();
+        if (outcome) joints_.confirm(engine.unlocked_core().applied());
+        if (auto closed = store_->close(); outcome) outcome = closed;
+        return stop();
+    }
+    held_area* area = std::exchange(engine.ties().held, nullptr);
+    if (area == nullptr) return;
+    std::string name = area->name;
+    retired_.push_back(area->open->engine);
+    open_.erase(name);
+    std::unique_ptr<held_area::in_memory> open; // is destroyed without the lock
+    std::unique_lock hold(mutex_);
+    open = std::move(area->open);
+    area->summary.disk_bytes = store_->size_bytes(name);
+    bool is_void = !partial_ && area->summary.hash == 0; // somebody only looked into it
+    bool expected = area->expected;
+    if (is_void && !expected) held_.erase(name);
+    hold.unlock();
+    if (is_void) return store_->remove(name);
+    if (outcome) outcome = write_summary(*store_->directory(name), area->summary);
+    if (area->summary.archived_at != archive_ && archive_ != 0)
+        unarchived_.insert(unarchived_.begin(), name);
+}
+
+void area_set::abandon(const std::optional<error>& why) {
+    if (member_ == nullptr) return;
+    finishing_ = true;
+    store_->abandon();
+    std::vector<std::shared_ptr<driver>> all;
+    for (const std::string& name : open_) all.push_back(find(name)->open->engine);
+    stop();
+    for (const auto& engine : all) {
+        if (why) {
+            engine->fatal(*why);
+        } else {
+            engine->abandon();
+        }
+    }
+}
+
+void area_set::end() {
+    abandon(std::nullopt);
+    store_.reset();
+}
+
+// Drivers of areas hold this set, so it lets go of them.
+void area_set::stop() {
+    auto keep = shared_from_this();
+    member_ = nullptr;
+    pace_.next.reset();
+    channels_.reset();
+    std::vector<std::unique_ptr<held_area::in_memory>> were_open;
+    std::unique_lock hold(mutex_);
+    for (const std::string& name : std::exchange(open_, {})) {
+        were_open.push_back(std::move(find(name)->open));
+        were_open.back()->engine->ties().held = nullptr;
+    }
+    subscribers_.all.clear();
+    hold.unlock();
+    retired_.clear();
+    for (waiter& one : std::exchange(waiters_, {})) one.then(false);
+}
+
+} // namespace weft

@@ -1,0 +1,201 @@
+#pragma once
+#include "replica/area_holders.hpp"
+#include "replica/area_status.hpp"
+#include "replica/areas/area_channels.hpp"
+#include "replica/areas/area_offers.hpp"
+#include "replica/areas/held_area.hpp"
+#include "replica/areas/joint_changes.hpp"
+#include "replica/peer_progress.hpp"
+
+#include <atomic>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What is needed to open the engine of one area.
+struct area_opening {
+    std::string name;
+    std::unique_ptr<area_ties> ties;
+    std::unique_ptr<disk> files;
+    bool expects_state = false; // if the area is empty, it awaits its first state
+    // The directory may be a copy, or the store's end was cut, since the area was last open.
+    bool copied = false;
+    bool cut = false;
+    const std::atomic<std::uint64_t>* clock_behind_ms =
+        nullptr; // as in core_glance; lives as `ties` do
+};
+
+// Owns the areas of a member beside the common one: docs/decisions/0014-an-engine-for-each-area.md.
+//
+//   open      an area in use has a core and a driver of its own. Its files lie in the area_store, and its
+//             links are channels in the member's links
+//   closed    an idle area is a summary in memory. It is opened again when a caller asks for it, or when a
+//             peer's summary differs
+//   threads   the loop's, but for the functions that say otherwise. Drivers call in from inside their steps,
+//             so those calls only note what `tend` does in a later task
+//
+// area_set.cpp opens and closes areas, area_links.cpp links them, and area_release.cpp gives them up.
+class area_set : public std::enable_shared_from_this<area_set> {
+public:
+    using opener = std::function<result<std::shared_ptr<driver>>(area_opening)>;
+    area_set(std::unique_ptr<area_store> store, opener open_area);
+    ~area_set();
+
+    // The member's driver has started. Opens the areas that must not stay closed.
+    [[nodiscard]] result<void> start(const std::shared_ptr<driver>& member);
+
+    // ---- for callers, from any thread
+
+    [[nodiscard]] bool is_partial() const { return partial_; }
+    // Whether the member has, or had in this process, any area beside the common one.
+    [[nodiscard]] bool in_use() const { return in_use_.load(std::memory_order_relaxed); }
+    [[nodiscard]] bool finishing() const { return finishing_; }
+    // Null if the area is not open.
+    [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
+    [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
+    [[nodiscard]] area_totals totals();
+    [[nodiscard]] subscription_id subscribe(area_callback whom);
+    void unsubscribe(subscription_id id);
+    [[nodiscard]] joint_changes& joints() { return joints_; }
+
+    // ---- for callers, on the loop
+
+    // not_held names who holds it.
+    [[nodiscard]] result<std::shared_ptr<replica>> open(const std::string& name);
+    [[nodiscard]] result<void> hold(const std::string& name);
+    using answer = std::function<void(result<void>)>;
+    void release(const std::string& name, std::int64_t timeout_ms, answer done);
+    void when_here(const std::string& name, std::int64_t timeout_ms, answer done);
+    // Calls `then` once the area has a session with each linked member that holds it, or a little later.
+    void when_linked(const std::string& name, std::function<void()> then);
+    // As replica::when_peer, for all areas that the peer holds.
+    void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
+
+    // ---- for drivers
+
+    void stepped(driver& engine, const core_glance& now);
+    void on_frame(session_id over, const area_message& said);
+    void sends(driver& engine, session_id to, const runs_message& runs);
+    void on_part_ready(driver& engine, const part_ready& ready);
+    void on_drained();
+    void wake_areas(); // subscribers have caught up
+    // Whether the loop is inside the effects of an area's step. No driver may close then.
+    [[nodiscard]] bool performs();
+    void before_close(driver& engine);
+    void after_close(driver& engine, result<void>& outcome);
+    // The member stops without a clean close; with `why`, callers are told.
+    void abandon(const std::optional<error>& why);
+
+    // The member's driver is destroyed. Callers may keep areas for longer, and so this set, but not its
+    // files.
+    void end();
+
+    // ---- for joint_changes
+
+    [[nodiscard]] bool holds(const std::string& name) const;
+    // The empty name gives the member's driver. Null if the area is not open.
+    [[nodiscard]] std::shared_ptr<driver> engine_of(const std::string& name);
+    [[nodiscard]] result<std::shared_ptr<driver>> open_engine(const std::string& name);
+    // Opens the area's channels before those of other areas.
+    void link_now(const std::string& name);
+    void report_seldom(const std::string& what, const std::string& text);
+
+private:
+    struct waiter {
+        std::function<bool()> is_over;
+        instant until;
+        std::function<void(bool in_time)> then;
+    };
+
+    // area_set.cpp
+    [[nodiscard]] held_area* find(std::string_view name);
+    [[nodiscard]] result<held_area*> add(const std::string& name);
+    [[nodiscard]] result<held_area*> open_area(const std::string& name);
+    [[nodiscard]] result<void> open_area(held_area& area);
+    [[nodiscard]] error not_held(const std::string& name) const;
+    [[nodiscard]] bool expects_state(const held_area& area) const;
+    [[nodiscard]] area_summary summary_now(held_area& area);
+    [[nodiscard]] bool may_close(held_area& area, bool must);
+    void close_idle(instant now);
+    void finish(std::function<void()> over);
+    void tell(const held_area& area, area_state state);
+    void wait(waiter one);
+    void soon();
+    void tend();
+    void stop();
+    [[nodiscard]] instant now() const;
+
+    // area_links.cpp
+    [[nodiscard]] area_channels::listener channel_listener();
+    void follow_member();
+    void tell_circle(held_area& area);
+    void offer(session_id to, const std::vector<held_area*>& areas, bool last);
+    void on_offer(session_id from, const area_offer& said);
+    void on_asked(session_id from, const area_standing& theirs);
+    void on_ended(session_id over, const channel_close& ours, const channel_close& theirs);
+    void link(held_area& area, bool urgent);
+    void open_channel(session_id over, held_area& area);
+    void open_channels();
+    void tell_parts(session_id to, std::uint64_t number);
+    [[nodiscard]] bool is_linked(held_area& area);
+
+    // area_release.cpp
+    void erase(const std::string& name, answer done);
+    void scrub(answer done);
+    void resume_scrubbing();
+
+    std::unique_ptr<area_store> store_;
+    opener open_area_;
+    driver* member_ = nullptr; // from `start` until the member closes
+    bool partial_ = false;
+    std::uint64_t archive_ = 0; // as in area_summary::archived_at; 0 without an archive
+    std::atomic<bool> in_use_{false};
+    std::atomic<bool> finishing_{false};
+    std::atomic<std::uint64_t> clock_behind_ms_{0};
+
+    std::mutex mutex_; // of the next three, where other threads read them
+    std::map<std::string, held_area, std::less<>> held_;
+    std::shared_ptr<const member_circle> circle_ = std::make_shared<member_circle>();
+    struct {
+        std::map<subscription_id, area_callback> all;
+        std::uint64_t next = std::uint64_t{1} << 61U; // apart from other subscriptions
+        std::string member;                           // its name
+    } subscribers_;
+
+    std::set<std::string> open_;
+    std::vector<std::string> unarchived_; // closed areas that the archive lacks
+    std::vector<std::shared_ptr<driver>>
+        retired_; // closed, and destroyed by the loop once nobody has them
+
+    // What is known of the member's core.
+    struct {
+        core_glance last;
+        bool told_awaits = false;            // `last.awaits` when the open areas were told last
+        bool is_stale = true;                // links or members may have changed
+        std::map<std::string, bool> is_full; // of peers that said Hello, by name
+    } followed_;
+    std::shared_ptr<area_channels> channels_;
+    area_offers offers_;
+    // The changes whose parts a partial peer is told of once it has offered its areas.
+    std::map<session_id, std::vector<std::uint64_t>> untold_parts_;
+    joint_changes joints_;
+
+    std::list<waiter> waiters_;
+    struct {
+        bool full = false;
+        bool told = false; // what the open areas know
+    } disk_;
+    struct {
+        std::unique_ptr<timer> next;
+        bool posted = false;
+        instant next_idle_look = instant::never();
+    } pace_;
+};
+
+} // namespace weft

@@ -1,0 +1,64 @@
+#include "replica/areas/area_summary.hpp"
+
+#include "base/codec.hpp"
+#include "base/limits.hpp"
+
+#include <array>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view summary_name = "area.weft";
+constexpr std::uint8_t summary_version = 1;
+
+template <class Summary>
+auto numbers_of(Summary& what) {
+    return std::array{&what.hash,        &what.objects,        &what.state_bytes,
+                      &what.disk_bytes,  &what.only_here,      &what.conflicts_waiting,
+                      &what.archived_at, &what.doubted.copies, &what.doubted.cuts};
+}
+
+} // namespace
+
+result<bytes> read_whole(disk& files, std::string_view name) {
+    auto opened = files.open(name);
+    if (!opened) return fail(opened.error());
+    auto size = (*opened)->size();
+    if (!size) return fail(size.error());
+    return (*opened)->read(0, static_cast<std::size_t>(*size));
+}
+
+result<void> write_whole(disk& files, std::string_view name, byte_view content) {
+    (void)files.remove(name); // if it is there
+    auto made = files.create(name);
+    if (!made) return fail(made.error());
+    return (*made)->append(content);
+}
+
+std::optional<area_summary> read_summary(disk& files) {
+    auto content = read_whole(files, summary_name);
+    if (!content) return std::nullopt;
+    byte_reader in(*content);
+    if (in.u8() != summary_version) return std::nullopt;
+    area_summary out;
+    out.closed = in.u8() != 0;
+    out.awaits_state = in.u8() != 0;
+    for (std::uint64_t* number : numbers_of(out)) *number = in.varint();
+    for (std::size_t count = in.count(2); count > 0 && in.good(); --count)
+        out.partial_holders.emplace_back(in.text(limits::name_bytes_max));
+    if (!in.good()) return std::nullopt;
+    return out;
+}
+
+result<void> write_summary(disk& files, const area_summary& what) {
+    byte_writer out;
+    out.u8(summary_version);
+    out.u8(what.closed ? 1 : 0);
+    out.u8(what.awaits_state ? 1 : 0);
+    for (const std::uint64_t* number : numbers_of(what)) out.varint(*number);
+    out.varint(what.partial_holders.size());
+    for (const std::string& name : what.partial_holders) out.text(name);
+    return write_whole(files, summary_name, out.view());
+}
+
+} // namespace weft

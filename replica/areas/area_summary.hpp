@@ -1,0 +1,39 @@
+#pragma once
+#include "replica/areas/area_store.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace weft {
+
+// What a member knows of an area without opening it. Kept in the file `area.weft` of the area's directory:
+// docs/formats.md.
+struct area_summary {
+    // The area was closed cleanly. Otherwise its files may hold more than the numbers below say.
+    bool closed = false;
+    bool awaits_state = false;
+    std::uint64_t hash = 0; // as in area_standing
+    std::uint64_t objects = 0;
+    std::uint64_t state_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    std::uint64_t only_here = 0; // as in area_status
+    std::uint64_t conflicts_waiting = 0;
+    std::uint64_t archived_at = 0; // a hash of the URL of an archive that has all of it; else 0
+    area_store::doubts doubted;    // as they were when the area was last opened
+    std::vector<std::string> partial_holders;
+
+    bool operator==(const area_summary&) const = default;
+};
+
+// Nothing if the file is not there, or is of a later release.
+[[nodiscard]] std::optional<area_summary> read_summary(disk& files);
+[[nodiscard]] result<void> write_summary(disk& files, const area_summary& what);
+
+// Small files of an area_store. Removing and writing lie in one record there, so a crash leaves the old
+// content or the new one.
+[[nodiscard]] result<bytes> read_whole(disk& files, std::string_view name);
+[[nodiscard]] result<void> write_whole(disk& files, std::string_view name, byte_view content);
+
+} // namespace weft

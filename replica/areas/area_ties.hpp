@@ -1,0 +1,43 @@
+#pragma once
+#include "base/result.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+namespace weft {
+
+class area_set;
+class driver;
+struct held_area;
+
+// What a driver has of the other areas of its member.
+struct area_ties {
+    std::shared_ptr<area_set> all; // null in a driver that stands for an area which is not held
+    // The rest is for drivers of other areas than the common one.
+    std::weak_ptr<driver> member; // the driver of the common area
+    held_area* held = nullptr;    // while the driver is open; for the loop
+    std::shared_ptr<void> doors;  // owns what the driver's `env` borrows
+
+    std::atomic<bool> awaits{false};    // reads of what is missing answer not_here_yet
+    std::atomic<bool> releasing{false}; // local writes are refused
+    std::optional<error> why_closed; // set before the driver closes, if `closed` would not say why
+};
+
+// What the area_set is told of a core after each step.
+struct core_glance {
+    // Of other areas than the common one.
+    std::uint64_t operations = 0; // that are applied
+    bool caught_up = false; // every channel has brought and taken what there was when it opened
+    bool stopped = false;
+    // Of all.
+    bool awaits = false;
+    // Of the common area.
+    std::uint64_t member_news = 0;     // membership::news
+    std::uint64_t clock_behind_ms = 0; // of this machine, where most members say so
+
+    bool operator==(const core_glance&) const = default;
+};
+
+} // namespace weft

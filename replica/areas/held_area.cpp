@@ -1,0 +1,69 @@
+#include "replica/areas/held_area.hpp"
+
+#include "replica/core.hpp"
+#include "replica/state/digest_ranges.hpp"
+#include "replica/status_report.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+core_glance glance_at(const core& decisions) {
+    core_glance out;
+    out.awaits = decisions.data.first_state.awaits();
+    if (decisions.basics.options.area.empty()) {
+        out.member_news = decisions.links.membership.news();
+        out.clock_behind_ms = decisions.basics.clocks.behind_ms();
+        return out;
+    }
+    for (const auto& e : decisions.applied().entries()) out.operations += e.counter;
+    const sessions& all = decisions.links.sessions;
+    out.caught_up = std::all_of(all.begin(), all.end(), [](const auto& e) {
+        return e.second.caught_up || e.second.blocked;
+    });
+    out.stopped = why_stopped(decisions).has_value();
+    return out;
+}
+
+std::optional<error> why_stopped(const core& decisions) {
+    for (const peer_entry& p : decisions.links.peers) {
+        if (p.blocked) return error{p.blocked->code, p.shown_name() + ": " + p.blocked->detail};
+        if (p.digest.mismatch)
+            return error{errc::dot_reused, "its state differs from that at " + p.shown_name()};
+    }
+    if (decisions.data.ids.forked() == replica_id{}) return std::nullopt;
+    return error{errc::dot_reused,
+                 "replica id " + to_string(decisions.data.ids.forked()) + " has two histories"};
+}
+
+area_summary summary_of(core& decisions, const version_vector& confirmed, std::uint64_t archive) {
+    const keyspace& state = decisions.state();
+    version_vector seen = decisions.data.history.seen();
+    area_summary out;
+    out.awaits_state = decisions.data.first_state.awaits();
+    if (!seen.empty()) out.hash = (hash_of_vector(seen) ^ state.digest().words[0]) | 2U;
+    out.objects = users_objects(state);
+    out.state_bytes = decisions.data.history.state_bytes();
+    version_vector elsewhere = decisions.links.holders.elsewhere();
+    elsewhere.join(confirmed);
+    out.only_here = seen.operations_beyond(elsewhere);
+    out.conflicts_waiting = decisions.conflicts().waiting();
+    const auto& archived = decisions.data.marks.archived();
+    if (seen.empty() || (archived && archived->upto.covers(seen))) out.archived_at = archive;
+    out.partial_holders = decisions.links.area_holders.partial();
+    return out;
+}
+
+bool is_in_use(const core& decisions) {
+    const history_parts& data = decisions.data;
+    const link_parts& links = decisions.links;
+    bool serves = std::any_of(links.sessions.begin(), links.sessions.end(), [](const auto& e) {
+        return !e.second.caught_up && !e.second.blocked;
+    });
+    return serves || decisions.basics.subscribers.of_changes() ||
+           decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
+           data.durability.has_callers() || data.snapshots.under_way() ||
+           data.transfer.incoming() || data.history.held().runs() > 0 || links.claims.under_way();
+}
+
+} // namespace weft

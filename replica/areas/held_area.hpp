@@ -1,0 +1,53 @@
+#pragma once
+#include "replica/areas/area_summary.hpp"
+#include "replica/areas/area_ties.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace weft {
+
+class core;
+class replica;
+
+// One area that a member holds. While the area is closed, this is all that it takes of the memory.
+//
+//   threads  the loop alone changes it. Under area_set's mutex are `summary`, `stopped`, `expected`, the
+//            pointer `open`, and `asked_for`
+struct held_area {
+    std::string name;
+    area_summary summary;
+    std::optional<error> stopped; // why it cannot be opened
+    bool expected = false;  // a peer has offered it to this full member, and nothing of it came yet
+    bool asked_for = false; // by a caller, since the loop looked last
+
+    struct in_memory {
+        std::shared_ptr<driver> engine;
+        std::shared_ptr<replica> shown; // what callers get: while they hold it, the area stays open
+        core_glance last;
+        instant used;
+        // What the area's files held when it was opened is durable. Peers hear nothing of it before.
+        bool durable = false;
+        std::size_t channels_to_come = 0; // that are open, and wait for that
+        bool linked = false;              // each linked holder has a channel, or one is wanted
+        bool catching_up = false;         // a channel counts as that in area_offers
+        bool closing = false;             // the summary is final
+        version_vector confirmed;         // by others, before the area was opened
+    };
+    std::unique_ptr<in_memory> open;
+};
+
+[[nodiscard]] core_glance glance_at(const core& decisions);
+
+// Why changes of that core's area cannot be applied, here or at a peer; nothing if they can.
+[[nodiscard]] std::optional<error> why_stopped(const core& decisions);
+
+// The summary of an open area as it is now. `archive` is the hash that `archived_at` gets.
+[[nodiscard]] area_summary summary_of(core& decisions, const version_vector& confirmed,
+                                      std::uint64_t archive);
+
+// Whether closing the area would end something that a caller or a peer waits for.
+[[nodiscard]] bool is_in_use(const core& decisions);
+
+} // namespace weft

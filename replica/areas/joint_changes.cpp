@@ -1,0 +1,233 @@
+#include "replica/areas/joint_changes.hpp"
+
+#include "base/limits.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// In the member's own directory of the store: frames `change_parts`, each behind its length.
+constexpr std::string_view parts_name = "parts.weft";
+constexpr std::size_t parts_entry_bytes_max =
+    limits::change_areas_max * (limits::name_bytes_max + 32);
+
+void write_entry(byte_writer& out, std::uint64_t number, const std::vector<part_place>& parts) {
+    out.text(as_text(encode_area_frame(change_parts{number, parts})));
+}
+
+// Runs `use` while the cores of all these drivers are locked, and nobody reads them.
+void with_all_cores(std::span<const std::shared_ptr<driver>> engines,
+                    const std::function<void()>& use) {
+    if (engines.empty()) return use();
+    engines.front()->with_core([&](core& c) {
+        read_gate::change meanwhile(c.basics.readers);
+        with_all_cores(engines.subspan(1), use);
+    });
+}
+
+} // namespace
+
+joint_changes::joint_changes(area_set& areas, area_store& store)
+    : areas_(areas), store_(store), files_(store.directory("")) {
+    load();
+}
+
+// ---- where parts are
+
+void joint_changes::load() {
+    auto content = read_whole(*files_, parts_name);
+    if (!content) return;
+    for (byte_reader in(*content); in.good() && !in.at_end(); ++entries_in_file_) {
+        auto entry = decode_area_frame(as_bytes(in.text(parts_entry_bytes_max)));
+        const auto* one = entry ? std::get_if<change_parts>(&*entry) : nullptr;
+        if (one != nullptr) add(one->number, one->parts);
+    }
+}
+
+// True if one of the parts was not known.
+bool joint_changes::add(std::uint64_t number, const std::vector<part_place>& parts) {
+    auto [entry, is_new] = known_.try_emplace(number);
+    std::vector<part_place>& known = entry->second.parts;
+    std::size_t before = known.size();
+    for (const part_place& one : parts) {
+        bool is_there = std::find(known.begin(), known.end(), one) != known.end();
+        if (!is_there && known.size() < limits::change_areas_max) known.push_back(one);
+    }
+    bool news = known.size() > before;
+    if (is_new) oldest_first_.push_back(number);
+    if (oldest_first_.size() > limits::joint_changes_kept) {
+        known_.erase(oldest_first_.front());
+        oldest_first_.pop_front();
+    }
+    return news;
+}
+
+// If the store cannot be written, it tells its listener.
+void joint_changes::remember(std::uint64_t number, const std::vector<part_place>& parts) {
+    if (!add(number, parts)) return;
+    auto opened = files_->open(parts_name);
+    if (!opened || ++entries_in_file_ > 2 * limits::joint_changes_kept) return write_all();
+    byte_writer out;
+    write_entry(out, number, parts);
+    (void)(*opened)->append(out.view());
+}
+
+void joint_changes::write_all() {
+    byte_writer out;
+    for (std::uint64_t number : oldest_first_) write_entry(out, number, known_.at(number).parts);
+    entries_in_file_ = known_.size();
+    (void)write_whole(*files_, parts_name, out.view());
+}
+
+void joint_changes::forget(const std::string& area) {
+    before_record();
+    for (auto& [number, change] : known_)
+        std::erase_if(change.parts, [&](const part_place& one) { return one.area == area; });
+    for (auto& [number, change] : waiting_) change.ready.erase(area);
+    if (!known_.empty()) write_all(); // also entries that are known no more may name it
+}
+
+std::vector<part_place> joint_changes::parts_of(std::uint64_t number) const {
+    auto found = known_.find(number);
+    return found == known_.end() ? std::vector<part_place>() : found->second.parts;
+}
+
+// ---- own changes
+
+void joint_changes::made(std::uint64_t number, std::vector<part_place> parts) {
+    std::lock_guard hold(mutex_);
+    made_.push_back({number, std::move(parts)});
+    has_made_ = true;
+}
+
+// A step may append a part of a change that was made meanwhile. So this goes on until none is left.
+void joint_changes::before_record() {
+    while (has_made_) {
+        std::unique_lock hold(mutex_);
+        std::vector<change_parts> all = std::exchange(made_, {});
+        has_made_ = false;
+        hold.unlock();
+        std::set<std::string> areas;
+        for (const change_parts& change : all) {
+            remember(change.number, change.parts);
+            for (const part_place& one : change.parts) {
+                areas.insert(one.area);
+                if (!one.area.empty()) continue;
+                store_.depend_on(one.last);
+                depends_on_.advance(one.last.replica, one.last.counter);
+                syncs_before_common_ = true;
+            }
+        }
+        for (const std::string& name : areas) {
+            auto engine = areas_.engine_of(name);
+            if (!engine) continue;
+            if (!name.empty()) {
+                engine->happened(woken{});
+                continue;
+            }
+            engine->with_core([](core& c) { // the store waits for this sync
+                c.data.durability.ask_for_sync();
+                c.basics.turn.again();
+            });
+        }
+    }
+}
+
+// Without space the record waits in memory. So does the common part, for it finds none either.
+void joint_changes::before_common_runs() {
+    before_record();
+    if (std::exchange(syncs_before_common_, false)) (void)store_.sync_now();
+}
+
+void joint_changes::confirm(const version_vector& common_durable) {
+    if (common_durable.covers(depends_on_)) depends_on_ = {};
+    store_.confirm(common_durable);
+}
+
+// ---- changes of others
+
+void joint_changes::on_told(const change_parts& said, instant now) {
+    std::vector<part_place> held = said.parts;
+    std::erase_if(held, [this](const part_place& one) { return !areas_.holds(one.area); });
+    remember(said.number, held);
+    known_.at(said.number).told = now;
+}
+
+void joint_changes::on_ready(const std::string& area, const part_ready& ready, instant now) {
+    waiting_change& change = waiting_[ready.of.number];
+    if (change.ready.empty()) change.since = now;
+    change.parts = ready.of.parts;
+    change.ready[area] = ready.last;
+}
+
+// A long backlog whose other parts do not come would take the whole wait for each change. So the wait counts
+// from when the peer told of the change, unless changes have been applied whole since.
+void joint_changes::tend(instant now) {
+    for (auto at = waiting_.begin(); at != waiting_.end();) {
+        auto& [number, change] = *at;
+        auto known = known_.find(number);
+        bool told = known != known_.end() && known->second.told != instant{};
+        instant since =
+            told ? std::min(change.since, std::max(known->second.told, last_whole_)) : change.since;
+        bool whole = is_whole(number, change);
+        if (!whole && now.ms_since(since) < limits::parts_wait_ms) {
+            ++at;
+            continue;
+        }
+        if (whole) last_whole_ = now;
+        if (!whole && !change.ready.empty()) {
+            const std::string& area = change.ready.begin()->first;
+            areas_.report_seldom(
+                "change.part_missing",
+                "change " + to_string(change.ready.begin()->second) + " in " +
+                    (area.empty() ? "the common area" : "area '" + area + "'") + " has " +
+                    std::to_string(change.parts) + " parts, and not all came within " +
+                    std::to_string(limits::parts_wait_ms / 1000) +
+                    " s. Those that came are applied; the others are applied when they come");
+        }
+        auto done = waiting_.extract(at);
+        apply(done.key(), done.mapped());
+        at = waiting_.upper_bound(done.key());
+    }
+}
+
+// A full member holds all parts. A partial one holds those that its peer told it of.
+bool joint_changes::is_whole(std::uint64_t number, const waiting_change& change) {
+    if (change.ready.size() >= change.parts) return true;
+    if (!known_.contains(number)) return false;
+    std::vector<part_place> parts = parts_of(number);
+    bool whole = areas_.is_partial() || parts.size() >= change.parts;
+    for (const part_place& one : parts)
+        whole = (change.ready.contains(one.area) || !is_awaited(one)) && whole;
+    return whole;
+}
+
+bool joint_changes::is_awaited(const part_place& part) {
+    if (!areas_.holds(part.area)) return false;
+    auto engine = areas_.open_engine(part.area);
+    if (!engine || (*engine)->ties().releasing) return false;
+    bool lacks = (*engine)->with_core(
+        [&](core& c) { return !c.applied().covers(part.last) && !why_stopped(c); });
+    if (lacks && !part.area.empty()) areas_.link_now(part.area);
+    return lacks;
+}
+
+// All steps are made in this turn of the loop, so the parts get into one record.
+void joint_changes::apply(std::uint64_t number, const waiting_change& change) {
+    std::vector<std::shared_ptr<driver>> engines; // by name, as transactions lock them
+    std::vector<part_place> parts;
+    for (const auto& [area, last] : change.ready) {
+        parts.push_back({area, last});
+        if (auto engine = areas_.engine_of(area)) engines.push_back(std::move(engine));
+    }
+    remember(number, parts);
+    with_all_cores(engines, [&] {
+        for (const auto& engine : engines) engine->unlocked_core().links.receiver.take_part(number);
+    });
+    for (const auto& engine : engines) engine->happened(woken{});
+}
+
+} // namespace weft

@@ -1,0 +1,91 @@
+#pragma once
+#include "replica/areas/area_frame.hpp"
+#include "replica/areas/area_store.hpp"
+#include "replica/effect.hpp"
+
+#include <atomic>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+class area_set;
+
+// Keeps the parts of a change in several areas together. Each part is one run in the log of its area.
+//
+//   writing    the parts of an own change go into one record of the area_store. The common area has a log of
+//              its own. So that record is synced before the common part is appended, and counts only once
+//              that part is durable
+//   sending    a run says only the change's number and how many parts it has. Its sender tells each peer
+//              which of the other parts lie in areas that the peer holds
+//   receiving  a part waits in its core (part_gate) until those other parts can be applied, or are there
+//              already. Then all are applied under the locks of all their areas. No part waits longer than
+//              limits::parts_wait_ms, nor for an area that is stopped or being released
+//
+// Loop thread only, but for `made`.
+class joint_changes {
+public:
+    joint_changes(area_set& areas, area_store& store);
+
+    // An own change was sealed. The caller still holds the locks of all its areas. From any thread.
+    void made(std::uint64_t number, std::vector<part_place> parts);
+    // Has the areas append all parts that were made.
+    void before_record();
+    // The common area is about to append runs.
+    void before_common_runs();
+    // Whether the store waits for the common area's log.
+    [[nodiscard]] bool depends() const { return !depends_on_.empty(); }
+    void confirm(const version_vector& common_durable);
+
+    // The parts of that change that are known here.
+    [[nodiscard]] std::vector<part_place> parts_of(std::uint64_t number) const;
+    void on_told(const change_parts& said, instant now);
+    void on_ready(const std::string& area, const part_ready& ready, instant now);
+    // Applies the changes whose parts are ready, or have waited long enough.
+    void tend(instant now);
+    [[nodiscard]] bool waits() const { return !waiting_.empty(); }
+
+    // Nothing here names that area any more.
+    void forget(const std::string& area);
+
+private:
+    struct known_change {
+        std::vector<part_place> parts;
+        instant told; // when a peer last told of it
+    };
+    struct waiting_change {
+        std::uint32_t parts = 0;
+        std::map<std::string, dot> ready; // by area
+        instant since;
+    };
+
+    void load();
+    bool add(std::uint64_t number, const std::vector<part_place>& parts);
+    void remember(std::uint64_t number, const std::vector<part_place>& parts);
+    void write_all();
+    [[nodiscard]] bool is_whole(std::uint64_t number, const waiting_change& change);
+    [[nodiscard]] bool is_awaited(const part_place& part);
+    void apply(std::uint64_t number, const waiting_change& change);
+
+    area_set& areas_;
+    area_store& store_;
+    std::unique_ptr<disk> files_;
+
+    std::mutex mutex_; // of `made_`
+    std::vector<change_parts> made_;
+    std::atomic<bool> has_made_{false};
+    bool syncs_before_common_ = false;
+    version_vector depends_on_;
+
+    std::map<std::uint64_t, known_change> known_;
+    std::deque<std::uint64_t> oldest_first_;
+    std::size_t entries_in_file_ = 0;
+
+    std::map<std::uint64_t, waiting_change> waiting_;
+    instant last_whole_; // when a change was last applied with all its parts
+};
+
+} // namespace weft
