@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(without_a_full_member_it_writes_and_says_what_is_not_here) 
     BOOST_REQUIRE(gw->area("a").map("door").put("state", "open"));
     BOOST_TEST(gw->area("a").map("door").get<std::string>("state").value().value() == "open");
     BOOST_TEST(code_of(gw->area("a").counter("n").read()) == errc::not_here_yet);
-    BOOST_TEST(code_of(gw->area("a").text("t").read()) == errc::not_here_yet);
+    BOOST_TEST(code_of(gw->area("a").text("t").str()) == errc::not_here_yet);
     BOOST_TEST(code_of(gw->area("a").keys()) == errc::not_here_yet);
     BOOST_TEST(code_of(gw->area("a").freeze()) == errc::not_here_yet);
     BOOST_TEST(code_of(gw->wait_until_here("a", 10)) == errc::timed_out);
