@@ -6,6 +6,7 @@
 #include "crdt/value.hpp"
 #include "election/primary_record.hpp"
 #include "json/values.hpp"
+#include "replica/areas/area_frame.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "transport/message.hpp"
 
@@ -38,6 +39,10 @@ void message(byte_view data) {
     if (!first) return;
     const auto* unknown = std::get_if<unknown_message>(&*first);
     if (unknown != nullptr && !unknown->answer) return; // only the peer's release could write it
+    if (const auto* of_area = std::get_if<area_message>(&*first)) {
+        if (auto frame = decode_area_frame(of_area->content.view))
+            WEFT_CHECK(decode_area_frame(encode_area_frame(*frame)) == *frame);
+    }
     bytes written = encode_message(*first);
     auto second = decode_message(shared_bytes(written));
     WEFT_CHECK(second.has_value() && second->index() == first->index());

@@ -3,6 +3,7 @@
 #include "crdt/text.hpp"
 #include "election/primary_record.hpp"
 #include "recovery/disk/envelope.hpp"
+#include "replica/areas/area_frame.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/state_image.hpp"
 #include "tests/sim/cluster.hpp"
@@ -129,6 +130,10 @@ int main(int count, char** words) {
     keep_runs_of_format_3(out);
     digests_message digests{7, {{"", "b", {1, 2}}, {"b", "", {3, 4}}}, false};
     out.keep("message", "digests", encode_message(digests));
+    for (const area_frame& frame : std::vector<area_frame>{
+             area_offer{{{"a", 7}}, true}, change_parts{9, {{"a", {replica_id{2}, 1}}}}})
+        out.keep("message", "area",
+                 encode_message(area_message{shared_bytes(encode_area_frame(frame))}));
     version_vector vector{{replica_id{1}, 2}, {replica_id{3}, 4}};
     for (const check_message& check :
          {check_message{5, check_begin{vector}}, check_message{5, check_answer{vector}},

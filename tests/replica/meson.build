@@ -2,6 +2,7 @@ replica_tests = files(
   'acks_test.cpp',
   'application_test.cpp',
   'arbiter_test.cpp',
+  'area_channels_test.cpp',
   'areas_test.cpp',
   'change_codec_test.cpp',
   'checks_test.cpp',
