@@ -16,6 +16,7 @@ replica_sources = files(
   'areas/area_summary.cpp',
   'areas/held_area.cpp',
   'areas/joint_changes.cpp',
+  'area_move.cpp',
   'bundle.cpp',
   'callbacks.cpp',
   'catalogue.cpp',

@@ -20,6 +20,7 @@
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
 #include "recovery/open_replica.hpp"
+#include "replica/area_move.hpp"
 #include "replica/replica.hpp"
 #include "replica/scoped_subscription.hpp"
 // IWYU pragma: end_exports

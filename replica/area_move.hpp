@@ -1,0 +1,57 @@
+#pragma once
+#include "replica/replica.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Moves objects from one area into another, for data that was written before it was divided into areas.
+namespace weft {
+
+struct area_move {
+    std::string prefix;        // the keys that begin so move; empty: all keys
+    std::string to;            // the area that gets them; empty for the common one
+    bool strip_prefix = false; // the keys lose `prefix`; by default they stay as they are
+    bool dry_run = false;      // the change is made and rolled back
+    std::string after = {};    // `next` of the batch before
+    std::size_t keys_max = 1'000;
+};
+
+// A key that stays where it was, whole.
+struct unmoved_key {
+    std::string key;
+    error why;
+};
+
+struct moved_batch {
+    std::uint64_t keys = 0;  // that moved, or would
+    std::uint64_t bytes = 0; // of their names and values, roughly
+    std::vector<unmoved_key> left;
+    std::optional<commit> change;    // nothing if no key moved, and in a dry run
+    std::optional<std::string> next; // `after` of the next batch; nothing after the last one
+};
+
+// Moves the next keys out of the area `from`: at most `keys_max`, and fewer where they are large. A batch is
+// one change in both areas. So each key is in exactly one of them, also after a crash, and a move that was
+// interrupted can begin again.
+//
+// Each object is written anew with its type and the value that readers see here. Move at one member only: two
+// would count counters twice, and write texts and lists twice. What another member writes to a key meanwhile
+// stays in `from`.
+//
+//   for (weft::area_move what{.prefix = "site:42:", .to = "site:42"};;) {
+//       auto batch = weft::move_to_area(r, what);
+//       if (!batch || !batch->next) break;
+//       what.after = *batch->next;
+//   }
+//
+//   left     bounded counters, which are never removed; keys that the other area has; keys with a conflict
+//            that waits for a person, or with several values in a register; keys larger than one change
+//   errors   not_held, not_here_yet: of either area. Else as `transact`
+[[nodiscard]] result<moved_batch> move_to_area(replica& from, const area_move& what);
+
+// not_here_yet until the state of the area has come. Does not wait.
+[[nodiscard]] result<void> check_state_is_here(const replica& area);
+
+} // namespace weft
