@@ -150,6 +150,24 @@ void add_storage(text_format& out, const health_facts& now) {
     }
 }
 
+// Totals only: a label for each of 100,000 areas would flood Prometheus.
+void add_areas(text_format& out, const area_totals& areas) {
+    out.gauge("partial", "Whether this member holds only the areas that it names.",
+              areas.partial ? 1 : 0);
+    out.gauge("areas_held", "Areas beside the common one.", whole(areas.held));
+    out.gauge("areas_open", "Held areas that are in memory.", whole(areas.open));
+    out.gauge("areas_not_here_yet", "Held areas whose state has not come.",
+              whole(areas.not_here_yet));
+    out.gauge("areas_stopped", "Held areas that an error has stopped.", whole(areas.stopped));
+    out.gauge("areas_objects", "Objects in the held areas.", whole(areas.objects));
+    out.gauge("areas_disk_bytes", "What the held areas take on the disk.", whole(areas.disk_bytes));
+    out.gauge("areas_only_here_operations",
+              "Operations in areas that no other member and no archive has confirmed.",
+              whole(areas.only_here));
+    out.gauge("areas_conflicts_waiting", "Conflicts in areas that wait for a person.",
+              whole(areas.conflicts_waiting));
+}
+
 void add_primary(text_format& out, const primary_status& primary) {
     if (!primary.enabled) return;
     out.gauge("primary", "Whether this node is the primary.", primary.here ? 1 : 0);
@@ -193,6 +211,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
     for (const health_finding& one : report.findings)
         out.sample(static_cast<double>(one.level), {{"check", one.name}});
     add_storage(out, now);
+    add_areas(out, status.areas);
     add_peers(out, status.peers);
     out.gauge("conflicts", "Concurrent writes that are there.", whole(status.conflicts));
     out.gauge("conflicts_waiting", "Those that wait for a person.",

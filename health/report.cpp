@@ -127,16 +127,33 @@ health_finding clock_of(const replica_status& status) {
     return out;
 }
 
+// Never a failure: the member serves its other areas.
+health_finding areas_of(const area_totals& areas) {
+    health_finding out{
+        "areas", health_level::pass, true, "all are here", static_cast<double>(areas.held),
+        "areas"};
+    if (areas.stopped + areas.not_here_yet == 0) return out;
+    out.level = health_level::warn;
+    out.text = "of " + std::to_string(areas.held) + " held";
+    if (areas.stopped > 0) out.text += ", " + std::to_string(areas.stopped) + " stopped";
+    if (areas.not_here_yet > 0)
+        out.text += ", " + std::to_string(areas.not_here_yet) + " not here yet";
+    out.text += ": 'weft areas' names them";
+    return out;
+}
+
 health_finding conflicts_of(const replica_status& status) {
+    std::uint64_t waiting = status.conflicts_waiting + status.areas.conflicts_waiting;
     health_finding out{"conflicts",
                        health_level::pass,
                        false,
                        "none waits for a person",
-                       static_cast<double>(status.conflicts_waiting),
+                       static_cast<double>(waiting),
                        "conflicts"};
-    if (status.conflicts_waiting == 0) return out;
+    if (waiting == 0) return out;
     out.level = health_level::warn;
     out.text = "they wait for a person: 'weft conflicts list'";
+    if (status.areas.conflicts_waiting > 0) out.text += "; 'weft areas' says in which areas";
     return out;
 }
 
@@ -184,6 +201,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     const replica_status& status = now.status;
     std::vector<health_finding> out{disk_of(now), log_of(status), memory_of(status),
                                     state_of(status)};
+    if (status.areas.held > 0) out.push_back(areas_of(status.areas));
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {
