@@ -1,7 +1,7 @@
 // The keys with their values, a page at a time. What is on the screen follows the changes that the node tells.
 import {edit, follow as followInEditor} from "./editor.js";
 import {breakable, byId, command, keep, make, say} from "./elements.js";
-import {linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
+import {area, linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
 import {count, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
 
 const page_size = 50;
@@ -81,7 +81,8 @@ function showState() {
     } else if (prefix || pages.length > 1) {
         say(state, `No key ${pages.length > 1 ? "further on " : ""}begins with ${json(prefix)}.`);
     } else {
-        say(state, "There are no keys yet. Write a first one: ", command("weft set greeting hello --dir DIR"));
+        say(state, "There are no keys yet. Write a first one: ",
+            command(`weft set greeting hello --dir DIR${area ? " --area AREA" : ""}`));
     }
     say(byId("keys-total"), last >= first && total >= last ? ` of ${count(total)}` : "");
     byId("keys-table").hidden = last < first;

@@ -12,6 +12,7 @@ const remedies = {
     memory: () => [
         "Delete what is not needed, or restart the node with a larger ", command("--state-bytes-max"), "."],
     state: () => ["It is ready once a peer has sent its state: ", link("members", "see the members"), "."],
+    areas: () => ["The other areas work. ", link("areas", "See the areas"), "."],
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],
     backup: () => ["Check the place, then make one: ", command("weft backup URL"), "."],
     conflicts: () => [link("conflicts", "Settle them here"), "."],
@@ -42,6 +43,10 @@ function problemsOf(status, health) {
         .filter(([, one]) => one.status !== "pass");
     const isPeer = ([check]) => check.startsWith("peer:");
     const problems = bad.filter(one => !isPeer(one)).map(problemOf);
+    if (status?.areas.conflicts_waiting > 0) {
+        problems.find(one => one.title === "conflicts")?.remedy
+            .push(" Some are in other areas: ", link("areas", "choose one"), ".");
+    }
     const peers = bad.filter(isPeer);
     if (peers.length > 0) problems.push(problemOfPeers(peers));
     if (status?.unclaimed_counters > 0) {
@@ -102,7 +107,7 @@ function diskFigure(status, health) {
 function figuresOf(status, members, primary, health) {
     const away = members.filter(one => one.level === "bad").length;
     const last = status.peers.reduce((one, peer) => peer.lag_ms > (one?.lag_ms ?? 0) ? peer : one, null);
-    const waiting = status.conflicts_waiting;
+    const waiting = status.conflicts_waiting + status.areas.conflicts_waiting;
     return {
         members: ["Members", count(members.length), away > 0 ? `${count(away)} away` : "", away > 0],
         lag: ["Furthest behind", last ? duration(last.lag_ms) : "nobody", last ? breakable(name(last.name)) : "",
@@ -114,7 +119,8 @@ function figuresOf(status, members, primary, health) {
         archive: archiveFigure(status.archive),
         disk: diskFigure(status, health),
         changes: ["Changes per second", ...rates.words()],
-        keys: ["Objects", count(status.objects), `${bytes(status.state_bytes)} of memory`],
+        keys: ["Objects", count(status.objects + status.areas.objects), status.areas.held > 0 ?
+            `in ${count(status.areas.held + 1, "area")}` : `${bytes(status.state_bytes)} of memory`],
     };
 }
 

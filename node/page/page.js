@@ -1,11 +1,12 @@
 // Asks the node how it is while somebody looks, and shows the answers.
+import * as areas from "./areas.js";
 import * as conflicts from "./conflicts.js";
 import {askForRights} from "./editor.js";
 import {byId, say} from "./elements.js";
 import * as keys from "./keys.js";
 import {membersOf, show as showMembers} from "./members.js";
 import {show as showOverview, showSilence} from "./overview.js";
-import {Refusal, read, rest, tolerate} from "./request.js";
+import {Refusal, area, inArea, read, rest, tolerate} from "./request.js";
 import {showArchive, showDisk, showPrimary} from "./roles.js";
 import {moment, name} from "./wording.js";
 
@@ -68,8 +69,15 @@ function show({status, cluster, primary, health, refused}) {
         showArchive(status);
         showDisk(status, health);
     }
+    areas.show(status?.areas);
+    showArea(status).catch(tolerate(conflicts.showRefusal));
+}
+
+// An area has a status of its own, with its count of objects and its digest.
+async function showArea(ofNode) {
+    const status = area && ofNode ? await read(inArea("/v1/status")) : ofNode;
     keys.countObjects(status?.objects).catch(tolerate(() => {}));
-    lookAtConflicts(status).catch(tolerate(conflicts.showRefusal));
+    await lookAtConflicts(status);
 }
 
 async function follow() {

@@ -27,11 +27,16 @@ const retry_ms = 3000;
 let token = sessionStorage.getItem("token");
 let admission = null;
 
+// The area whose keys and conflicts the page shows; empty for the common one. Choosing another loads the page anew.
+export const area = new URLSearchParams(location.search).get("area") ?? "";
+const of_an_area = /^\/v1\/(audit|conflicts|keys|objects|ops|watch)(?![a-z])/;
+export const inArea = path => area ? `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({area})}` : path;
+
 // The answer of the node, if it is a good one. `how` is that of fetch. Throws a Refusal or Silence, as all here do.
 export async function request(path, how = {}) {
     for (;;) {
         const used = token;
-        const answer = await orSilence(fetch(path, {
+        const answer = await orSilence(fetch(of_an_area.test(path) ? inArea(path) : path, {
             cache: "no-store", signal: AbortSignal.timeout(patience_ms), ...how,
             headers: used === null ? {} : {Authorization: `Bearer ${used}`},
         }));

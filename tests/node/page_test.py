@@ -308,6 +308,26 @@ class Look(Page):
         self.reads("#keys-table", "greeting", '"hello"')
         self.clean()
 
+    def test_areas_are_listed_and_one_is_chosen(self):
+        a = self.node("berlin")
+        a.do("set", "greeting", "hello")
+        self.browser.open(a.http_url, width=400)
+        self.reads("#keys-table", "greeting")
+        self.assertEqual(self.browser.text("#areas"), "")
+        a.do("set", "door", "open", "--area", "site:42")
+        a.do("set", "pump", "on", "--area", "a&b")
+        self.reads("#areas", "holds 2 areas", "site:42", "1 object")
+        self.browser.open(a.http_url + "/?area=site:42", width=400)
+        self.reads("#keys", "Keys in site:42", "door", '"open"', "1 to 1 of 1")
+        a.do("set", "door", "shut", "--area", "site:42")
+        self.reads("#keys-table", '"shut"')
+        self.clean()
+        self.browser.write("#area-name", "a&b" + ENTER)
+        self.reads("#keys", "Keys in a&b", "pump")
+        link = self.browser.element("#area-shown a")
+        self.browser.call("POST", f"/element/{link[ELEMENT]}/click", {})
+        self.reads("#keys-table", "greeting")
+
     def test_members_links_lag_archive_and_primary(self):
         a = self.node("berlin", "--region", "eu", "--archive", self.place / "archive", "--archive-interval", "1")
         b = Node(self, "oslo", "--join", a.url, "--region", "north")
