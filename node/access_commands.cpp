@@ -46,7 +46,7 @@ void describe_bundles(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "bundle", "write changes into a file, for a courier or a queue");
     bundle.footer("Example:\n  weft bundle for-oslo.bundle --since oslo\n"
                   "  weft bundle answer.bundle --since from-oslo.bundle");
-    directory(bundle, made.dir);
+    node_and_area(bundle, made.dir, made.area);
     bundle.add_option("FILE", made.file, "- is standard output")->required();
     bundle
         .add_option(
@@ -59,7 +59,7 @@ void describe_bundles(CLI::App& app, const chosen_command& chosen) {
                                                      "take changes from files of 'weft bundle'");
     apply.footer("Example:\n  weft apply /media/courier/*.bundle\n\nThe files may come in any "
                  "order, also twice.");
-    directory(apply, taken.dir);
+    node_and_area(apply, taken.dir, taken.area);
     apply.add_option("FILE", taken.files, "- is standard input")->required();
 }
 

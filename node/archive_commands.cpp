@@ -157,7 +157,7 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
                   "A summary says first who did what since. If newer objects would go, you are "
                   "asked.");
     revert_request& r = to.what;
-    directory(revert, to.dir);
+    node_and_area(revert, to.dir, to.area);
     auto* keys = revert.add_option("KEY", r.keys, "the keys that go back");
     auto* prefixes =
         revert.add_option("--prefix", r.prefixes, "all keys that begin so; may be repeated")

@@ -41,6 +41,7 @@ struct restore_command {
 struct revert_command {
     bool yes = false; // no summary, and nobody is asked
     std::string dir;
+    std::string area;
     revert_request what;
     bool forget = false; // one that a lost member left unfinished
     bool json = false;

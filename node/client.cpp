@@ -161,6 +161,7 @@ struct client::state {
     const std::string where; // the control socket's path, or a URL
     std::string host = "localhost";
     std::string token;
+    std::string area;
     std::string authorities;
     bool known_plain = false; // see asks_for_token
     net::io_context context{1};
@@ -329,7 +330,10 @@ struct client::state {
         return !failure && !is_stuck(answer.get().body());
     }
     result<void> send(std::string_view method, std::string_view target, std::string body) {
-        http::request<http::string_body> request{http::string_to_verb(method), target, 11};
+        std::string whole(target);
+        if (!area.empty())
+            whole += (whole.find('?') == whole.npos ? "?area=" : "&area=") + encoded(area);
+        http::request<http::string_body> request{http::string_to_verb(method), whole, 11};
         request.set(http::field::host, host);
         if (!token.empty()) request.set(http::field::authorization, "Bearer " + token);
         request.body() = std::move(body);
@@ -375,6 +379,14 @@ result<client> client::connect(const std::string& directory, std::chrono::millis
         std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
 }
+
+result<client> client::connect(const std::string& directory, std::string area) {
+    auto out = connect(directory);
+    if (out) out->use_area(std::move(area));
+    return out;
+}
+
+void client::use_area(std::string name) { state_->area = std::move(name); }
 
 result<json::value> client::ask(std::string_view method, std::string_view target,
                                 const std::string& body) {

@@ -34,9 +34,15 @@ public:
     [[nodiscard]] static result<client>
     connect(const std::string& directory_or_url,
             std::chrono::milliseconds most = std::chrono::seconds(30));
+    // The same for requests about one area: see `use_area`.
+    [[nodiscard]] static result<client> connect(const std::string& directory_or_url,
+                                                std::string area);
     client(client&&) noexcept;
     client& operator=(client&&) noexcept;
     ~client();
+
+    // All requests from here on get the parameter `area`; none does if the name is empty.
+    void use_area(std::string name);
 
     [[nodiscard]] result<boost::json::value> ask(std::string_view method, std::string_view target,
                                                  const std::string& body = {});

@@ -47,6 +47,7 @@ void describe_texts(CLI::App& app, const chosen_command& chosen);
 void describe_reload(CLI::App& app, const chosen_command& chosen);
 void describe_access(CLI::App& app, const chosen_command& chosen);
 void describe_dr(CLI::App& app, const chosen_command& chosen);
+void describe_areas(CLI::App& app, const chosen_command& chosen);
 
 // The options of 'serve' that say where it archives.
 void archive_words(CLI::App& serve, archive_options& into);
@@ -60,6 +61,12 @@ void own_directory(CLI::App& to, std::string& dir);
 // … and for commands that talk to a node, which may run on another machine: --dir takes its URL, too. So does
 // --url, unless the command has a --url of its own (`also_url` is false).
 CLI::Option& directory(CLI::App& to, std::string& dir, bool also_url = true);
+// --dir, and --area with WEFT_AREA, for commands about one area. Without an area the first form means the
+// common one, and the second form all that the node holds.
+void node_and_area(CLI::App& to, std::string& dir, std::string& area);
+void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area);
+// --hold of 'serve'.
+void hold_words(CLI::App& serve, std::vector<std::string>& into);
 // The keys that a command is about, as an argument or by --prefix.
 void prefix(CLI::App& to, std::string& into);
 // The options of 'serve' for TLS, and for what it logs.
@@ -67,7 +74,7 @@ void tls_words(CLI::App& serve, tls_files& into);
 void log_words(CLI::App& serve, log_settings& into);
 // --type.
 void typed(CLI::App& to, std::string& type);
-// What all commands share that write to one object: KEY, --type, --dir, --ack and --timeout.
+// What all commands share that write to one object: KEY, --type, --dir, --area, --ack and --timeout.
 void writes(CLI::App& to, write_options& how);
 // The same without KEY, and --yes of a command that asks.
 void writes_to_many(CLI::App& to, write_options& how);
@@ -87,6 +94,8 @@ void as_string_or_json(CLI::App& to, write_options& how);
 void value_or_file(CLI::App& to, std::optional<std::string>& value, write_options& how);
 // A number of seconds.
 [[nodiscard]] CLI::Validator seconds(double most);
+// A number of bytes, perhaps with a unit: 128MB.
+[[nodiscard]] CLI::Validator size_in_bytes();
 // A whole number as people write it.
 [[nodiscard]] CLI::Validator whole(std::int64_t least, std::int64_t most);
 // Makes a path absolute, since the node may run in another directory. Leaves a URL as it is.

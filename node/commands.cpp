@@ -1,5 +1,6 @@
 #include "node/commands.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
 #include "base/whole_characters.hpp"
@@ -147,11 +148,27 @@ std::string held_back_for(const std::string& member) {
            member + "\"' takes it out";
 }
 
-result<json::value> ask_at_once(const std::string& dir, std::string_view what) {
-    auto node = client::connect(dir);
+result<json::value> ask_at_once(const std::string& dir, std::string_view what,
+                                const std::string& area) {
+    auto node = client::connect(dir, area);
     if (!node) return fail(node.error());
     node->answers_within(std::chrono::seconds(10));
     return node->ask("GET", target_of({what}));
+}
+
+result<void> each_area(client& node, std::string_view prefix,
+                       const std::function<void(const json::object&)>& take) {
+    for (std::string after;;) {
+        auto page = node.ask("GET", target_of({"areas"}, {{"prefix", prefix}, {"after", after}}));
+        if (!page) return fail(page.error());
+        for (const json::value& one : page->at("areas").as_array()) take(one.as_object());
+        if (page->at("next").is_null()) return {};
+        after = page->at("next").as_string();
+    }
+}
+
+std::string area_option(const std::string& area) {
+    return area.empty() ? "" : " --area " + word_for_shell(area);
 }
 
 result<client> connect_to_write(const write_options& to) {
@@ -159,7 +176,9 @@ result<client> connect_to_write(const write_options& to) {
     constexpr std::chrono::milliseconds grace(2'000);
     std::chrono::milliseconds timeout(std::llround(to.timeout_s * 1000));
     auto node = client::connect(to.dir, timeout);
-    if (node) node->answers_within(timeout + grace);
+    if (!node) return node;
+    node->answers_within(timeout + grace);
+    node->use_area(to.area);
     return node;
 }
 

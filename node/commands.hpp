@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -57,6 +58,10 @@ int run(const bundle_command& given);
 int run(const apply_command& given);
 int run(const secret_command& given);
 int run(const token_command& given);
+int run(const hold_command& given);
+int run(const release_command& given);
+int run(const areas_command& given);
+int run(const area_move_command& given);
 
 // Says what went wrong on standard error; gives the exit status for it.
 int complain(const error& why);
@@ -95,7 +100,15 @@ int complain(const error& why);
 void warn_of_exposed(const store_options& store);
 
 // What a node answers to GET /v1/`what`. unreachable also if it says nothing for 10 s.
-[[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what);
+[[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what,
+                                                     const std::string& area = {});
+
+// Gives each area that the node holds to `take`, as GET /v1/areas has it. not_found: the node is of a release
+// without areas.
+[[nodiscard]] result<void> each_area(client& node, std::string_view prefix,
+                                     const std::function<void(const boost::json::object&)>& take);
+// " --area NAME" for a command that is suggested; empty for the common area.
+[[nodiscard]] std::string area_option(const std::string& area);
 
 // The node that a write goes to, which answers within the --timeout of the write.
 [[nodiscard]] result<client> connect_to_write(const write_options& to);

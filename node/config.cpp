@@ -8,7 +8,6 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
@@ -24,7 +23,7 @@ const char* const overview =
     R"(Data that is the same on many machines: 'weft serve' runs a node, the other commands talk to it.
 
 Which node: --dir DIR or WEFT_DIR names its directory; --url https://HOST:PORT and --token-file reach another
-machine's.
+machine's. Which area: --area NAME or WEFT_AREA; without both, the common area.
 
 Exit status: 0 done, 1 usage, 2 the data or the node refuses, 3 no node reached.
 
@@ -33,19 +32,6 @@ Example:
   export WEFT_DIR=a
   weft incr visits
   weft get visits)";
-
-// A number of bytes, perhaps with a unit: 128MB.
-CLI::Validator size() {
-    auto read = [](std::string& text) -> std::string {
-        std::uint64_t number = 0;
-        auto done = std::from_chars(text.data(), text.data() + text.size(), number);
-        if (done.ec != std::errc())
-            return "'" + text + "' is not a size: a whole number, alone or with KB, MB or GB";
-        text.replace(0, static_cast<std::size_t>(done.ptr - text.data()), std::to_string(number));
-        return CLI::AsSizeValue(false)(text);
-    };
-    return {read, ""};
-}
 
 // Describes one command after the other and remembers which one was given.
 class command_line {
@@ -70,6 +56,7 @@ public:
         describe_reload(app_, chosen);
         describe_bundles(app_, chosen);
         describe_texts(app_, chosen);
+        describe_areas(app_, chosen);
         describe_import();
         describe_completion();
         group_commands();
@@ -272,7 +259,7 @@ void command_line::describe_serve() {
         .add_option(
             "--snapshot-log-bytes", o.snapshot_log_bytes,
             "write a snapshot whenever the log grew by so much; 0 for never, 128MB by default")
-        ->transform(size())
+        ->transform(size_in_bytes())
         ->type_name("SIZE");
     auto time = [&, &to = serve](const char* name, std::uint64_t& ms, const char* what) {
         to.add_option_function<double>(
@@ -292,20 +279,21 @@ void command_line::describe_serve() {
     serve
         .add_option("--log-bytes-max", o.log_bytes_max,
                     "keep the log for members that are away until it is so large; 1GB by default")
-        ->transform(size())
+        ->transform(size_in_bytes())
         ->type_name("SIZE");
     serve
         .add_option(
             "--state-bytes-max", o.state_bytes_max,
             "refuse writes that add something once the objects take so much memory; 8GB by default")
-        ->transform(size())
+        ->transform(size_in_bytes())
         ->type_name("SIZE");
     serve
         .add_option(
             "--buffer-bytes-max", o.buffer_bytes_max,
             "memory for what is on its way, beside the state; 352MB by default, at least 160MB")
-        ->transform(size())
+        ->transform(size_in_bytes())
         ->type_name("SIZE");
+    hold_words(serve, o.hold);
     archive_words(serve, o.archive);
     primary_words(serve, given);
     tls_words(serve, o.tls);
@@ -352,21 +340,21 @@ void command_line::describe_reading() {
     {
         auto [status, given] = add<status_command>("status", "show the node and its peers",
                                                    "  weft status --json | jq .peers[].state");
-        directory(status, given.dir);
+        node_and_area(status, given.dir, given.area);
         status.add_flag("--json", given.json, "one JSON object");
     }
     {
         auto [snapshot, given] = add<snapshot_command>(
             "snapshot", "write the state to disk now, so that the next start is quick",
             "  weft snapshot");
-        directory(snapshot, given.dir);
+        node_and_area(snapshot, given.dir, given.area);
     }
     {
         auto [verify, given] = add<verify_command>(
             "verify", "compare the whole state with that of each peer, while everybody writes",
             "  weft verify\n  weft verify --peer oslo --json\n\n"
             "Exit status: 0 all are equal, 2 one differs, 3 one could not be compared.");
-        directory(verify, given.dir);
+        node_and_area(verify, given.dir, given.area);
         verify.add_option("--peer", given.peer, "only this one: its name, URL or replica id")
             ->type_name("NAME");
         verify.add_flag("--json", given.json, "one JSON object");
@@ -379,7 +367,7 @@ void command_line::describe_reading() {
             "moved to another machine or restored, or was lost. Only for the one copy that lives "
             "on: nothing may start again from another copy, nor under the name of a member that is "
             "gone.");
-        directory(claim, given.dir);
+        node_and_area(claim, given.dir, given.area);
         claim
             .add_option("--gone", given.gone,
                         "a member that never comes back: take over its rights, too")
@@ -387,7 +375,7 @@ void command_line::describe_reading() {
     }
     {
         auto [get, given] = add<get_command>("get", "print an object", "  weft get user:42 --json");
-        directory(get, given.dir);
+        node_and_area(get, given.dir, given.area);
         get.add_option("KEY", given.key, "the object's key")->required();
         below_key(get, given.fields);
         typed(get, given.type);
@@ -399,7 +387,7 @@ void command_line::describe_reading() {
     {
         auto [keys, given] =
             add<keys_command>("keys", "list keys, in order", "  weft keys user: --count");
-        directory(keys, given.dir);
+        node_and_area(keys, given.dir, given.area);
         prefix(keys, given.prefix);
         auto* count = keys.add_flag("--count", given.count, "print how many there are");
         keys.add_flag("--values", given.values, "print the values, too")->excludes(count);
@@ -410,7 +398,7 @@ void command_line::describe_reading() {
         auto [objects, given] = add<export_command>(
             "export", "print every object with its type, a JSON line each, for 'weft import'",
             "  weft export > all.jsonl\n  weft export user: | gzip > users.jsonl.gz");
-        directory(objects, given.dir);
+        node_and_area(objects, given.dir, given.area);
         prefix(objects, given.prefix);
     }
     {
@@ -420,7 +408,7 @@ void command_line::describe_reading() {
                                "  weft watch --from state\n\n"
                                "The last line of a change has its \"position\": with --from "
                                "another watch goes on behind it, here or at another member.");
-        directory(watch, given.dir);
+        node_and_area(watch, given.dir, given.area);
         prefix(watch, given.prefix);
         watch
             .add_option("--from", given.from,
@@ -554,7 +542,7 @@ void command_line::describe_import() {
                             "  weft import cities.jsonl.gz --prefix city: --key id\n"
                             "  weft import people.csv --numbers salary\n"
                             "  bzcat dump.bz2 | weft import -");
-    directory(lines, given.dir);
+    node_and_area(lines, given.dir, given.area);
     lines
         .add_option("FILE", given.file,
                     "plain, gzip or Zstd, told by its content; - is standard input")
@@ -612,6 +600,7 @@ void command_line::group_commands() {
     group("Read", {"get", "keys", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "delete", "import"});
+    group("Areas", {"areas", "hold", "release", "area"});
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",
           {"members", "member", "topology", "primary", "secret", "token", "bundle", "apply"});
@@ -645,6 +634,7 @@ _weft() {
     local current=${COMP_WORDS[COMP_CWORD]} words
     case ${COMP_WORDS[COMP_CWORD-1]} in
         --dir) mapfile -t COMPREPLY < <(compgen -d -- "$current"); return ;;
+        --area) return ;;
         --sync) words='commit interval none' ;;
         --ack) words='memory disk majority replicated=' ;;
         --arrays) words='value set list' ;;
@@ -670,11 +660,19 @@ std::variant<command, int> parse_command_line(int count, const char* const* word
                                                             {"--url", "WEFT_DIR"},
                                                             {"--token-file", "WEFT_TOKEN_FILE"},
                                                             {"--tls-ca", "WEFT_TLS_CA"}};
+    std::vector<const char*> area;
     while (all.size() > 2) {
         std::string_view word = all[1];
         if (word == "--insecure-http") {
             ::setenv("WEFT_INSECURE_HTTP", "1", 1);
             all.erase(all.begin() + 1);
+            continue;
+        }
+        if (word.substr(0, word.find('=')) ==
+            "--area") { // goes to the command, which may refuse it
+            auto behind = all.begin() + (word == "--area" ? 3 : 2);
+            area.insert(area.end(), all.begin() + 1, behind);
+            all.erase(all.begin() + 1, behind);
             continue;
         }
         auto place = places.find(word.substr(0, word.find('=')));
@@ -683,6 +681,7 @@ std::variant<command, int> parse_command_line(int count, const char* const* word
         ::setenv(place->second, joined ? all[1] + place->first.size() + 1 : all[2], 1);
         all.erase(all.begin() + 1, all.begin() + (joined ? 2 : 3));
     }
+    all.insert(std::find(all.begin(), all.end(), std::string_view("--")), area.begin(), area.end());
     words = all.data();
     // What stands behind -- belongs to the program that 'weft primary run' runs.
     const char* const* end = words + all.size();

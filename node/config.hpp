@@ -54,6 +54,7 @@ struct link_command {
 
 struct snapshot_command {
     std::string dir;
+    std::optional<std::string> area; // nothing: all that the node holds
 };
 
 struct reload_command {
@@ -62,12 +63,14 @@ struct reload_command {
 
 struct status_command {
     std::string dir;
+    std::string area;
     bool json = false;
 };
 
 // What all commands that write have in common.
 struct write_options {
     std::string dir;
+    std::string area; // empty: the common one
     std::string key;
     std::vector<std::string> fields; // below the key
     std::string type;
@@ -140,6 +143,7 @@ struct delete_command {
 
 struct get_command {
     std::string dir;
+    std::string area;
     std::string key;
     std::vector<std::string> fields; // below the key
     std::string type;
@@ -165,6 +169,7 @@ struct conflicts_command {
 
 struct audit_command {
     std::string dir;
+    std::string area;
     std::string since;
     std::string until;
     std::string key;
@@ -261,6 +266,7 @@ struct primary_run_command {
 
 struct keys_command {
     std::string dir;
+    std::string area;
     std::string prefix;
     bool count = false;
     bool values = false;
@@ -269,17 +275,20 @@ struct keys_command {
 
 struct export_command {
     std::string dir;
+    std::string area;
     std::string prefix;
 };
 
 struct watch_command {
     std::string dir;
+    std::string area;
     std::string prefix;
     std::string from; // "now", "state" or a position
 };
 
 struct import_command {
     std::string dir;
+    std::string area;
     std::string file; // "-" for standard input
     std::string prefix;
     std::string key_field; // empty: "id", or "_id" where there is no other
@@ -297,11 +306,13 @@ struct import_command {
 // Changes as a file, and the other way.
 struct bundle_command {
     std::string dir;
+    std::string area;
     std::string file; // "-" for standard output
     std::string since;
 };
 struct apply_command {
     std::string dir;
+    std::string area;
     std::vector<std::string> files; // "-" for standard input
 };
 
@@ -324,29 +335,59 @@ struct token_command {
 
 struct verify_command {
     std::string dir;
-    std::string peer; // empty: all
+    std::optional<std::string> area; // nothing: all that the node holds
+    std::string peer;                // empty: all
     bool json = false;
 };
 
 struct claim_command {
     std::string dir;
+    std::string area;
     std::vector<std::string> gone;
+};
+
+struct hold_command {
+    std::string dir;
+    std::vector<std::string> areas;
+    bool no_wait = false;
+    std::optional<double> timeout_s; // nothing: until they are here
+};
+
+struct release_command {
+    std::string dir;
+    std::vector<std::string> areas;
+    double timeout_s = 30; // for each
+};
+
+struct areas_command {
+    std::string dir;
+    std::string prefix; // of their names
+    bool json = false;
+};
+
+struct area_move_command {
+    write_options from; // without a key
+    std::string prefix;
+    std::string to;
+    bool strip_prefix = false;
+    bool dry_run = false;
+    bool yes = false; // no summary, and nobody is asked
+    bool json = false;
 };
 
 struct completion_command {
     std::string script;
 };
 
-using command =
-    std::variant<serve_command, repair_command, link_command, snapshot_command, status_command,
-                 set_command, incr_command, transfer_command, add_command, remove_command,
-                 put_command, delete_command, get_command, keys_command, export_command,
-                 watch_command, import_command, completion_command, conflicts_command,
-                 audit_command, verify_command, claim_command, scenario_command, topology_command,
-                 members_command, backup_command, backups_command, restore_command, revert_command,
-                 primary_command, primary_run_command, health_command, stop_command, dr_command,
-                 secret_command, token_command, reload_command, bundle_command, apply_command,
-                 insert_command, convert_command, edit_command>;
+using command = std::variant<
+    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
+    incr_command, transfer_command, add_command, remove_command, put_command, delete_command,
+    get_command, keys_command, export_command, watch_command, import_command, completion_command,
+    conflicts_command, audit_command, verify_command, claim_command, scenario_command,
+    topology_command, members_command, backup_command, backups_command, restore_command,
+    revert_command, primary_command, primary_run_command, health_command, stop_command, dr_command,
+    secret_command, token_command, reload_command, bundle_command, apply_command, insert_command,
+    convert_command, edit_command, hold_command, release_command, areas_command, area_move_command>;
 
 // The command, or the exit status if help was asked for (0) or the usage is wrong (1); then all is
 // said.

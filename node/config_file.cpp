@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "node/toml_reader.hpp"
+#include "replica/area_status.hpp"
 
 #include <set>
 #include <sstream>
@@ -179,6 +180,16 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"listen", reader.texts(o.listen)},
          {"peer", reader.texts(o.peers)},
          {"join", reader.texts(o.join)},
+         {"hold",
+          [&](const toml::node& there) -> result<void> {
+              if (auto read = reader.texts(o.hold)(there); !read) return read;
+              for (const std::string& name : o.hold) {
+                  if (name.empty() || name == "*") continue;
+                  if (auto good = check_area_name(name); !good)
+                      return fail(reader.at(there, good.error().detail));
+              }
+              return {};
+          }},
          {"advertise", reader.text(o.advertise)},
          {"rejoin", reader.flag(o.rejoin)},
          {"must_exist", reader.flag(into.must_exist)},

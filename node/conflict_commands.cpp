@@ -24,7 +24,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
     auto sub = [&](what asked, const std::string& name, const std::string& does) {
         auto [one, given] = new_command<conflicts_command>(conflicts, chosen, name, does);
         given.asked = asked;
-        directory(one, given.to.dir);
+        node_and_area(one, given.to.dir, given.to.area);
         return std::pair(&one, &given);
     };
     {
@@ -83,7 +83,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "audit", "show what was decided about conflicts, by which rule or person");
     audit.footer("Example:\n  weft audit --since 2h --strategy manual\n"
                  "  weft audit --key place:1 --json");
-    directory(audit, given.dir);
+    node_and_area(audit, given.dir, given.area);
     const std::string times = "a time (2026-11-22T22:40:11Z) or an age (90s, 30m, 2h, 7d)";
     audit.add_option("--since", given.since, times)->type_name("T");
     audit.add_option("--until", given.until, times)->type_name("T");

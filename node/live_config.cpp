@@ -42,11 +42,27 @@ result<void> check_places(const serve_command& given) {
 
 live_config::live_config(const serve_command& started, replica& node, event_log& log)
     : node_(node), log_(log), file_(started.config_file), text_(started.config_text),
-      peers_(started.options.peers), logs_(started.log), insecure_listen_(started.insecure_listen) {
+      peers_(started.options.peers), areas_(started.options.hold), logs_(started.log),
+      insecure_listen_(started.insecure_listen) {
     serve_command said;
     if (file_.empty() || !parse_config(text_, file_, said)) return;
     own_peers_ = said.options.peers != peers_;
+    own_areas_ = said.options.hold != areas_;
     own_logs_ = said.log != logs_;
+}
+
+// An area that the list no longer names stays: only 'weft release' erases data.
+result<bool> live_config::hold_new(const std::vector<std::string>& areas) {
+    auto now = node_.status();
+    if (!now) return fail(now.error());
+    bool wants_full = has(areas, "*");
+    if (!areas.empty() && wants_full == now->areas.partial) return false;
+    for (const std::string& name : areas) {
+        if (wants_full || name.empty() || has(areas_, name)) continue;
+        if (auto held = node_.hold(name); !held) return fail(held.error());
+    }
+    areas_ = areas;
+    return true;
 }
 
 result<reloaded> live_config::reload() {
@@ -80,6 +96,10 @@ result<reloaded> live_config::reload() {
             }
             peers_ = said.options.peers;
             out.applied.push_back(name);
+        } else if (name == "hold" && !own_areas_) {
+            auto applied = hold_new(said.options.hold);
+            if (!applied) return fail(applied.error());
+            (*applied ? out.applied : out.need_restart).push_back(name);
         } else if ((name == "log_level" || name == "log_format") && !own_logs_) {
             log_.set(said.log);
             out.applied.push_back(name);

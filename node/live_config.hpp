@@ -19,7 +19,7 @@ struct reloaded {
 // invalid_argument if the node may not listen where `given` says, or a name for its HTTP is none.
 [[nodiscard]] result<void> check_places(const serve_command& given);
 
-// Applies what can change while a node runs: its peers, and what it logs. Any thread.
+// Applies what can change while a node runs: its peers, more areas to hold, and what it logs. Any thread.
 class live_config {
 public:
     live_config(const serve_command& started, replica& node, event_log& log);
@@ -28,15 +28,20 @@ public:
     [[nodiscard]] result<reloaded> reload();
 
 private:
+    // False if only a restart can do what the list says.
+    [[nodiscard]] result<bool> hold_new(const std::vector<std::string>& areas);
+
     std::mutex one_at_a_time_;
     replica& node_;
     event_log& log_;
     std::string file_;
     std::string text_;               // what the file said when it was last read
     std::vector<std::string> peers_; // now
+    std::vector<std::string> areas_; // that the file named when it was last applied
     log_settings logs_;
     // Given on the command line, which has the last word: the file does not change them.
     bool own_peers_ = false;
+    bool own_areas_ = false;
     bool own_logs_ = false;
     bool insecure_listen_ = false;
 };

@@ -39,14 +39,14 @@ void typed(CLI::App& to, std::string& type) {
 }
 
 void writes(CLI::App& to, write_options& how) {
-    directory(to, how.dir);
+    node_and_area(to, how.dir, how.area);
     to.add_option("KEY", how.key, "the object's key")->required();
     typed(to, how.type);
     acknowledged(to, how.ack, how.timeout_s);
 }
 
 void writes_to_many(CLI::App& to, write_options& how) {
-    directory(to, how.dir);
+    node_and_area(to, how.dir, how.area);
     typed(to, how.type);
     acknowledged(to, how.ack, how.timeout_s);
 }
@@ -96,6 +96,18 @@ CLI::Validator seconds(double most) {
         if (done.ec == std::errc() && done.ptr == end && number >= 0 && number <= most) return {};
         return "'" + text + "' is not a number of seconds from 0 to " +
                std::to_string(static_cast<std::uint64_t>(most));
+    };
+    return {read, ""};
+}
+
+CLI::Validator size_in_bytes() {
+    auto read = [](std::string& text) -> std::string {
+        std::uint64_t number = 0;
+        auto done = std::from_chars(text.data(), text.data() + text.size(), number);
+        if (done.ec != std::errc())
+            return "'" + text + "' is not a size: a whole number, alone or with KB, MB or GB";
+        text.replace(0, static_cast<std::size_t>(done.ptr - text.data()), std::to_string(number));
+        return CLI::AsSizeValue(false)(text);
     };
     return {read, ""};
 }

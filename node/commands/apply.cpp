@@ -15,7 +15,7 @@ namespace weft {
 namespace json = boost::json;
 
 int run(const apply_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     int status = done;
     for (const std::string& file : given.files) {

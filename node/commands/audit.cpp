@@ -72,7 +72,7 @@ int run(const audit_command& given) {
         (void)complain(time.error());
         return wrong_usage;
     }
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     bool damaged = false;
     for (std::string from;;) {

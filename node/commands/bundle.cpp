@@ -53,7 +53,7 @@ int run(const bundle_command& given) {
         say_error("weft: a bundle is no text for a terminal: name a file, or a program behind |");
         return wrong_usage;
     }
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     std::string since = given.since.empty() ? std::string() : position_in(given.since);
     if (since.empty()) since = given.since;
@@ -87,7 +87,7 @@ int run(const bundle_command& given) {
             (runs == 0
                  ? "nothing is newer; it only says what is here"
                  : std::to_string(size) + " bytes; another node takes them with: weft apply " +
-                       word_for_shell(given.file)));
+                       word_for_shell(given.file) + area_option(given.area)));
     }
     return done;
 }

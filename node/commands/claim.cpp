@@ -7,7 +7,7 @@ namespace weft {
 namespace json = boost::json;
 
 int run(const claim_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     json::array gone(given.gone.begin(), given.gone.end());
     auto answer = node->ask("POST", target_of({"claim"}), to_text(json::object{{"gone", gone}}));

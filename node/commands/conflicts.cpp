@@ -143,8 +143,8 @@ int run(const conflicts_command& given) {
         say_error("weft conflicts resolve: one of --take, --value, --merge and --remove is needed");
         return wrong_usage;
     }
-    auto node =
-        given.asked == what::resolve ? connect_to_write(given.to) : client::connect(given.to.dir);
+    auto node = given.asked == what::resolve ? connect_to_write(given.to)
+                                             : client::connect(given.to.dir, given.to.area);
     if (!node) return complain(node.error());
     if (given.asked == what::resolve) return resolve(*node, given);
     if (given.asked == what::watch) {

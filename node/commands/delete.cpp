@@ -191,7 +191,7 @@ private:
             say("to bring them back: weft revert " +
                 (given_.prefix->empty() ? std::string("--all")
                                         : "--prefix " + word_for_shell(*given_.prefix)) +
-                " --deleted --before " + first_);
+                " --deleted --before " + first_ + area_option(given_.to.area));
         }
     }
 

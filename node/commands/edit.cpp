@@ -35,7 +35,8 @@ result<seen_text> read_text(const edit_command& given) {
     if (!other) return seen_text{"", ""};
     return fail(errc::wrong_type, "'" + given.to.key + "' is a " + plain(other->at("type")) +
                                       ", no text. This makes a text of a register: weft convert " +
-                                      word_for_shell(given.to.key) + " --type text");
+                                      word_for_shell(given.to.key) + " --type text" +
+                                      area_option(given.to.area));
 }
 
 result<std::string> new_file(std::string_view content) {

@@ -12,7 +12,7 @@ namespace json = boost::json;
 
 // Objects as they are when their page is read: what is written meanwhile may be in or not.
 int run(const export_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     progress_line progress(::isatty(STDERR_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 0);
     std::uint64_t written = 0;

@@ -37,7 +37,7 @@ void print_fields(const json::object& fields, std::size_t indent) {
 } // namespace
 
 int run(const get_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     auto text = node->ask_text(
         "GET", target_of({"objects", given.key}, {{"type", given.type},

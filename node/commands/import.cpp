@@ -103,7 +103,7 @@ void add(import_outcome& to, const json::value& answer, const record_source::bat
 } // namespace
 
 int run(const import_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     record_shape wanted;
     if (!given.key_field.empty()) wanted.key_field = given.key_field;

@@ -35,7 +35,7 @@ int print_values(client& node, const keys_command& given) {
 } // namespace
 
 int run(const keys_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     if (given.values || given.json) return print_values(*node, given);
     if (given.count) {

@@ -114,7 +114,7 @@ result<json::value> ask_revert(client& node, const revert_request& asked) {
 int run(const revert_command& given) {
     constexpr std::size_t keys_shown = 10; // before somebody is asked
     warn_of_exposed(given.what.store);
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     if (given.forget) {
         auto forgotten = node->ask("DELETE", target_of({"revert"}));

@@ -179,6 +179,30 @@ void add_backup(const json::object& status, std::vector<std::pair<std::string, s
     to.emplace_back("backup", line);
 }
 
+// A node of an older release does not say it.
+void add_areas(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
+    const json::value* areas = status.if_contains("areas");
+    if (areas == nullptr || !areas->is_object()) return;
+    auto number = [&](const char* name) { return areas->at(name).to_number<std::uint64_t>(); };
+    bool partial = areas->at("partial").as_bool();
+    if (number("held") == 0 && !partial) return;
+    std::string line = std::to_string(number("held")) + " beside the common one (" +
+                       (partial ? "partial" : "full") + " member), " +
+                       std::to_string(number("open")) + " in memory; " +
+                       counted(number("objects"), "object") + ", " +
+                       bytes_of(areas->at("disk_bytes")) + " on the disk";
+    if (number("only_here") > 0)
+        line += "; " + counted(number("only_here"), "operation") + " only here";
+    if (number("conflicts_waiting") > 0)
+        line += "; " + counted(number("conflicts_waiting"), "conflict") + " for a person";
+    to.emplace_back("areas", line);
+    for (auto [name, what] :
+         {std::pair{"stopped", " stopped"}, {"not_here_yet", " not here yet"}}) {
+        if (number(name) > 0)
+            to.emplace_back("WARNING", counted(number(name), "area") + what + "; see 'weft areas'");
+    }
+}
+
 void print_status(const json::object& status) {
     const json::value* version = status.if_contains("version");
     std::vector<std::pair<std::string, std::string>> lines{
@@ -191,6 +215,9 @@ void print_status(const json::object& status) {
         {"log", log_of(status)},
         {"snapshot", snapshots_of(status)},
     };
+    if (const json::value* area = status.if_contains("area"); area != nullptr && *area != "")
+        lines.emplace(lines.begin(), "area", plain(*area));
+    add_areas(status, lines);
     for (const std::string& line : held_of(status)) lines.emplace_back("held", line);
     add_archive(status, lines);
     add_backup(status, lines);
@@ -306,7 +333,7 @@ void print_status(const json::object& status) {
 } // namespace
 
 int run(const status_command& given) {
-    auto answer = ask_at_once(given.dir, "status");
+    auto answer = ask_at_once(given.dir, "status", given.area);
     if (!answer) return complain(answer.error());
     if (given.json) {
         say_content(to_text(*answer));

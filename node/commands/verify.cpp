@@ -1,9 +1,11 @@
 #include "json/values.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
+#include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace weft {
 namespace json = boost::json;
@@ -21,30 +23,94 @@ std::string line_of(const json::object& peer) {
     return "not compared: " + plain(why.at("code")) + ": " + plain(why.at("detail"));
 }
 
+bool any_is(const json::array& peers, std::string_view outcome) {
+    return std::any_of(peers.begin(), peers.end(), [&](const json::value& one) {
+        return one.at("outcome").as_string() == outcome;
+    });
+}
+
+// Compares each area that the node holds. With `only`, the areas that this peer holds too, with it alone.
+// Gives {"area", "peers", "error"} for each.
+result<json::array> verify_areas(client& node, const std::string& only) {
+    std::vector<std::string> names;
+    auto listed = each_area(node, "", [&](const json::object& area) {
+        const json::array& holders = area.at("holders").as_array();
+        bool wanted = only.empty() ||
+                      std::find(holders.begin(), holders.end(), json::value(only)) != holders.end();
+        if (wanted) names.push_back(plain(area.at("name")));
+    });
+    if (!listed && listed.error().code != errc::not_found) return fail(listed.error());
+    progress_line progress = progress_line::for_terminal();
+    json::array out;
+    for (const std::string& name : names) {
+        if (progress.due())
+            progress.show(std::to_string(out.size()) + " of " + counted(names.size(), "area"));
+        auto answer = node.ask("POST", target_of({"verify"}, {{"peer", only}, {"area", name}}));
+        if (!answer && answer.error().code == errc::unreachable) return fail(answer.error());
+        if (!answer && answer.error().code == errc::not_held) continue; // released meanwhile
+        out.push_back(
+            json::object{{"area", name},
+                         {"peers", answer ? answer->at("peers") : json::array()},
+                         {"error", answer ? json::value() : json_of(answer.error()).at("error")}});
+    }
+    return out;
+}
+
+// A line for each area that is not known to be equal, and a count of the others.
+void print_verified_areas(const json::array& areas) {
+    std::map<std::string, std::uint64_t> equal; // by peer
+    std::uint64_t alone = 0;
+    for (const json::value& area : areas) {
+        std::string place = "area " + plain(area.at("area"));
+        const json::array& peers = area.at("peers").as_array();
+        if (const json::object* why = area.at("error").if_object()) {
+            say(place + ": not compared: " + plain(why->at("code")) + ": " +
+                plain(why->at("detail")));
+        } else if (peers.empty()) {
+            ++alone;
+        }
+        for (const json::value& peer : peers) {
+            if (peer.at("outcome") == "equal") {
+                ++equal[plain(peer.at("peer"))];
+            } else {
+                say(plain(peer.at("peer")) + ", " + place + ": " + line_of(peer.as_object()));
+            }
+        }
+    }
+    for (const auto& [peer, count] : equal) say(peer + ": equal in " + counted(count, "area"));
+    if (alone > 0) say(counted(alone, "area") + " that no peer holds: nothing to compare with");
+}
+
 } // namespace
 
 int run(const verify_command& given) {
     auto node = client::connect(given.dir);
     if (!node) return complain(node.error());
-    auto answer = node->ask("POST", target_of({"verify"}, {{"peer", given.peer}}));
+    auto answer = node->ask(
+        "POST", target_of({"verify"}, {{"peer", given.peer}, {"area", given.area.value_or("")}}));
     if (!answer) return complain(answer.error());
-    const json::array& peers = answer->at("peers").as_array();
-    if (given.json) {
-        say_content(to_text(*answer));
-    } else {
-        for (const json::value& one : peers) {
-            const json::object& peer = one.as_object();
-            say(plain(peer.at("peer")) + ": " + line_of(peer));
-        }
+    const json::array peers = answer->at("peers").as_array();
+    if (!given.json) {
+        for (const json::value& one : peers)
+            say(plain(one.at("peer")) + ": " + line_of(one.as_object()));
         if (peers.empty()) say_error("weft: there is no peer to compare with");
     }
-    auto any = [&](std::string_view outcome) {
-        return std::any_of(peers.begin(), peers.end(), [&](const json::value& one) {
-            return one.at("outcome").as_string() == outcome;
-        });
-    };
-    if (any("differs")) return data_problem;
-    return peers.empty() || any("not_compared") ? no_node : done;
+    bool differs = any_is(peers, "differs");
+    bool unknown = peers.empty() || any_is(peers, "not_compared");
+    if (!given.area && !peers.empty()) {
+        // --peer may be a URL or an id, and areas list their holders by name.
+        auto areas = verify_areas(*node, given.peer.empty() ? "" : plain(peers[0].at("peer")));
+        if (!areas) return complain(areas.error());
+        for (const json::value& area : *areas) {
+            differs = differs || any_is(area.at("peers").as_array(), "differs");
+            unknown = unknown || !area.at("error").is_null() ||
+                      any_is(area.at("peers").as_array(), "not_compared");
+        }
+        if (!given.json) print_verified_areas(*areas);
+        if (!areas->empty()) answer->as_object()["areas"] = std::move(*areas);
+    }
+    if (given.json) say_content(to_text(*answer));
+    return differs ? data_problem : unknown ? no_node : done;
 }
 
 } // namespace weft

@@ -5,7 +5,7 @@
 namespace weft {
 
 int run(const watch_command& given) {
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     int status =
         follow(*node, target_of({"watch"}, {{"prefix", given.prefix}, {"from", given.from}}));

@@ -9,6 +9,7 @@
 #include "node/http/routes.hpp"
 #include "node/http/status_json.hpp"
 #include "node/listen_places.hpp"
+#include "replica/area_move.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -30,6 +31,8 @@ unsigned http_status(errc code) {
         case errc::incompatible:
         case errc::outdated:
         case errc::bound_exceeded: return 409;
+        case errc::not_held: return 421;
+        case errc::not_here_yet:
         case errc::unreachable:
         case errc::closed: return 503;
         case errc::timed_out: return 504;
@@ -166,7 +169,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
         out.level = *level;
     }
     // Before the change is made, not after.
-    if (auto possible = node_.check(out.level); !possible) return fail(possible.error());
+    if (auto possible = area_of(request).check(out.level); !possible) return fail(possible.error());
     auto timeout = number(request, "timeout_ms", out.timeout_ms);
     if (!timeout) return fail(timeout.error());
     constexpr std::int64_t for_ever_ms = 1'000'000'000'000; // some clocks count in nanoseconds
@@ -186,7 +189,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
             refusal(404, {errc::not_found,
                           "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
                           "watch, import, snapshot, backup, revert, verify, claim, conflicts, "
-                          "conflicts/KEY, audit, "
+                          "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
                           "bundle, apply, reload, stop and "
                           "link/PEER/pause or resume"}));
@@ -194,12 +197,28 @@ void api::answer(const http_request& asked, const reply_function& reply) {
     if (auto good = check_request(*here, *to); !good) return reply(refusal(good.error()));
     auto allowed = permitted(std::move(*here), *to);
     if (!allowed) return reply(refusal(allowed.error()));
-    const http_request& request = *allowed;
+    // A list of keys would look complete while the state of the area is missing.
+    bool lists = to->what == route::about::keys ||
+                 (to->what == route::about::records && to->method == "DELETE");
+    if (auto entered = enter_area(*allowed, lists); !entered)
+        return reply(refusal(entered.error()));
+    if (!allowed->area) return dispatch(*allowed, reply);
+    // The area stays in memory until the request is answered.
+    dispatch(*allowed,
+             [kept = allowed->area, reply](http_response made) { reply(std::move(made)); });
+}
+
+void api::dispatch(const http_request& request, const reply_function& reply) {
     const auto& path = request.path;
-    if (path[1] == "status") return reply(status());
+    if (path[1] == "status") return reply(status(request));
+    if (path[1] == "areas" && path.size() == 2) return reply(areas(request));
+    if (path[1] == "areas") return area_at(request, reply);
+    if (path[1] == "hold") return hold(request, reply);
+    if (path[1] == "release") return release(request, reply);
+    if (path[1] == "move") return move(request, reply);
     if (path[1] == "keys") return reply(keys(request));
     if (path[1] == "link") return reply(link(request));
-    if (path[1] == "snapshot") return snapshot(reply);
+    if (path[1] == "snapshot") return snapshot(request, reply);
     if (path[1] == "backup") return backup(request, reply);
     if (path[1] == "revert") return revert(request, reply);
     if (path[1] == "verify") return verify(request, reply);
@@ -247,8 +266,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
     write(request, to_text(json::array{removal}), reply);
 }
 
-http_response api::status() const {
-    auto now = node_.status();
+http_response api::status(const http_request& request) const {
+    auto now = area_of(request).status();
     if (!now) return refusal(now.error());
     json::object out = json_of(*now);
     auto listening = node_.listening();
@@ -256,7 +275,7 @@ http_response api::status() const {
     auto missing = missing_places(listening, place_names::left_out);
     out["listen_missing"] = json::array(missing.begin(), missing.end());
     out["http_bytes"] = buffered_bytes->load();
-    out["changes"] = history_->changes();
+    if (!request.area) out["changes"] = history_->changes();
     return ok(out);
 }
 
@@ -270,13 +289,13 @@ http_response api::keys(const http_request& request) const {
     std::string_view after = request.parameter("after");
 
     if (*count_only) {
-        auto count = count_keys(prefix, after);
+        auto count = count_keys(area_of(request), prefix, after);
         return count ? ok(json::object{{"count", *count}}) : refusal(count.error());
     }
     json::array found;
     std::size_t found_bytes = 0;
     bool more = false;
-    auto read = node_.read([&](const keyspace& state) {
+    auto read = area_of(request).read([&](const keyspace& state) {
         each_key(state, prefix, after, [&](std::string_view key) {
             more = found.size() == most || found_bytes >= limits::http_keys_bytes_max;
             if (more) return false;
@@ -296,12 +315,13 @@ bool api::is_count(const http_request& request) {
 }
 
 // Some keys at a time: writers get their turn in between.
-result<std::uint64_t> api::count_keys(std::string_view prefix, std::string_view after) const {
+result<std::uint64_t> api::count_keys(const replica& area, std::string_view prefix,
+                                      std::string_view after) {
     std::uint64_t count = 0;
     std::string last(after);
     for (bool more = true; more;) {
         std::size_t looked_at = 0;
-        auto read = node_.read([&](const keyspace& state) {
+        auto read = area.read([&](const keyspace& state) {
             more = false;
             std::string_view newest;
             each_key(state, prefix, last, [&](std::string_view key) {
@@ -334,7 +354,7 @@ void api::objects(const http_request& request, const reply_function& reply) cons
     constexpr std::size_t written_max = 1'000;
     object_page page;
     std::vector<std::vector<kept_write>> writes;
-    auto read = node_.read([&](const state_view& state) {
+    auto read = area_of(request).read([&](const state_view& state) {
         page = list_objects(
             state, request.parameter("prefix"), request.parameter("after"),
             std::clamp<std::size_t>(*most, 1, *written ? written_max : limits::http_keys_max),
@@ -345,7 +365,8 @@ void api::objects(const http_request& request, const reply_function& reply) cons
     json::object out{{"objects", std::move(page.objects)},
                      {"next", page.next ? json::value(*page.next) : json::value()}};
     if (!*written) return reply(ok(out));
-    history_->find(std::move(writes), [out = std::move(out), reply](const auto& found) mutable {
+    auto history = request.area ? std::make_shared<write_history>(*request.area) : history_;
+    history->find(std::move(writes), [out = std::move(out), reply](const auto& found) mutable {
         for (std::size_t i = 0; i < found.size(); ++i)
             out["objects"].as_array()[i].as_object()["written"] = json_of(found[i]);
         reply(ok(out));
@@ -366,7 +387,7 @@ http_response api::object_at(const http_request& request) const {
         below =
             parsed && parsed->is_array() ? std::move(*parsed) : json::value(json::string(*field));
     }
-    auto to = find_below(node_, key, below.is_null() ? nullptr : &below);
+    auto to = find_below(area_of(request), key, below.is_null() ? nullptr : &below);
     if (!to) return refusal(to.error());
     std::optional<json::object> out;
     std::optional<http_response> refused;
@@ -424,7 +445,10 @@ http_response api::object_at(const http_request& request) const {
     if (refused) return *refused;
     if (out) return ok(*out);
     std::string what(request.parameter("type"));
-    auto status = node_.status();
+    if (request.area) {
+        if (auto here = check_state_is_here(*request.area); !here) return refusal(here.error());
+    }
+    auto status = area_of(request).status();
     return refusal({errc::not_found,
                     "no " + (what.empty() ? "object" : what) + " under the key " + to->at.place() +
                         (status && status->awaits_state
@@ -445,19 +469,21 @@ http_response api::link(const http_request& request) {
     return ok(json::object{{"peer", peer}, {"asked", what}});
 }
 
-void api::snapshot(const reply_function& reply) {
-    node_.snapshot([reply](result<snapshot_info> written) {
+void api::snapshot(const http_request& request, const reply_function& reply) {
+    area_of(request).snapshot([reply](result<snapshot_info> written) {
         reply(written ? ok(json_of(*written)) : refusal(written.error()));
     });
 }
 
 void api::verify(const http_request& request, const reply_function& reply) {
-    node_.verify(request.parameter("peer"), [reply](result<std::vector<peer_verification>> all) {
-        if (!all) return reply(refusal(all.error()));
-        json::array peers;
-        for (const peer_verification& one : *all) peers.push_back(json_of(one));
-        reply(ok(json::object{{"peers", std::move(peers)}}));
-    });
+    area_of(request).verify(request.parameter("peer"),
+                            [reply](result<std::vector<peer_verification>> all) {
+                                if (!all) return reply(refusal(all.error()));
+                                json::array peers;
+                                for (const peer_verification& one : *all)
+                                    peers.push_back(json_of(one));
+                                reply(ok(json::object{{"peers", std::move(peers)}}));
+                            });
 }
 
 void api::claim(const http_request& request, const reply_function& reply) {
@@ -478,7 +504,7 @@ void api::claim(const http_request& request, const reply_function& reply) {
                               "the body is empty, or an object with \"gone\": an array of the "
                               "names of members that never come back"}));
     }
-    node_.claim_rights(std::move(gone), [reply](const result<void>& done) {
+    area_of(request).claim_rights(std::move(gone), [reply](const result<void>& done) {
         reply(done ? ok(json::object{{"claimed", true}}) : refusal(done.error()));
     });
 }
@@ -490,13 +516,37 @@ bool api::is_watch(const http_request& request) {
 }
 
 result<api::watching> api::watch(const http_request& asked, change_callback tell,
-                                 std::function<void(std::string line)> tell_line) {
+                                 std::function<void(std::string line)> tell_line,
+                                 std::function<void(error why)> tell_end) {
     const route& to = *route_of(asked);
     if (auto good = check_request(asked, to); !good) return fail(good.error());
     auto allowed = permitted(asked, to);
     if (!allowed) return fail(allowed.error());
-    const http_request& request = *allowed;
+    http_request& request = *allowed;
     if (request.path[1] == "primary") return watching{run_on_primary(request, tell_line), nullptr};
+    std::string area(request.parameter("area"));
+    if (area.empty()) return watch_area(request, std::move(tell), std::move(tell_line));
+    // Before the area is opened, so that no release comes between the two.
+    auto ends = on_end_of(std::move(area), std::move(tell_end));
+    if (!ends) return fail(ends.error());
+    std::string_view from = request.parameter("from");
+    auto entered = enter_area(request, !from.empty() && from != "now");
+    auto made = entered ? watch_area(request, std::move(tell), std::move(tell_line))
+                        : result<watching>(fail(entered.error()));
+    if (!made) {
+        node_.unsubscribe(*ends);
+        return made;
+    }
+    made->end = [this, end = std::move(made->end), id = *ends, kept = request.area] {
+        node_.unsubscribe(id);
+        end();
+    };
+    return made;
+}
+
+result<api::watching> api::watch_area(const http_request& request, change_callback tell,
+                                      std::function<void(std::string line)> tell_line) {
+    replica& area = area_of(request);
     constexpr std::uint32_t alive_s_max = 3'600;
     auto alive_s = number<std::uint32_t>(request, "alive", 0);
     if (!alive_s || (request.given("alive") && *alive_s == 0) || *alive_s > alive_s_max) {
@@ -504,10 +554,11 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
                                                 std::to_string(alive_s_max) + ", not '" +
                                                 std::string(request.parameter("alive")) + "'");
     }
-    auto until = [this, alive_s = *alive_s](result<subscription_id> made,
-                                            std::shared_ptr<change_feed> feed) -> result<watching> {
+    auto until = [&area,
+                  alive_s = *alive_s](result<subscription_id> made,
+                                      std::shared_ptr<change_feed> feed) -> result<watching> {
         if (!made) return fail(made.error());
-        return watching{[this, id = *made] { node_.unsubscribe(id); }, std::move(feed), alive_s};
+        return watching{[&area, id = *made] { area.unsubscribe(id); }, std::move(feed), alive_s};
     };
     std::string prefix(request.parameter("prefix"));
     auto of_conflicts = flag(request, "conflicts");
@@ -518,20 +569,20 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
                         "from is for changes: GET /v1/conflicts gives what is open, and who "
                         "watches conflicts is told what comes then");
         }
-        auto now = node_.status();
+        auto now = area.status();
         if (!now) return fail(now.error());
         auto made =
-            node_.subscribe_conflicts([tell = std::move(tell_line), prefix,
-                                       rules = now->rules_version](const conflict_event& event) {
+            area.subscribe_conflicts([tell = std::move(tell_line), prefix,
+                                      rules = now->rules_version](const conflict_event& event) {
                 const std::string& key = event.now.what.path.front();
                 if (key.starts_with(prefix) && !is_reserved(key)) tell(watch_line(event, rules));
             });
         return until(std::move(made), nullptr);
     }
     // What changes between the two is read from the log.
-    auto feed = change_feed::open(node_, prefix, request.given("from"));
+    auto feed = change_feed::open(area, prefix, request.given("from"));
     if (!feed) return fail(feed.error());
-    return until(node_.subscribe_prefix(std::move(prefix), std::move(tell)), std::move(*feed));
+    return until(area.subscribe_prefix(std::move(prefix), std::move(tell)), std::move(*feed));
 }
 
 } // namespace weft

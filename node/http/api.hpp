@@ -96,7 +96,7 @@ public:
     // GET /v1/watch and /v1/primary/jobs, whose answers have no end. Changes come through `tell`, on the
     // replica's loop, and `feed` makes lines of them. Everything else (conflicts, jobs) comes as lines
     // through `tell_line`, and `feed` is null. `alive_s`: the client wants a line at least that often; 0 if
-    // it does not.
+    // it does not. `tell_end` is called, on the loop, when the area that is watched was released or stopped.
     struct watching {
         std::function<void()> end;
         std::shared_ptr<change_feed> feed;
@@ -104,7 +104,8 @@ public:
     };
     [[nodiscard]] static bool is_watch(const http_request& request);
     [[nodiscard]] result<watching> watch(const http_request& request, change_callback tell,
-                                         std::function<void(std::string line)> tell_line);
+                                         std::function<void(std::string line)> tell_line,
+                                         std::function<void(error why)> tell_end);
 
     // Memory of bodies that are being read, of answers, and of what watchers have not taken. The server
     // counts it.
@@ -117,10 +118,27 @@ private:
         std::int64_t timeout_ms = 30'000;
     };
 
-    [[nodiscard]] http_response status() const;
+    // The area that a request is about.
+    [[nodiscard]] replica& area_of(const http_request& request) const {
+        return request.area ? *request.area : node_;
+    }
+    // Opens the area that the request names. With `whole` its state has to be here.
+    [[nodiscard]] result<void> enter_area(http_request& request, bool whole) const;
+    [[nodiscard]] result<subscription_id> on_end_of(std::string area,
+                                                    std::function<void(error why)> tell);
+    [[nodiscard]] result<watching> watch_area(const http_request& request, change_callback tell,
+                                              std::function<void(std::string line)> tell_line);
+    void dispatch(const http_request& request, const reply_function& reply);
+
+    [[nodiscard]] http_response areas(const http_request& request) const;
+    void area_at(const http_request& request, const reply_function& reply) const;
+    void hold(const http_request& request, const reply_function& reply);
+    void release(const http_request& request, const reply_function& reply);
+    void move(const http_request& request, const reply_function& reply);
+    [[nodiscard]] http_response status(const http_request& request) const;
     [[nodiscard]] http_response keys(const http_request& request) const;
-    [[nodiscard]] result<std::uint64_t> count_keys(std::string_view prefix,
-                                                   std::string_view after) const;
+    [[nodiscard]] static result<std::uint64_t>
+    count_keys(const replica& area, std::string_view prefix, std::string_view after);
     void objects(const http_request& request, const reply_function& reply) const;
     [[nodiscard]] http_response object_at(const http_request& request) const;
     [[nodiscard]] http_response link(const http_request& request);
@@ -131,7 +149,7 @@ private:
                       const std::function<bool(const conflict_index::place&)>& within) const;
     void resolve(const http_request& request, const reply_function& reply);
     void audit(const http_request& request, const reply_function& reply);
-    void snapshot(const reply_function& reply);
+    void snapshot(const http_request& request, const reply_function& reply);
     void backup(const http_request& request, const reply_function& reply);
     void revert(const http_request& request, const reply_function& reply);
     void verify(const http_request& request, const reply_function& reply);
@@ -159,7 +177,13 @@ private:
     void write(const http_request& request, std::string_view operations,
                const reply_function& reply);
     void take_lines(const http_request& request, const reply_function& reply);
+    // Answers once `last_` is safe.
     void acknowledge(awaited wanted, http_response then, const reply_function& reply);
+    // Answers once all that was written in the area of the request is safe. `made` is the request's change.
+    void acknowledge(const http_request& request, const std::optional<commit>& made, awaited wanted,
+                     http_response then, const reply_function& reply);
+    static void answer_when_safe(const commit& change, awaited wanted, http_response then,
+                                 const reply_function& reply);
     [[nodiscard]] result<awaited> awaited_by(const http_request& request) const;
 
     replica& node_;
@@ -167,7 +191,9 @@ private:
     dr_settings dr_;
     std::shared_ptr<job_runs> job_runs_ = std::make_shared<job_runs>();
     std::shared_ptr<write_history> history_ = std::make_shared<write_history>(node_);
-    std::optional<commit> last_; // the newest change made here: once it is safe, all before it are
+    // The newest change made here in the common area: once it is safe, all before it are. Those of other
+    // areas are not kept, for they would keep their areas in memory.
+    std::optional<commit> last_;
 };
 
 } // namespace weft

@@ -20,12 +20,12 @@ void api::backup(const http_request& request, const reply_function& reply) {
 
 void api::revert(const http_request& request, const reply_function& reply) {
     if (request.method == "DELETE") {
-        auto forgotten = forget_revert(node_);
+        auto forgotten = forget_revert(area_of(request));
         return reply(forgotten ? ok(boost::json::object{}) : refusal(forgotten.error()));
     }
     auto asked = read_revert_request(request.body);
     if (!asked) return reply(refusal(asked.error()));
-    weft::revert(node_, *asked, [reply](const result<revert_report>& done) {
+    weft::revert(area_of(request), *asked, [reply](const result<revert_report>& done) {
         reply(done ? ok(json_of(*done)) : refusal(done.error()));
     });
 }

@@ -10,7 +10,7 @@ void api::bundle(const http_request& request, const reply_function& reply) {
     std::string_view since = request.parameter("since");
     auto seen = since.empty() ? result<version_vector>() : parse_position(since);
     if (!seen) { // a member, then
-        auto known = node_.known_to(since);
+        auto known = area_of(request).known_to(since);
         if (!known) {
             return reply(refusal({known.error().code, known.error().detail +
                                                           "; or give a position, or a bundle that "
@@ -18,7 +18,7 @@ void api::bundle(const http_request& request, const reply_function& reply) {
         }
         seen = std::move(known);
     }
-    node_.make_bundle(std::move(*seen), [reply](const result<bundle_content>& made) {
+    area_of(request).make_bundle(std::move(*seen), [reply](const result<bundle_content>& made) {
         if (!made) return reply(refusal(made.error()));
         bytes data = encode_bundle(*made);
         reply({200, std::string(as_text(data)), "application/octet-stream"});
@@ -27,14 +27,15 @@ void api::bundle(const http_request& request, const reply_function& reply) {
 
 void api::apply_bundle(const http_request& request, const reply_function& reply) {
     byte_view body = as_bytes(request.body);
-    node_.take_bundle(bytes(body.begin(), body.end()), [reply](const result<bundle_outcome>& done) {
-        if (!done) return reply(refusal(done.error()));
-        reply(ok(
-            json::object{{"changes", done->changes},
-                         {"known", done->known},
-                         {"waits_for", done->waits_for.empty() ? json::value()
-                                                               : json::value(done->waits_for)}}));
-    });
+    area_of(request).take_bundle(
+        bytes(body.begin(), body.end()), [reply](const result<bundle_outcome>& done) {
+            if (!done) return reply(refusal(done.error()));
+            reply(ok(json::object{{"changes", done->changes},
+                                  {"known", done->known},
+                                  {"waits_for", done->waits_for.empty()
+                                                    ? json::value()
+                                                    : json::value(done->waits_for)}}));
+        });
 }
 
 } // namespace weft

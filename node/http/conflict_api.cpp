@@ -3,6 +3,7 @@
 #include "json/values.hpp"
 #include "node/http/api.hpp"
 #include "node/http/conflict_json.hpp"
+#include "replica/area_move.hpp"
 
 #include <algorithm>
 
@@ -65,7 +66,7 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
     std::uint64_t now_ms = node_.wall_ms();
     json::array out;
     json::value next;
-    auto read = node_.read([&](const state_view& now) {
+    auto read = area_of(request).read([&](const state_view& now) {
         const auto& open = now.conflicts.all();
         std::size_t page_bytes = 0;
         std::string last;
@@ -83,6 +84,9 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
         }
     });
     if (!read) return refusal(read.error());
+    if (out.empty() && request.area) {
+        if (auto here = check_state_is_here(*request.area); !here) return refusal(here.error());
+    }
     if (out.empty() && request.path.size() > 2 && !after)
         return refusal({errc::not_found, "no conflict under the key '" + request.path[2] +
                                              "'; of KEY/FIELD in 'weft conflicts list', give KEY"});
@@ -120,7 +124,7 @@ void api::resolve(const http_request& request, const reply_function& reply) {
         return reply(refusal(known.error()));
     const std::string& key = request.path[2];
     std::optional<open_conflict> seen;
-    auto read = node_.read([&](const state_view& now) {
+    auto read = area_of(request).read([&](const state_view& now) {
         std::string_view path[] = {key};
         for (const auto& where : now.conflicts.at_and_below(path)) {
             open_conflict one = conflict_index::shown(now.objects, now.conflicts.all().at(where));
@@ -135,11 +139,10 @@ void api::resolve(const http_request& request, const reply_function& reply) {
     }
     auto how = resolution_of(*asked, *seen);
     if (!how) return reply(refusal(how.error()));
-    auto done = node_.resolve(seen->what, *how);
+    auto done = area_of(request).resolve(seen->what, *how);
     if (!done) return reply(refusal(done.error()));
-    last_ = *done;
     acknowledge(
-        *wanted,
+        request, *done, *wanted,
         ok(json::object{{"change", to_string(done->id())}, {"hlc", to_string(done->stamp())}}),
         reply);
 }
@@ -171,7 +174,7 @@ void api::audit(const http_request& request, const reply_function& reply) {
     asked.prefix = request.parameter("prefix");
     asked.strategy = request.parameter("strategy");
     asked.replica = request.parameter("replica");
-    node_.audit(std::move(asked), [reply](result<audit_page> page) {
+    area_of(request).audit(std::move(asked), [reply](result<audit_page> page) {
         if (!page) return reply(refusal(page.error()));
         json::array entries;
         for (const audit_entry& entry : page->entries) entries.push_back(json_of(entry));

@@ -3,12 +3,15 @@
 #include "replica/access.hpp"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace weft {
+
+class replica;
 
 // What whoever asks may do.
 struct grant {
@@ -27,6 +30,8 @@ struct http_request {
     std::map<std::string, std::string, std::less<>> query;
     std::string body;
     grant by = {};
+    // The area that the parameter `area` names, once the request is permitted. Null for the common one.
+    std::shared_ptr<replica> area = {};
 
     [[nodiscard]] std::string_view parameter(std::string_view name) const; // empty if absent
     [[nodiscard]] std::optional<std::string_view> given(std::string_view name) const;

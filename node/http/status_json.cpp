@@ -128,6 +128,31 @@ json::object json_of(const transfer_status& transfer) {
             {"bytes_total", transfer.bytes_total}};
 }
 
+json::object json_of(const area_status& area) {
+    return {{"name", area.name},
+            {"state", to_string(area.state)},
+            {"error", area.error.empty() ? json::value() : json::value(area.error)},
+            {"objects", area.objects},
+            {"state_bytes", area.state_bytes},
+            {"disk_bytes", area.disk_bytes},
+            {"holders", json::array(area.holders.begin(), area.holders.end())},
+            {"only_here", area.only_here},
+            {"conflicts_waiting", area.conflicts_waiting},
+            {"open", area.open}};
+}
+
+json::object json_of(const area_totals& all) {
+    return {{"partial", all.partial},
+            {"held", all.held},
+            {"open", all.open},
+            {"not_here_yet", all.not_here_yet},
+            {"stopped", all.stopped},
+            {"objects", all.objects},
+            {"disk_bytes", all.disk_bytes},
+            {"only_here", all.only_here},
+            {"conflicts_waiting", all.conflicts_waiting}};
+}
+
 json::object json_of(const replica_status& status) {
     json::array snapshots;
     for (const held_snapshot& one : status.snapshots) {
@@ -204,6 +229,8 @@ json::object json_of(const replica_status& status) {
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
         {"peers", std::move(peers)},
         {"older_members", json::array(status.older_members.begin(), status.older_members.end())},
+        {"area", status.area},
+        {"areas", status.area.empty() ? json::value(json_of(status.areas)) : nullptr},
     };
 }
 

@@ -30,7 +30,8 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
     rented<watcher> box(context_, buffers_, newest_, !request.parameter("from").empty());
     auto subscribed = routes_.watch(
         request, [box = box.shared()](const change_event& change) { box->put(change); },
-        [box = box.shared()](std::string line) { box->put(std::move(line)); });
+        [box = box.shared()](std::string line) { box->put(std::move(line)); },
+        [box = box.shared()](error why) { box->end(std::move(why)); });
     if (!subscribed) {
         string_response out = made(refusal(subscribed.error()), false);
         co_await http::async_write(*stream_, out, no_throw);

@@ -227,6 +227,17 @@ struct watcher : mailbox {
         put(size, true, kept::always,
             [&] { return std::make_shared<const watched_change>(std::move(line), counted); });
     }
+    // Nothing more comes. The watcher is told why, once it has taken what is pending.
+    void end(error why) {
+        {
+            std::lock_guard hold(lock);
+            if (!dropped) dropped = std::move(why);
+        }
+        wake();
+    }
+    static error as_dropped(const std::string& why) {
+        return {errc::over_limit, "the watcher is dropped: " + why};
+    }
     enum class kept : std::uint8_t { no, if_there_is_room, always }; // else it is read again
     template <class Make>
     void put(std::size_t size, bool fresh, kept how, Make make) {
@@ -240,11 +251,12 @@ struct watcher : mailbox {
             if (how == kept::no || (readable && (much || no_room))) {
                 missed = true;
             } else if (much) {
-                dropped = "more than " + std::to_string(limits::watch_bytes_max >> 20U) +
-                          " MiB wait for it; read faster, or watch a prefix";
+                dropped = as_dropped("more than " + std::to_string(limits::watch_bytes_max >> 20U) +
+                                     " MiB wait for it; read faster, or watch a prefix");
             } else if (no_room) {
-                dropped = "what watchers have not taken is over the budget for buffers; read "
-                          "faster, watch a prefix, or raise --buffer-bytes-max";
+                dropped =
+                    as_dropped("what watchers have not taken is over the budget for buffers; read "
+                               "faster, watch a prefix, or raise --buffer-bytes-max");
             } else {
                 pending.push_back(make());
                 pending_bytes += size;
@@ -271,7 +283,7 @@ struct watcher : mailbox {
         if (!lines.empty()) return say_slice(lines, at == 0);
         auto why = reason();
         if (!why) return;
-        say_lines(refusal({errc::over_limit, "the watcher is dropped: " + *why}).body);
+        say_lines(refusal(*why).body);
         gone = true;
     }
     // The same with changes that were missed and have been read from the log.
@@ -331,9 +343,9 @@ struct watcher : mailbox {
         *counted->bytes -= size;
         slice.erase(0, size);
     }
-    void drop(std::string why) {
+    void drop(const std::string& why) {
         std::lock_guard hold(lock);
-        if (!dropped) dropped = std::move(why);
+        if (!dropped) dropped = as_dropped(why);
         pending.clear();
         pending_bytes = 0;
     }
@@ -347,7 +359,7 @@ struct watcher : mailbox {
         pending.pop_front();
         at = 0;
     }
-    [[nodiscard]] std::optional<std::string> reason() {
+    [[nodiscard]] std::optional<error> reason() {
         std::lock_guard hold(lock);
         return dropped;
     }
@@ -360,9 +372,9 @@ struct watcher : mailbox {
     bool keeps_copy;
     std::chrono::seconds alive_every{0}; // the client wants to hear something that often; 0: no
     std::chrono::steady_clock::time_point spoke = std::chrono::steady_clock::now();
-    std::shared_ptr<change_feed> feed;  // of who watches changes
-    bool missed = true;                 // they are not kept; a feed begins by reading
-    std::optional<std::string> dropped; // and why; it is told once it has taken what is pending
+    std::shared_ptr<change_feed> feed; // of who watches changes
+    bool missed = true;                // they are not kept; a feed begins by reading
+    std::optional<error> dropped;      // and why; it is told once it has taken what is pending
 
     std::size_t at = 0; // the next object of the first that is pending
     std::deque<std::shared_ptr<const watched_change>> again; // what was missed, from the log

@@ -8,10 +8,34 @@
 #include "node/import/import.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <tuple>
 
 namespace weft {
 namespace json = boost::json;
+namespace {
+
+// Takes "area" out of each operation. Gives the area of each one; nothing if all are of `own`.
+result<std::vector<std::string>> take_areas(json::array& operations, const std::string& own) {
+    std::vector<std::string> out;
+    for (std::size_t at = 0; at < operations.size(); ++at) {
+        json::object* parts = operations[at].if_object();
+        const json::value* given = parts == nullptr ? nullptr : parts->if_contains("area");
+        if (given == nullptr) continue;
+        auto name = string_in(*given);
+        if (!name)
+            return fail(errc::invalid_argument, R"("area" is a name, or "" for the common area)");
+        if (*name != own) {
+            out.resize(operations.size(), own);
+            out[at] = *name;
+        }
+        parts->erase("area");
+    }
+    return out;
+}
+
+} // namespace
 
 void api::write(const http_request& request, std::string_view operations,
                 const reply_function& reply) {
@@ -19,7 +43,7 @@ void api::write(const http_request& request, std::string_view operations,
     if (!wanted) return reply(refusal(wanted.error()));
     auto parsed = parse_json(operations, verbatim::values);
     if (!parsed) return reply(refusal(parsed.error()));
-    const json::array* all = parsed->if_array();
+    json::array* all = parsed->if_array();
     if (all == nullptr) {
         return reply(refusal({errc::invalid_argument, "the body must be an array of operations"}));
     }
@@ -28,10 +52,19 @@ void api::write(const http_request& request, std::string_view operations,
             refusal({errc::over_limit, std::to_string(all->size()) + " operations, limit " +
                                            std::to_string(limits::change_operations_max) +
                                            ": send them in several requests"}));
+    replica& own = area_of(request);
+    auto areas = take_areas(*all, own.area_name());
+    if (!areas) return reply(refusal(areas.error()));
+    std::set<std::string> others(areas->begin(), areas->end());
+    others.erase(own.area_name());
     json::array results;
-    auto done = node_.transact([&](transaction& change) -> result<void> {
-        json_writer writer(change);
+    auto apply_all = [&](transaction& change) -> result<void> {
+        json_writer own_writer(change);
+        std::map<std::string_view, json_writer> writers;
+        for (const std::string& name : others) writers.try_emplace(name, change.area(name));
         for (const json::value& operation : *all) {
+            auto other = others.empty() ? writers.end() : writers.find((*areas)[results.size()]);
+            json_writer& writer = other == writers.end() ? own_writer : other->second;
             const json::object* parts = operation.if_object();
             const json::value* key = parts == nullptr ? nullptr : parts->if_contains("key");
             result<void> may;
@@ -48,15 +81,17 @@ void api::write(const http_request& request, std::string_view operations,
             results.push_back(std::move(*outcome));
         }
         return {};
-    });
+    };
+    auto done = others.empty() ? own.transact(apply_all)
+                               : own.transact(std::vector(others.begin(), others.end()), apply_all);
     if (!done) return reply(refusal(done.error()));
     json::object out{{"change", nullptr}, {"results", std::move(results)}};
     if (done->end() > done->id().counter) {
-        last_ = *done;
         out["change"] = to_string(done->id());
         out["hlc"] = to_string(done->stamp());
     }
-    acknowledge(*wanted, ok(out), reply);
+    if (!others.empty()) return answer_when_safe(*done, *wanted, ok(out), reply);
+    acknowledge(request, *done, *wanted, ok(out), reply);
 }
 
 // Some keys in one change. Those that cannot be deleted are named, and stay.
@@ -72,7 +107,7 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     std::size_t most = std::clamp<std::size_t>(*limit, 1, keys_max);
     std::vector<std::string> keys;
     bool more = false;
-    auto read = node_.read([&](const keyspace& state) {
+    auto read = area_of(request).read([&](const keyspace& state) {
         each_key(state, prefix, request.parameter("after"), [&](std::string_view key) {
             more = keys.size() == most;
             if (!more) keys.emplace_back(key);
@@ -84,7 +119,7 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     json::array refused;
     for (;;) {
         auto at = keys.begin();
-        auto done = node_.transact([&](transaction& change) -> result<void> {
+        auto done = area_of(request).transact([&](transaction& change) -> result<void> {
             for (at = keys.begin(); at != keys.end(); ++at) {
                 if (auto removed = change.untyped(*at).remove(); !removed) return removed;
             }
@@ -92,9 +127,8 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
         });
         if (done) {
             bool changed = done->end() > done->id().counter;
-            if (changed) last_ = *done;
             json::value change = changed ? json::value(to_string(done->id())) : json::value();
-            return acknowledge(*wanted,
+            return acknowledge(request, *done, *wanted,
                                ok(json::object{{"deleted", keys.size()},
                                                {"change", std::move(change)},
                                                {"refused", std::move(refused)},
@@ -147,18 +181,37 @@ void api::take_lines(const http_request& request, const reply_function& reply) {
         shape.comma_numbers = {std::string(*columns)};
     // Who numbers the lines sends JSON lines.
     result<import_outcome> outcome =
-        request.given("line") ? import_lines(node_, batch)
-                              : import_text(node_, batch, shape, request.query.contains("key"));
+        request.given("line")
+            ? import_lines(area_of(request), batch)
+            : import_text(area_of(request), batch, shape, request.query.contains("key"));
     if (!outcome) return reply(refusal(outcome.error()));
-    if (outcome->last) last_ = outcome->last;
+    if (outcome->last && !request.area) last_ = outcome->last;
     if (outcome->stopped) return reply(refusal(*outcome->stopped));
     json::object out = json_of(*outcome, false);
-    acknowledge(*wanted, ok(out), reply);
+    acknowledge(request, outcome->last, *wanted, ok(out), reply);
 }
 
 void api::acknowledge(awaited wanted, http_response then, const reply_function& reply) {
-    if (!last_ || wanted.level.what == ack_level::kind::memory) return reply(std::move(then));
-    last_->when(wanted.level, wanted.timeout_ms,
+    if (!last_) return reply(std::move(then));
+    answer_when_safe(*last_, wanted, std::move(then), reply);
+}
+
+void api::acknowledge(const http_request& request, const std::optional<commit>& made,
+                      awaited wanted, http_response then, const reply_function& reply) {
+    if (!request.area) {
+        if (made && made->end() > made->id().counter) last_ = made;
+        return acknowledge(wanted, std::move(then), reply);
+    }
+    // An empty change is safe once the changes before it are.
+    auto last = made ? result<commit>(*made) : request.area->transact([](transaction&) {});
+    if (!last) return reply(refusal(last.error()));
+    answer_when_safe(*last, wanted, std::move(then), reply);
+}
+
+void api::answer_when_safe(const commit& change, awaited wanted, http_response then,
+                           const reply_function& reply) {
+    if (wanted.level.what == ack_level::kind::memory) return reply(std::move(then));
+    change.when(wanted.level, wanted.timeout_ms,
                 [then = std::move(then), reply](result<void> done) {
                     reply(done ? then : refusal(done.error()));
                 });

@@ -41,7 +41,7 @@ def run(*words, stdin=None, environment=None):
 
 
 def clean_environment(**more):
-    kept = {name: text for name, text in os.environ.items() if name != "WEFT_DIR"}
+    kept = {name: text for name, text in os.environ.items() if name not in ("WEFT_DIR", "WEFT_AREA")}
     return {**kept, **more}
 
 

@@ -1,0 +1,133 @@
+#include "node/cluster_commands.hpp"
+#include "replica/area_status.hpp"
+
+#include <CLI/CLI.hpp>
+
+// The words of the command line that are about areas.
+namespace weft {
+namespace {
+
+std::string wrong_with_area(const std::string& name) {
+    auto good = check_area_name(name);
+    return good ? std::string() : good.error().detail;
+}
+
+std::string wrong_with_area_or_common(const std::string& name) {
+    return name.empty() ? std::string() : wrong_with_area(name);
+}
+
+// The empty name has a meaning of its own, which CLI11's conversions would lose.
+void area_word(CLI::App& to, std::string& dir, const char* what,
+               const std::function<void(const std::string&)>& take) {
+    directory(to, dir);
+    CLI::callback_t read = [take](const CLI::results_t& words) {
+        take(words.back());
+        return true;
+    };
+    to.add_option("--area", read, what)
+        ->envname("WEFT_AREA")
+        ->type_name("AREA")
+        ->check(wrong_with_area_or_common);
+}
+
+void describe_holding(CLI::App& app, const chosen_command& chosen) {
+    auto [hold, taken] = new_command<hold_command>(app, chosen, "hold",
+                                                   "take one more area, and wait for its state");
+    hold.footer("Example:\n  weft hold site:43\n\nThe node keeps the area over restarts. A full "
+                "member holds all areas already.");
+    directory(hold, taken.dir);
+    hold.add_option("AREA", taken.areas, "one or more")->required()->check(wrong_with_area);
+    auto* no_wait = hold.add_flag("--no-wait", taken.no_wait,
+                                  "return at once; the state comes when a full member is linked");
+    hold.add_option("--timeout", taken.timeout_s,
+                    "how long to wait for the state; by default until it is here")
+        ->type_name("SECONDS")
+        ->transform(seconds(1e6))
+        ->excludes(no_wait);
+
+    auto [release, given_up] = new_command<release_command>(
+        app, chosen, "release", "give an area up: it is erased here, and deleted nowhere");
+    release.footer("Example:\n  weft release site:43\n\nThe area is erased once a full member has "
+                   "all of it on its disk. A start with --hold for that area takes it again.");
+    directory(release, given_up.dir);
+    release.add_option("AREA", given_up.areas, "one or more")->required()->check(wrong_with_area);
+    release
+        .add_option("--timeout", given_up.timeout_s,
+                    "how long to wait for a full member; 30 by default. After that the area stays")
+        ->type_name("SECONDS")
+        ->transform(seconds(1e6));
+}
+
+void describe_move(CLI::App& app, const chosen_command& chosen) {
+    CLI::App& area = *app.add_subcommand("area", "move objects into another area");
+    area.require_subcommand(1);
+    auto [move, given] = new_command<area_move_command>(
+        area, chosen, "move", "move keys out of the common area, or out of --area, into another");
+    std::string examples = "Example:\n  weft area move --prefix site:42: --to site:42 --dry-run\n"
+                           "  weft area move --prefix site:42: --to site:42 --strip-prefix";
+    area.footer(examples);
+    move.footer(examples +
+                "\n\nRun it at one member that holds both areas. A summary comes first. After an "
+                "interruption, run it again.\nExit status: 0 all moved, 2 some keys were left.");
+    node_and_area(move, given.from.dir, given.from.area);
+    auto* prefix =
+        move.add_option("--prefix", given.prefix, "the keys that begin so")->type_name("P");
+    auto* all = move.add_flag("--all")->description("all keys")->excludes(prefix);
+    move.add_option("--to", given.to, "the area that gets them; '' is the common one")
+        ->type_name("AREA")
+        ->required()
+        ->check(wrong_with_area_or_common);
+    move.add_flag("--strip-prefix", given.strip_prefix,
+                  "the keys lose the prefix; by default they stay as they are")
+        ->needs(prefix);
+    move.add_flag("--dry-run", given.dry_run, "say what would move, and move nothing");
+    unasked(move, given.yes);
+    acknowledged(move, given.from.ack, given.from.timeout_s);
+    move.add_flag("--json", given.json, "one JSON object: what moved, and what was left");
+    move.parse_complete_callback([prefix, all] {
+        if (prefix->count() + all->count() == 0) throw CLI::RequiredError("--prefix P, or --all,");
+        if (prefix->count() > 0 && prefix->as<std::string>().empty())
+            throw CLI::ValidationError("--prefix is empty; --all takes all keys");
+    });
+}
+
+} // namespace
+
+void node_and_area(CLI::App& to, std::string& dir, std::string& area) {
+    area_word(to, dir, "the area; by default, and with '', the common one",
+              [&area](const std::string& name) { area = name; });
+}
+
+void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area) {
+    area_word(to, dir, "only this area; '' is the common one. By default all that the node holds",
+              [&area](const std::string& name) { area = name; });
+}
+
+void hold_words(CLI::App& serve, std::vector<std::string>& into) {
+    CLI::callback_t read = [&into](const CLI::results_t& names) {
+        into = names;
+        return true;
+    };
+    serve
+        .add_option("--hold", read,
+                    "be a partial member that holds this area beside the common one; may be "
+                    "repeated. '' is the common area alone, and '*' makes a full member again")
+        ->type_name("AREA")
+        ->take_all()
+        ->check([](const std::string& name) {
+            return name == "*" ? std::string() : wrong_with_area_or_common(name);
+        });
+}
+
+void describe_areas(CLI::App& app, const chosen_command& chosen) {
+    auto [areas, listed] = new_command<areas_command>(
+        app, chosen, "areas", "list the areas that the node holds, and who else holds them");
+    areas.footer("Example:\n  weft areas\n  weft areas site: --json | jq .name");
+    directory(areas, listed.dir);
+    areas.add_option("PREFIX,--prefix", listed.prefix, "only areas whose names begin so");
+    areas.add_flag("--json", listed.json, "a JSON line for each area");
+    describe_holding(app, chosen);
+    describe_move(app, chosen);
+}
+
+} // namespace weft

@@ -1,0 +1,106 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/progress_line.hpp"
+#include "node/terminal.hpp"
+
+#include <cmath>
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+// What one pass over the keys did, or would do.
+struct move_tally {
+    std::uint64_t keys = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t changes = 0;
+    json::array left;
+    std::optional<error> failed; // it ended early
+};
+
+move_tally move_keys(client& node, const area_move_command& given, bool dry_run) {
+    move_tally out;
+    progress_line progress = progress_line::for_terminal();
+    std::string timeout_ms = std::to_string(std::llround(given.from.timeout_s * 1000));
+    for (std::string after;;) {
+        std::string target =
+            target_of({"move"}, {{"prefix", given.prefix},
+                                 {"to", given.to},
+                                 {"strip_prefix", given.strip_prefix ? "true" : ""},
+                                 {"dry_run", dry_run ? "true" : "false"},
+                                 {"after", after},
+                                 {"ack", given.from.ack},
+                                 {"timeout_ms", timeout_ms}});
+        // The node wants to hear these two, also where they are empty.
+        if (given.prefix.empty()) target += "&prefix=";
+        if (given.to.empty()) target += "&to=";
+        auto batch = node.ask("POST", target);
+        if (!batch) {
+            out.failed = batch.error();
+            return out;
+        }
+        auto keys = batch->at("keys").to_number<std::uint64_t>();
+        out.keys += keys;
+        out.bytes += batch->at("bytes").to_number<std::uint64_t>();
+        if (keys > 0) ++out.changes;
+        for (json::value& one : batch->at("left").as_array()) out.left.push_back(std::move(one));
+        if (batch->at("next").is_null()) return out;
+        after = batch->at("next").as_string();
+        if (progress.due())
+            progress.show(counted(out.keys, "key") + (dry_run ? " looked at" : " moved"));
+    }
+}
+
+std::string area_for_people(const std::string& name) {
+    return name.empty() ? "the common area" : "the area " + name;
+}
+
+void print_tally(const move_tally& tally, const area_move_command& given, bool dry_run) {
+    constexpr std::size_t left_shown = 20;
+    std::string verb = dry_run ? "would be left: " : "left: ";
+    for (std::size_t at = 0; at < tally.left.size() && at < left_shown; ++at)
+        say(verb + plain(tally.left[at].at("key")) + ": " + plain(tally.left[at].at("detail")));
+    if (tally.left.size() > left_shown)
+        say("… and " + std::to_string(tally.left.size() - left_shown) + " more; --json names all");
+    say(counted(tally.keys, "key") + " (" + bytes_text(static_cast<double>(tally.bytes)) + ") " +
+        (dry_run ? "would move" : "moved") + " from " + area_for_people(given.from.area) + " to " +
+        area_for_people(given.to) +
+        (given.strip_prefix ? ", without the prefix '" + given.prefix + "'" : "") +
+        (tally.left.empty() ? "" : "; " + counted(tally.left.size(), "key") + " left"));
+}
+
+} // namespace
+
+int run(const area_move_command& given) {
+    auto node = connect_to_write(given.from);
+    if (!node) return complain(node.error());
+    if (!given.dry_run && !given.json && !given.yes) {
+        move_tally plan = move_keys(*node, given, true);
+        if (plan.failed) return complain(*plan.failed);
+        print_tally(plan, given, true);
+        if (plan.keys == 0) return plan.left.empty() ? done : data_problem;
+        if (!confirm("Only members that hold " + area_for_people(given.to) +
+                     " will have these keys. Go on?")) {
+            say_error("weft: nothing was moved");
+            return data_problem;
+        }
+    }
+    move_tally tally = move_keys(*node, given, given.dry_run);
+    if (given.json) {
+        say_content(to_text(json::object{{"keys", tally.keys},
+                                         {"bytes", tally.bytes},
+                                         {"changes", tally.changes},
+                                         {"left", tally.left},
+                                         {"dry_run", given.dry_run}}));
+    } else if (!tally.failed || tally.keys > 0) {
+        print_tally(tally, given, given.dry_run);
+    }
+    if (!tally.failed) return tally.left.empty() ? done : data_problem;
+    int status = complain(*tally.failed);
+    if (tally.keys > 0 && !given.dry_run)
+        say_error("weft: each key is in one of the two areas; the same command moves the rest");
+    return status;
+}
+
+} // namespace weft

@@ -1,0 +1,52 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/progress_line.hpp"
+#include "node/terminal.hpp"
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+std::string holders_of(const json::object& area) {
+    constexpr std::size_t holders_shown = 4;
+    const json::array& all = area.at("holders").as_array();
+    std::string out;
+    for (std::size_t at = 0; at < all.size() && at < holders_shown; ++at)
+        out += (at == 0 ? "" : ", ") + plain(all[at]);
+    if (all.size() > holders_shown)
+        out += " and " + std::to_string(all.size() - holders_shown) + " more";
+    return out;
+}
+
+} // namespace
+
+int run(const areas_command& given) {
+    auto node = client::connect(given.dir);
+    if (!node) return complain(node.error());
+    std::vector<std::vector<std::string>> table{
+        {"AREA", "STATE", "HOLDERS", "OBJECTS", "ON DISK", "OPS ONLY HERE", "CONFLICTS"}};
+    std::vector<std::string> problems;
+    auto listed = each_area(*node, given.prefix, [&](const json::object& area) {
+        if (given.json) return say_content(to_text(area));
+        table.push_back({plain(area.at("name")), plain(area.at("state")), holders_of(area),
+                         plain(area.at("objects")),
+                         bytes_text(area.at("disk_bytes").to_number<double>()),
+                         plain(area.at("only_here")), plain(area.at("conflicts_waiting"))});
+        if (!area.at("error").is_null())
+            problems.push_back(plain(area.at("name")) + ": " + plain(area.at("error")));
+    });
+    if (!listed) return complain(listed.error());
+    if (given.json) return done;
+    if (table.size() > 1) {
+        print_table(table, 3);
+    } else {
+        say(given.prefix.empty()
+                ? "the node holds only the common area"
+                : "the node holds no area that begins with '" + given.prefix + "'");
+    }
+    for (const std::string& line : problems) say(line);
+    return done;
+}
+
+} // namespace weft

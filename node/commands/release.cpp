@@ -1,0 +1,28 @@
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/terminal.hpp"
+#include "node/wait_notice.hpp"
+
+#include <cmath>
+
+namespace weft {
+
+int run(const release_command& given) {
+    auto node = client::connect(given.dir);
+    if (!node) return complain(node.error());
+    std::string timeout_ms = std::to_string(std::llround(given.timeout_s * 1000));
+    int status = done;
+    for (const std::string& area : given.areas) {
+        wait_notice waiting("a full member, to confirm that it has all of " + area);
+        auto answer = node->ask("POST", target_of({"release", area}, {{"timeout_ms", timeout_ms}}));
+        if (answer) {
+            say(area + " is released: erased here, deleted nowhere");
+            continue;
+        }
+        status = complain(answer.error());
+        if (status == no_node) break;
+    }
+    return status;
+}
+
+} // namespace weft
