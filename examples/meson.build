@@ -7,6 +7,8 @@ endforeach
 example_programs += executable('example_compare', 'topologies/compare.cpp',
   dependencies: weft, include_directories: root, install: false)
 
+example_programs += executable('example_sites', 'sites/office.cpp', dependencies: weft, install: false)
+
 # The twenty lines of the README, as they stand there but for the directory of their data.
 example_programs += executable('example_readme',
   custom_target('readme_cpp',

@@ -61,6 +61,15 @@ class Examples(unittest.TestCase):
         lines = self.output("compare")
         self.assertEqual([line.split()[:2] for line in lines[1:]], [["mesh", "1225"], ["star", "49"], ["tree", "49"]])
 
+    def test_each_gateway_holds_its_own_site(self):
+        self.assertEqual([line.strip() for line in self.output("sites") if line.startswith(" ")], [
+            "office reads site:2: 20 pumps", "gw1 reads site:2: not_held",
+            "gw2 reads site:2: 25 pumps", "office reads site:2: 20 pumps",
+            "office reads site:2: 25 pumps",
+            "gw3 reads site:3: 30 pumps",
+            "gw1 reads site:2: 26 pumps", "office reads site:1: 9 pumps",
+            "gw1 reads site:2: not_held", "office reads site:2: 26 pumps"])
+
     def test_places_keep_both_edits(self):
         self.assertEqual(self.output("places"),
                          ["a: Berlin (DE), 3426354 people", "a: Berlin an der Spree (DE), 3685265 people"])
