@@ -59,6 +59,21 @@ class Plan(Case):
             self.assertRegex(outcome.out, r"(?m)^> star +2 +1\.3, 2 .* b, 2 links$")
             self.assertRegex(outcome.out, r"(?m)^  mesh +3 +1\.0, 1 ")
 
+    def test_partial_members_stand_at_the_ends(self):
+        members = '[[member]]\nname = "gw"\ncount = 7\npartial = true\n[[member]]\nname = "office"\n'
+        path, picture = self.scenario(members), self.place / "plan.svg"
+        outcome = run("topology", "plan", path, "--svg", picture)
+        self.assertRegex(outcome.out, r"(?m)^> mesh +7 .* office, 7 links$")
+        self.assertIn("7 partial members depend on office alone: gw-1, gw-2, gw-3, gw-4, gw-5 and 2 more", outcome.out)
+        self.assertIn("gw-1, partial", "".join(xml.etree.ElementTree.parse(picture).getroot().itertext()))
+        self.assertEqual(json.loads(run("topology", "plan", path, "--json").out)["depends_on"]["gw-7"], "office")
+        outcome = run("topology", "simulate", path, "--json")
+        self.assertEqual(outcome.returncode, DONE, outcome.err)
+        self.assertEqual(json.loads(outcome.out)["duplicates"], 0)
+        path = self.scenario('[plan]\nkind = "star"\nhub = "gw-1"\n' + members)
+        for command in ("plan", "simulate"):
+            self.refused(run("topology", command, path), DATA, "'gw-1' cannot be the hub", "partial")
+
     def test_names_stay_text_in_the_picture(self):
         picture = self.place / "plan.svg"
         path = self.scenario('[[member]]\nname = "<script>&\\"\\u0001"\n[[member]]\nname = "b"\n')
@@ -127,6 +142,20 @@ class Live(Case):
         b.start()
         eventually("the hub is back", lambda: self.linked(d) == ["b"])
         self.converged(*nodes.values())
+
+    def test_partial_members_are_listed_with_the_member_that_they_depend_on(self):
+        office = Node(self, "office")
+        gw1, _ = (Node(self, f"gw{i}", "--join", office.url, "--hold", f"site:{i}") for i in (1, 2))
+        eventually("all are listed", lambda: len(self.members(gw1)) == 3)
+        listed = self.members(gw1)
+        self.assertEqual({name: (m["partial"], m["observer"], m["depends_on"]) for name, m in listed.items()},
+                         {"gw1": (True, True, "office"), "gw2": (True, True, "office"), "office": (False, False, "")})
+        self.assertRegex(gw1.do("members"), r"(?m)^gw2 +relayed +partial ")
+        for command in ("members", "topology"):
+            self.assertIn("2 partial members depend on office alone: gw1, gw2", gw1.do(command))
+        self.assertEqual(json.loads(gw1.do("members", "--json"))["links"], [["gw1", "office"], ["gw2", "office"]])
+        self.refused(office.weft("topology set", "star", "--hub", "gw1"), DATA, "'gw1' cannot be the hub")
+        self.refused(gw1.weft("primary enable"), DATA, "'gw1' is a partial member")
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")
