@@ -205,7 +205,9 @@ private:
         look(from, [&](const state_view& state) {
             std::string_view path[] = {key};
             for (const auto& place : state.conflicts.at_and_below(path)) {
-                if (state.conflicts.all().at(place).waits())
+                // A clash of types moves along, because each of its objects does.
+                if (place.type != conflict_index::whole_name &&
+                    state.conflicts.all().at(place).waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
             }
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
