@@ -45,6 +45,7 @@ public:
         describe_reading();
         describe_writing();
         auto chosen = [this](std::function<command()> make) { make_ = std::move(make); };
+        describe_areas(app_, chosen);
         describe_conflicts(app_, chosen);
         describe_topology(app_, chosen);
         describe_members(app_, chosen);
@@ -56,7 +57,6 @@ public:
         describe_reload(app_, chosen);
         describe_bundles(app_, chosen);
         describe_texts(app_, chosen);
-        describe_areas(app_, chosen);
         describe_import();
         describe_completion();
         group_commands();

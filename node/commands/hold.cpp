@@ -35,8 +35,7 @@ result<json::value> wait_for_area(client& node, const std::string& area,
         auto answer = node.ask("GET", target_of({"areas", area}, {{"wait_ms", wait_ms}}));
         if (answer || answer.error().code != errc::timed_out) return answer;
         if (left_ms <= area_look_ms) {
-            return fail(errc::timed_out,
-                        answer.error().detail + "; the area stays held, and its state comes later");
+            return fail(errc::timed_out, answer.error().detail + ". It stays held");
         }
         auto transfer = transfer_of_area(node, area);
         if (!transfer) {

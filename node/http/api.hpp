@@ -194,6 +194,7 @@ private:
     // The newest change made here in the common area: once it is safe, all before it are. Those of other
     // areas are not kept, for they would keep their areas in memory.
     std::optional<commit> last_;
+    bool wrote_jointly_ = false; // a change in several areas may be newer than `last_`
 };
 
 } // namespace weft

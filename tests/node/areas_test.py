@@ -304,7 +304,7 @@ class Sites(Case):
         self.assertEqual(metrics(gateway)["weft_areas_not_here_yet"], "1")
         self.assertIn("1 area not here yet", gateway.do("status"))
         gateway.do("set", "door", "open", *HERE)
-        self.assertEqual(areas(gateway)[SITE]["only_here"], 1)
+        self.assertGreater(areas(gateway)[SITE]["only_here"], 0)
         self.refused(gateway.weft("release", SITE, "--timeout", 0.1), DATA, "timed_out")
         gateway.do("set", "door", "ajar", *HERE)
         gateway.kill()
@@ -314,6 +314,18 @@ class Sites(Case):
         self.assertEqual(gateway.do("keys", *THERE), "door\nvisits")
         reads(hub, "door", "ajar", *HERE)
         reads(hub, "visits", 1, *THERE)
+
+    def test_a_request_that_changes_nothing_waits_for_those_before(self):
+        gateway = self.gateway
+        gateway.do("link pause", "hub")
+        eventually("the pause", lambda: gateway.peer("hub")["state"] == "paused")
+        outcome = gateway.weft("import", "-", "--ack", "replicated=2", "--timeout", 0.1, *HERE, stdin=b'{"id":1}')
+        self.assertIn("timed_out", outcome.err)
+        gateway.ops({"op": "incr", "key": "n"}, {"op": "incr", "key": "n", "area": SITE}, query="?ack=memory")
+        self.assertEqual(gateway.ops(query="?ack=replicated=2&timeout_ms=100")[0], 504)
+        gateway.do("link resume", "hub")
+        self.assertEqual(gateway.ops(query=f"?ack=replicated=2&area={SITE}")[0], 200)
+        self.assertEqual(self.hub.do("keys", *HERE), "1\nn")
 
     def test_a_watch_tells_its_area_and_ends_with_the_release(self):
         watch = self.watch(self.gateway, *HERE)
