@@ -43,6 +43,8 @@ void describe_backup(CLI::App& app, const chosen_command& chosen) {
             "how the state is compressed: none, lz4, zstd (default), gzip")
         ->type_name("CODEC")
         ->check(CLI::IsMember({"none", "lz4", "zstd", "gzip"}).description(""));
+    // WEFT_AREA does not count: a backup must not lack areas because of a variable.
+    backup.add_option("--area", to.area, "only that area; by default all areas")->type_name("NAME");
     store_words(backup, to.options.store);
     backup.add_flag(
         "--new-archive", to.new_archive,
@@ -63,6 +65,8 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
         auto [made, to] = new_command<backups_command>(backups, chosen, name, does);
         to.asked = asked;
         repository_url(made, to.url);
+        if (asked != what::repair && asked != what::expire)
+            made.add_option("--area", to.area, "the backups of that area")->type_name("NAME");
         store_words(made, to.store);
         if (json) made.add_flag("--json", to.json, "one JSON object");
         return {made, to};
@@ -124,6 +128,17 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->type_name("P")
         ->expected(1)
         ->take_all();
+    auto* areas =
+        restore
+            .add_option("--area", o.areas, "only that area; may be repeated; '' is the common area")
+            ->type_name("NAME")
+            ->expected(1)
+            ->take_all();
+    restore.add_option("--without-area", o.without_areas, "leave that area out; may be repeated")
+        ->type_name("NAME")
+        ->expected(1)
+        ->take_all()
+        ->excludes(areas);
     auto* as =
         restore
             .add_option(

@@ -13,6 +13,7 @@ namespace weft {
 struct backup_command {
     std::string dir;
     std::string url;
+    std::string area; // only that one
     backup_options options;
     bool new_archive = false; // in the place of one that is gone for good
     bool json = false;
@@ -23,6 +24,7 @@ struct backups_command {
     what asked = what::list;
     std::string url;
     std::string name; // of a backup
+    std::string area; // the command is about that area alone
     store_options store;
     bool fast = false; // verify: only checksums
     std::uint64_t keep_days = 0;

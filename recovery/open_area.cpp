@@ -1,5 +1,7 @@
 #include "recovery/open_area.hpp"
 
+#include "recovery/archive/area_archiver.hpp"
+#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/volume.hpp"
 #include "replica/areas/area_set.hpp"
@@ -79,7 +81,9 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
                       member.archive};
     auto engine = open_engine(std::move(home), std::move(options),
                               {std::move(how.ties), how.expects_state, how.copied, how.cut});
-    if (engine) resume_revert(*engine);
+    if (!engine) return engine;
+    resume_revert(*engine);
+    if (member.archive.areas) member.archive.areas->add(*engine);
     return engine;
 }
 
@@ -92,6 +96,10 @@ result<void> settle_hold(area_store& store, replica_options& options, const std:
         return was_partial ? own->remove(partial_name) : result<void>();
     }
     if (was_partial) options.hold.emplace_back();
+    if (options.is_partial() && !options.archive.url.empty())
+        return fail(only_full_members(options.name, "archive"));
+    if (options.is_partial() && options.backups.every_ms != 0)
+        return fail(only_full_members(options.name, "make backups"));
     if (was_partial || !options.is_partial()) return {};
     for (const std::string& name : store.names()) {
         if (name.empty() ||

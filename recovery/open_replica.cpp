@@ -1,5 +1,6 @@
 #include "recovery/open_replica.hpp"
 
+#include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
@@ -420,6 +421,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     leave_out_self(doors, options);
     if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
 
+    home.archive.areas = options.archive.url.empty() ? nullptr : std::make_shared<area_rounds>();
     auto opened = open_engine(home, options, {});
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);

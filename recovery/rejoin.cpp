@@ -3,8 +3,11 @@
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/log_format.hpp"
+#include "recovery/disk/volume_salvage.hpp"
 #include "recovery/disk/wal.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
+#include "replica/replica.hpp"
 #include "replica/state/change_codec.hpp"
 
 #include <algorithm>
@@ -16,7 +19,8 @@ namespace {
 constexpr std::string_view rejoin_prefix = "rejoin-";
 constexpr std::string_view identity_file = "identity.weft"; // goes last: it says that all went …
 constexpr std::string_view done_file = "identity.done";     // … and so, that all was written again
-constexpr std::int64_t ready_look_ms = 200; // whether the replica has the state of the cluster
+constexpr std::int64_t ready_look_ms = 200;    // whether the replica has the state of the cluster
+constexpr std::int64_t areas_wait_ms = 60'000; // then another member may be asked
 constexpr std::size_t old_log_read_bytes = 256U << 10U;
 
 bool is_aside(std::string_view name) { return name.starts_with(rejoin_prefix); }
@@ -55,12 +59,18 @@ private:
     disk& all_;
 };
 
-// Reads the old log piece by piece, on the loop, so that links and callers go on in between.
-class rewriting : public std::enable_shared_from_this<rewriting> {
+struct rewritten_sums {
+    std::uint64_t changes = 0;
+    std::uint64_t left_out = 0; // operations
+    bool complete = true;       // the old logs have all that only the old member had
+};
+
+// The old log of one area, or of the common one.
+class old_log {
 public:
-    rewriting(env doors, std::string cluster, const std::shared_ptr<driver>& by)
-        : doors_(doors), all_files_(doors.files), files_(doors.files), cluster_(std::move(cluster)),
-          by_(by) {}
+    // `files` and `sums` outlive it.
+    old_log(env doors, disk& files, std::string cluster, rewritten_sums& sums)
+        : doors_(doors), files_(files), cluster_(std::move(cluster)), sums_(sums) {}
 
     result<void> open() {
         auto known = load_identity(files_);
@@ -84,35 +94,21 @@ public:
         return {};
     }
 
-    void begin() {
-        timer_ = doors_.run.make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->go_on();
-        });
-        go_on();
+    [[nodiscard]] bool at_end() const { return so_far_ && next_ >= log_->end(); }
+
+    // One piece of the log. `engine` has the state of the cluster.
+    result<void> write_piece(driver& engine) {
+        if (!so_far_) {
+            so_far_ = {engine.with_core([&](core& c) {
+                if (!engine.area().empty()) return c.links.second_writing.done_in_area();
+                return c.links.membership.listed().find(c.name())->rewritten;
+            })};
+            look_for_gap(engine);
+        }
+        return at_end() ? result<void>{} : write_some(engine);
     }
 
 private:
-    void go_on() {
-        auto engine = by_.lock();
-        if (!engine || engine->closed()) return;
-        bool ready = engine->with_core([this](core& c) {
-            if (!so_far_ && c.links.membership.is_listed())
-                so_far_ = {c.links.membership.listed().find(c.name())->rewritten};
-            return so_far_.has_value();
-        });
-        if (!ready || !engine->wait_for_room())
-            return timer_->set(engine->now().after_ms(ready_look_ms));
-        if (!std::exchange(looked_, true)) look_for_gap(*engine);
-        auto done = write_some(*engine);
-        if (!done) {
-            doors_.events.on({severity::error, "rejoin.failed", to_string(done.error())});
-        } else if (next_ < log_->end()) {
-            timer_->set(engine->now());
-        } else {
-            finish();
-        }
-    }
-
     // What snapshots made superfluous may be gone from the log, though nobody else ever got it.
     void look_for_gap(driver& engine) {
         std::uint64_t missing = engine.with_core([this](core& c) {
@@ -122,25 +118,14 @@ private:
             return out;
         });
         if (missing == 0) return;
-        complete_ = false;
+        sums_.complete = false;
         doors_.events.on(
             {severity::error, "rejoin.incomplete",
-             std::to_string(missing) +
-                 " operations of the old member are in no log any more, only in its snapshot: they "
+             std::to_string(missing) + " operations of the old member" +
+                 (engine.area().empty() ? "" : " in area '" + engine.area() + "'") +
+                 " are in no log any more, only in its snapshot: they "
                  "are not written again. To read them, move the files rejoin-* to a directory of "
                  "their own, take 'rejoin-' from their names, and run 'weft serve' there"});
-    }
-
-    void finish() {
-        // If that fails or is lost, the next start looks again, and finds all written.
-        (void)all_files_.rename(aside(identity_file), aside(done_file));
-        doors_.events.on({severity::info, "rejoin.done",
-                          std::to_string(changes_) +
-                              " changes that only the old member had were written again; " +
-                              std::to_string(left_out_) +
-                              " operations were left out, for others had written later, or "
-                              "they spend rights" +
-                              (complete_ ? ". The files rejoin-* can be deleted" : "")});
     }
 
     result<void> write_some(driver& engine) {
@@ -170,8 +155,8 @@ private:
                                                           *so_far_, engine.wall_ms());
             });
             if (!left_out) return fail(left_out.error());
-            if (*left_out) ++changes_;
-            left_out_ += left_out->value_or(0);
+            if (*left_out) ++sums_.changes;
+            sums_.left_out += left_out->value_or(0);
         }
         return {};
     }
@@ -180,20 +165,151 @@ private:
         void on(const log_event&) override {}
     } nobody_;
     env doors_;
-    disk& all_files_;
-    old_files files_;
+    disk& files_;
     std::string cluster_;
-    std::weak_ptr<driver> by_;
+    rewritten_sums& sums_;
     std::unique_ptr<wal> log_;
     std::set<replica_id> ids_; // that the old member had
     log_index next_{};
     version_vector seen_;              // by the old member, when it wrote what comes next
-    std::optional<made_again> so_far_; // begins with what the list of members says
+    std::optional<made_again> so_far_; // begins with what the cluster has noted
+};
+
+// Reads the old logs piece by piece, on the loop, so that links and callers go on in between. The common area
+// comes first, then each area of the old volume.
+class rewriting : public std::enable_shared_from_this<rewriting> {
+public:
+    rewriting(env doors, std::string cluster, const std::shared_ptr<driver>& by)
+        : doors_(doors), files_(doors.files), cluster_(std::move(cluster)), by_(by) {}
+
+    result<void> begin() {
+        log_.emplace(doors_, files_, cluster_, sums_);
+        if (auto opened = log_->open(); !opened) return opened;
+        auto areas = salvage_volume(files_, cluster_);
+        if (!areas) return fail(areas.error());
+        areas_ = std::move(*areas);
+        areas_.erase(""); // that directory is the member's own
+        timer_ = doors_.run.make_timer([weak = weak_from_this()] {
+            if (auto self = weak.lock()) self->go_on();
+        });
+        timer_->set(doors_.time.now());
+        return {};
+    }
+
+private:
+    void go_on() {
+        auto member = by_.lock();
+        if (!member || member->closed()) return;
+        if (!log_) return next_area(*member);
+        driver& engine = area_ ? area_->engine() : *member;
+        if (engine.closed()) return give_up(engine.why_closed());
+        bool ready = area_
+                         ? !engine.ties().awaits
+                         : engine.with_core([](core& c) { return c.links.membership.is_listed(); });
+        if (!ready || !engine.wait_for_room()) return later(ready_look_ms);
+        if (auto done = log_->write_piece(engine); !done) return give_up(done.error());
+        if (log_->at_end()) end_log();
+        later(0);
+    }
+
+    void later(std::int64_t ms) { timer_->set(doors_.time.now().after_ms(ms)); }
+
+    void end_log() {
+        log_.reset();
+        area_.reset();
+        if (std::exchange(area_files_, nullptr)) areas_.erase(areas_.begin());
+    }
+
+    // The other areas go on. The next start tries this one again.
+    void give_up(const error& why) {
+        failed_ = true;
+        doors_.events.on(
+            {severity::error, "rejoin.failed",
+             (area_files_ ? "area '" + areas_.begin()->first + "': " : "") + to_string(why)});
+        end_log();
+        later(0);
+    }
+
+    void next_area(driver& member) {
+        if (areas_.empty()) return finish();
+        // The wait also ends if the link is lost.
+        has_areas_ = has_areas_ || (std::exchange(gave_, false) && giver_of(member) == giver_);
+        if (!has_areas_) return wait_for_areas(member);
+        const auto& [name, files] = *areas_.begin();
+        area_files_ = open_salvaged(files, doors_.files.place() + " (old area " + name + ")");
+        log_.emplace(doors_, *area_files_, cluster_of_area(cluster_, name), sums_);
+        if (auto opened = log_->open(); !opened) return give_up(opened.error());
+        auto area = member.ties().all->open(name);
+        if (!area) return give_up(area.error());
+        area_ = std::move(*area);
+        later(0);
+    }
+
+    // An area that has not come yet looks empty, and all of its changes would be made a second time. So this
+    // waits until a full member has given everything.
+    void wait_for_areas(driver& member) {
+        area_set& all = *member.ties().all;
+        for (const auto& [name, files] : areas_) (void)all.hold(name);
+        (void)all.open(areas_.begin()->first); // a member without any area waits for none
+        // The areas learn of a link a little later than the common one.
+        auto giver = giver_of(member);
+        if (std::exchange(giver_, giver) != giver || !giver) return later(ready_look_ms);
+        all.when_peer(giver->second, peer_wait::until_it_gave_all,
+                      member.now().after_ms(areas_wait_ms),
+                      [weak = weak_from_this()](const result<void>& given) {
+                          auto self = weak.lock();
+                          auto still = self ? self->by_.lock() : nullptr;
+                          if (!still || still->closed()) return;
+                          self->gave_ = given.has_value();
+                          self->later(ready_look_ms);
+                      });
+    }
+
+    // A linked full member. Where the cluster has no other full member, any member with areas will do.
+    using linked_giver = std::optional<std::pair<session_id, std::string>>;
+    static linked_giver giver_of(driver& member) {
+        return member.with_core([](core& c) -> linked_giver {
+            bool only_full = std::ranges::any_of(
+                c.links.membership.listed().members, [&](const listed_member& one) {
+                    return !one.what.partial && one.what.name != c.name();
+                });
+            for (const auto& [id, s] : c.links.sessions) {
+                if (s.open &&
+                    (s.greeting.features & (only_full ? feature_full : feature_areas)) != 0)
+                    return std::pair(id, s.name);
+            }
+            return std::nullopt;
+        });
+    }
+
+    void finish() {
+        if (failed_) return;
+        // If that fails or is lost, the next start looks again, and finds all written.
+        (void)doors_.files.rename(aside(identity_file), aside(done_file));
+        doors_.events.on({severity::info, "rejoin.done",
+                          std::to_string(sums_.changes) +
+                              " changes that only the old member had were written again; " +
+                              std::to_string(sums_.left_out) +
+                              " operations were left out, for others had written later, or "
+                              "they spend rights" +
+                              (sums_.complete ? ". The files rejoin-* can be deleted" : "")});
+    }
+
+    env doors_;
+    old_files files_;
+    std::string cluster_;
+    std::weak_ptr<driver> by_;
     std::unique_ptr<timer> timer_;
-    std::uint64_t changes_ = 0;
-    std::uint64_t left_out_ = 0;
-    bool looked_ = false;
-    bool complete_ = true; // the old log has all that only the old member had
+    rewritten_sums sums_;
+    bool failed_ = false;
+    salvaged_volume areas_; // that are still to do
+    linked_giver giver_;
+    bool gave_ = false;
+    bool has_areas_ = false; // as the cluster has them
+    // Of the first of `areas_`, once it is its turn.
+    std::unique_ptr<disk> area_files_;
+    std::shared_ptr<replica> area_;
+    std::optional<old_log> log_;
 };
 
 } // namespace
@@ -227,13 +343,12 @@ void write_again_later(env doors, const replica_options& options,
         names && std::find(names->begin(), names->end(), aside(identity_file)) != names->end();
     if (!unfinished) return;
     auto work = std::make_shared<rewriting>(doors, options.cluster, by);
-    if (auto opened = work->open(); !opened) {
+    if (auto opened = work->begin(); !opened) {
         doors.events.on(
             {severity::error, "rejoin.failed",
              "what only the old member had is not written again: " + to_string(opened.error())});
         return;
     }
-    work->begin();
     by->keep(std::move(work));
 }
 

@@ -17,7 +17,8 @@ class driver;
 [[nodiscard]] result<void> set_aside_member(disk& files);
 
 // Begins to write again what those files have, once the replica has the state of the cluster; at every start
-// until all is written. What others wrote later stays; see second_writing::write_again.
+// until all is written. The areas follow the common one; a partial member takes its old areas again. What
+// others wrote later stays; see second_writing::write_again.
 //
 //   events  rejoin.done says how much was written, and what was left out. rejoin.incomplete: some of it is no
 //           longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read

@@ -5,6 +5,7 @@
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "recovery/repair_areas.hpp"
 #include "recovery/replay.hpp"
 #include "replica/state/change_codec.hpp"
 
@@ -297,6 +298,7 @@ std::vector<std::string> describe(const repair_report& report) {
         out.push_back(
             "the end of the log is not known: this replica may have made more changes, which "
             "only peers can have");
+    out.insert(out.end(), report.of_areas.begin(), report.of_areas.end());
     return out;
 }
 
@@ -304,6 +306,14 @@ result<repair_report> repair_replica(env doors, const replica_options& options, 
     auto lock = doors.files.lock();
     if (!lock) return fail(lock.error());
     if (auto whole = check_restored(doors.files); !whole) return fail(whole.error());
+    auto report = repair_history(doors, options, dry_run);
+    if (!report) return report;
+    if (auto done = repair_areas(doors, options, dry_run, *report); !done)
+        return fail(done.error());
+    return report;
+}
+
+result<repair_report> repair_history(env doors, const replica_options& options, bool dry_run) {
     repair_report report;
     std::string stopped; // why it does not open
     auto stored = load_identity(doors.files);

@@ -26,6 +26,8 @@ struct repair_report {
     bool end_known = true; // else there may have been more own operations than `gaps` says
     // Runs taken back from segments that an earlier repair put aside: what they build on is here by now.
     std::vector<gap> regained;
+    // All of that for the other areas than the common one, as lines for people.
+    std::vector<std::string> of_areas;
 };
 
 // One line each, for people.
@@ -41,11 +43,17 @@ struct repair_report {
 // that continue what is here by now, because peers brought what lay before them, are appended to the log.
 // Only after a clean stop.
 //
+// The areas follow: recovery/repair_areas.hpp.
+//
 //   dry_run  says what it would do
 //   errors   locked. wrong_cluster: nothing there is of `options.cluster`. incompatible: a newer release
 //            wrote it. io_failed, disk_full: the disk's
 [[nodiscard]] result<repair_report> repair_replica(env doors, const replica_options& options,
                                                    bool dry_run = false);
+
+// The same for the files of one area alone, or of the common one, in a directory that is locked.
+[[nodiscard]] result<repair_report> repair_history(env doors, const replica_options& options,
+                                                   bool dry_run);
 
 // Renames a file so that nothing reads it any more, durably; gives its new name.
 [[nodiscard]] result<std::string> put_aside(disk& files, const std::string& name);

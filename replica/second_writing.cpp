@@ -1,11 +1,15 @@
 #include "replica/second_writing.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace weft {
 namespace {
+
+constexpr std::string_view rewritten_field = "rewritten"; // below archive_key, by member
 
 // The dots of what the operation changes: of one element of a set, or of the whole object.
 std::vector<dot> dots_at(const object& there, const operation& op) {
@@ -52,11 +56,28 @@ result<std::optional<std::size_t>> second_writing::write_again(dot last, const c
                 ++left_out;
         }
         so_far.upto.advance(last.replica, last.counter);
+        if (!options_.area.empty()) { // an area has no list of members
+            byte_writer upto;
+            encode_vector(upto, so_far.upto);
+            return changes_.write_reserved(
+                archive_key,
+                {{std::string(rewritten_field), options_.name}, value::of_bytes(upto.view())});
+        }
         return enlisting_.write_catalogue(
             std::vector{write_of_rewritten(options_.name, so_far.upto)});
     });
     if (!written) return fail(written.error());
     return left_out;
+}
+
+version_vector second_writing::done_in_area() const {
+    std::array<std::string_view, 3> path{archive_key, rewritten_field, options_.name};
+    const object* note = history_.state().find(path, {type_kind::lww_register});
+    const auto* newest = note == nullptr ? nullptr : latest(note->as<register_store<value>>());
+    auto content = newest == nullptr ? std::nullopt : newest->payload.content.as_binary();
+    if (!content) return {};
+    byte_reader in(*content);
+    return decode_vector(in);
 }
 
 // False if it is left out.

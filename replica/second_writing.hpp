@@ -27,6 +27,9 @@ public:
                                                                  made_again& so_far,
                                                                  std::uint64_t wall_ms);
 
+    // What `so_far.upto` was when it was last written down in an area.
+    [[nodiscard]] version_vector done_in_area() const;
+
 private:
     [[nodiscard]] bool apply_again(const operation& op, hlc stamp, const version_vector& seen,
                                    replica_id writer, made_again& so_far);

@@ -52,6 +52,9 @@ void print(const json::object& made) {
                        (made.at("kind") == "full" ? " written" : " of changes");
     auto reused = made.at("reused_bytes").to_number<double>();
     if (reused > 0) size += ", " + bytes_text(reused) + " were there already";
+    const json::value* areas = made.if_contains("areas"); // a node of release 0.1.0 has none
+    if (areas != nullptr && *areas != 0)
+        size = "with " + counted(areas->to_number<std::uint64_t>(), "area") + ", " + size;
     say(plain(made.at("name")) + ": " + plain(made.at("kind")) + " backup of " +
         plain(made.at("moment")) + ", " + size);
 }
@@ -60,7 +63,7 @@ void print(const json::object& made) {
 
 int run(const backup_command& given) {
     warn_of_exposed(given.options.store);
-    auto node = client::connect(given.dir);
+    auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     auto asked = std::async(std::launch::async, [&] {
         return node->ask(
@@ -68,7 +71,7 @@ int run(const backup_command& given) {
             to_text(json_of(backup_request{given.url, given.options, given.new_archive})));
     });
     progress_line line = progress_line::for_terminal();
-    auto watcher = client::connect(given.dir);
+    auto watcher = client::connect(given.dir, given.area);
     {
         wait_notice waiting(given.url);
         backup_watch watch(waiting);

@@ -6,10 +6,13 @@
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
+#include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/stores/store_url.hpp"
+
+#include <algorithm>
 
 namespace weft {
 namespace json = boost::json;
@@ -35,13 +38,45 @@ json::object json_of(const listed_backup& one) {
             {"packs", one.what.packs.size()}};
 }
 
-int list(const backups_command& given, object_store& store) {
-    auto archive = archive_reader::open(store);
+std::string some_of(const std::vector<std::string>& areas) {
+    constexpr std::size_t shown = 5;
+    std::string out = counted(areas.size(), "area") + ": ";
+    for (std::size_t i = 0; i < areas.size() && i < shown; ++i)
+        out += (i == 0 ? "" : ", ") + areas[i];
+    return areas.size() > shown ? out + ", …; --json names all" : out;
+}
+
+// An area that does not change archives no marks. Its newest state holds for as long as the members go on
+// archiving the common area.
+result<void> extend_by_common(archive_reader& area, archive_reader& common,
+                              std::vector<time_range>& ranges) {
+    auto later = common.ranges();
+    if (!later) return fail(later.error());
+    if (ranges.empty() || later->empty()) return {};
+    auto newest = area.marked(UINT64_MAX);
+    auto reached = area.marked(ranges.back().last_ms);
+    if (!newest || !reached) return fail((newest ? reached : newest).error());
+    if (reached->covers(*newest))
+        ranges.back().last_ms = std::max(ranges.back().last_ms, later->back().last_ms);
+    return {};
+}
+
+// `store` is `whole`, or an area of it.
+int list(const backups_command& given, object_store& whole, object_store& store) {
+    auto common = archive_reader::open(whole);
+    if (!common) return complain(common.error());
+    auto archive = given.area.empty() ? common : archive_reader::open(store);
     if (!archive) return complain(archive.error());
     auto ranges = archive->ranges();
     if (!ranges) return complain(ranges.error());
-    auto members = archive->members();
+    if (!given.area.empty()) {
+        if (auto extended = extend_by_common(*archive, *common, *ranges); !extended)
+            return complain(extended.error());
+    }
+    auto members = common->members();
     if (!members) return complain(members.error());
+    auto areas = archived_areas(store);
+    if (!areas) return complain(areas.error());
     if (given.json) {
         json::array backups;
         for (const listed_backup& one : archive->backups()) backups.push_back(json_of(one));
@@ -51,13 +86,16 @@ int list(const backups_command& given, object_store& store) {
                                          {"last", time_or_null(one.last_ms)}});
         json::object archived;
         for (const auto& [member, newest_ms] : *members) archived[member] = time_or_null(newest_ms);
-        say_content(to_text(json::object{{"cluster", archive->about().cluster},
+        say_content(to_text(json::object{{"cluster", common->about().cluster},
+                                         {"areas", json::array(areas->begin(), areas->end())},
                                          {"backups", std::move(backups)},
                                          {"restorable", std::move(times)},
                                          {"archived_until", std::move(archived)}}));
         return done;
     }
-    say("cluster '" + archive->about().cluster + "', since " + time_text(archive->about().made_ms));
+    say((given.area.empty() ? "" : "area '" + given.area + "' of ") + "cluster '" +
+        common->about().cluster + "', since " + time_text(archive->about().made_ms));
+    if (!areas->empty()) say(some_of(*areas) + "; --area NAME lists the backups of one");
     if (!archive->backups().empty()) {
         std::vector<std::vector<std::string>> table{
             {"BACKUP", "KIND", "MOMENT", "MEMBER", "NEEDS", "SIZE"}};
@@ -100,8 +138,17 @@ int show(const backups_command& given, object_store& store) {
     for (const listed_backup& other : archive->backups()) {
         if (other.what.base == one.name) needed_by += (needed_by.empty() ? "" : ", ") + other.name;
     }
+    auto parts = read_area_backups(store, one.name, what);
+    if (!parts) return complain(parts.error());
+    std::vector<std::string> areas;
+    json::object of_areas;
+    for (const auto& [area, part] : *parts) {
+        if (!part.name.empty()) areas.push_back(area);
+        of_areas[area] = part.name.empty() ? json::value() : json::value(part.name);
+    }
     if (given.json) {
         json::object out = json_of(one);
+        out["areas"] = std::move(of_areas);
         auto objects = objects_of(what);
         out["needs_all"] = json::array(chain.begin(), chain.end());
         out["objects"] = json::array(objects.begin(), objects.end());
@@ -123,6 +170,10 @@ int show(const backups_command& given, object_store& store) {
     } else {
         say("holds      the changes since " + what.base + ", in " +
             std::to_string(what.packs.size()) + " packs of runs, " + size_text(what.pack_bytes));
+    }
+    if (!areas.empty()) say("holds      " + some_of(areas));
+    for (const auto& [area, part] : *parts) {
+        if (part.name.empty()) say("left out   area " + area + ": " + part.left_out);
     }
     for (const std::string& name : chain) say("needs      " + name);
     if (!needed_by.empty()) say("needed by  " + needed_by);
@@ -172,11 +223,14 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
     if (!missing) return complain(missing.error());
     bool good = missing->empty();
     json::array told;
+    std::map<std::string, bool> areas; // whether all of each is good
     for (const verified_moment& one : *all) {
         good = good && !one.problem;
+        if (!one.area.empty()) areas.try_emplace(one.area, true).first->second &= !one.problem;
         if (given.json) {
             told.push_back(json::object{
                 {"name", one.name},
+                {"area", one.area.empty() ? given.area : one.area},
                 {"good", !one.problem},
                 {"error", one.problem ? json::value(one.problem->detail) : json::value()},
                 {"digest_compared", one.compared},
@@ -185,8 +239,9 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
                 {"newest_change", time_or_null(one.newest_ms)},
                 {"readable_ms", one.readable_ms}});
         } else if (one.problem) {
-            say(one.name + ": BROKEN: " + one.problem->detail);
-        } else {
+            say((one.area.empty() ? "" : "area " + one.area + ", ") + one.name +
+                ": BROKEN: " + one.problem->detail);
+        } else if (one.area.empty()) {
             say(one.name + ": good; " + digest_text(one.compared, one.unchecked) + "; " +
                 counted(one.changes, "change") + " replayed, the newest of " +
                 time_text(one.newest_ms) + "; readable and writable after " +
@@ -199,6 +254,10 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
         say_content(
             to_text(json::object{{"moments", std::move(told)}, {"missing", std::move(gaps)}}));
     } else {
+        auto whole =
+            std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
+        if (!areas.empty())
+            say(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
         for (const missing_runs& one : *missing)
             say("missing: " + to_string(one) + "; 'weft backups repair' has members bring them");
     }
@@ -232,6 +291,7 @@ int tell_expired(const backups_command& given, const expiry_report& r) {
         json::array backups(r.backups.begin(), r.backups.end());
         say_content(
             to_text(json::object{{"backups", std::move(backups)},
+                                 {"area_backups", r.area_backups},
                                  {"marked", r.marked},
                                  {"marked_bytes", r.marked_bytes},
                                  {"deleted", r.deleted},
@@ -244,6 +304,8 @@ int tell_expired(const backups_command& given, const expiry_report& r) {
     std::string would = given.dry_run ? "would be " : "";
     for (const std::string& name : r.backups)
         say("backup " + name + " " + (given.dry_run ? "would go" : "is gone"));
+    if (r.area_backups > 0)
+        say(counted(r.area_backups, "backup") + " of areas " + would + "deleted");
     if (r.deleted > 0)
         say(counted(r.deleted, "object") + ", " + size_text(r.deleted_bytes) + ", " + would +
             "deleted");
@@ -251,7 +313,7 @@ int tell_expired(const backups_command& given, const expiry_report& r) {
         say(counted(r.marked, "object") + ", " + size_text(r.marked_bytes) +
             ", no longer needed: " +
             "they go with a later 'weft backups expire', an hour after they were marked");
-    if (r.backups.empty() && r.deleted + r.marked == 0) say("nothing to delete");
+    if (r.backups.empty() && r.area_backups + r.deleted + r.marked == 0) say("nothing to delete");
     if (r.keeps_from_ms > 0)
         say("moments from " + time_text(r.keeps_from_ms) + " on can be restored");
     return done;
@@ -267,13 +329,22 @@ int run(const backups_command& given) {
     wait_notice waiting((*store)->place());
     (*store)->tell_waits([&](const std::string& why) { waiting.is_hindered_by(why); });
     system_time time;
+    std::unique_ptr<object_store> area;
+    if (!given.area.empty()) {
+        auto about = read_about(**store);
+        auto all = about ? archived_areas(**store) : fail(about.error());
+        auto there = all ? check_archived(**store, *all, given.area) : fail(all.error());
+        if (!there) return complain(there.error());
+        area = open_area_objects(**store, given.area);
+    }
+    object_store& chosen = area ? *area : **store;
     switch (given.asked) {
-        case what::list: return list(given, **store);
-        case what::show: return show(given, **store);
-        case what::verify: return verify(given, **store, waiting);
+        case what::list: return list(given, **store, chosen);
+        case what::show: return show(given, chosen);
+        case what::verify: return verify(given, chosen, waiting);
         case what::repair: return repair(given, **store, waiting);
         case what::remove: {
-            auto gone = delete_backup(**store, given.name, time.wall_ms());
+            auto gone = delete_backup(**store, given.name, time.wall_ms(), given.area);
             return gone ? tell_expired(given, *gone) : complain(gone.error());
         }
         case what::expire: {

@@ -11,7 +11,7 @@ int run(const repair_command& given) {
     auto report = repair_replica(given.dir, options, given.dry_run);
     if (!report) return complain(report.error());
     for (const std::string& line : describe(*report)) say(line);
-    if (!report->needed && !report->regained.empty()) {
+    if (!report->needed && !(report->regained.empty() && report->of_areas.empty())) {
         say(given.dir + " opens");
     } else if (!report->needed) {
         say("nothing to repair: " + given.dir + " opens");

@@ -20,21 +20,25 @@ std::string seconds_text(std::int64_t ms) {
 
 void print(const restore_command& given, const restore_report& r) {
     bool dry = given.options.dry_run;
-    say((dry ? "would restore " : "restored ") + counted(r.objects, "object") + " into " +
-        given.dir + ", as cluster '" + r.cluster + "'");
+    say((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
+        (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " + given.dir +
+        ", as cluster '" + r.cluster + "'");
     say("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) + ", " +
         counted(r.changes, "change") + " replayed");
     if (r.newest_ms > 0) say("newest     change of " + time_text(r.newest_ms));
     say("complete   " +
-        (r.complete_ms == 0
-             ? std::string("not known: some members have archived nothing yet")
-             : "until " + time_text(r.complete_ms) + ": all that members did up to then is in it"));
+        (r.complete_ms == 0 ? std::string("not known: some members have archived nothing yet")
+                            : "until " + time_text(r.complete_ms) +
+                                  (r.areas == 0 ? ": all that members did up to then is in it"
+                                                : ": all that full members had by then is in it")));
     for (const std::string& member : r.open) say("missing?   later changes of " + member);
     if (r.left_out_operations > 0) {
         say("left out   " + std::to_string(r.left_out_operations) +
             " later operations, for others before them are missing; 'weft backups repair' has "
             "members bring them");
     }
+    for (const std::string& area : r.unknown_areas) say("left out   area " + area);
+    for (const std::string& change : r.torn_changes) say("only       " + change);
     std::string writers;
     for (const auto& [member, ids] : r.writers)
         writers += (writers.empty() ? "" : ", ") + member +
@@ -61,6 +65,9 @@ json::object json_of(const restore_report& r) {
     return {{"cluster", r.cluster},
             {"from", r.from},
             {"objects", r.objects},
+            {"areas", r.areas},
+            {"areas_left_out", json::array(r.unknown_areas.begin(), r.unknown_areas.end())},
+            {"torn_changes", json::array(r.torn_changes.begin(), r.torn_changes.end())},
             {"changes_replayed", r.changes},
             {"newest_change", time_or_null(r.newest_ms)},
             {"complete_until", time_or_null(r.complete_ms)},

@@ -12,9 +12,9 @@ void api::backup(const http_request& request, const reply_function& reply) {
         reply(made ? ok(json_of(*made)) : refusal(made.error()));
     };
     if (asked->new_archive) {
-        replace_archive(node_, asked->url, asked->options, answer);
+        replace_archive(area_of(request), asked->url, asked->options, answer);
     } else {
-        back_up(node_, asked->url, asked->options, answer);
+        back_up(area_of(request), asked->url, asked->options, answer);
     }
 }
 

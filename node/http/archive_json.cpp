@@ -45,6 +45,7 @@ json::object json_of(const backup_status& now) {
             {"begun", time_or_null(now.begun_ms)},
             {"ended", time_or_null(now.ended_ms)},
             {"moment", time_or_null(now.moment_ms)},
+            {"areas", now.areas},
             {"note", now.note},
             {"error", now.error.empty() ? json::value() : json::value(now.error)}};
 }

@@ -47,7 +47,7 @@ const std::vector<route>& routes() {
          about::keys,
          {"prefix", "from", "conflicts", "alive", "area"}},
         {"POST", "snapshot", 2, as::operate, about::cluster, {"area"}},
-        {"POST", "backup", 2, as::operate, about::cluster, {}, true},
+        {"POST", "backup", 2, as::operate, about::cluster, {"area"}, true},
         {"POST", "revert", 2, as::operate, about::cluster, {"area"}, true},
         {"DELETE", "revert", 2, as::operate, about::cluster, {"area"}},
         {"GET", "conflicts", 2, as::read, about::keys, {"prefix", "all", "after", "limit", "area"}},

@@ -1,6 +1,7 @@
 #include "recovery/archive/archive_reader.hpp"
 
 #include "clock/time_text.hpp"
+#include "recovery/archive/area_objects.hpp"
 
 #include <algorithm>
 
@@ -158,7 +159,11 @@ result<void> moment::add_late(const run_header& header, const shared_bytes& run)
 
 result<moment> archive_reader::at_exactly(std::uint64_t wall_ms) {
     auto out = at_time(wall_ms);
-    if (!out) return out;
+    return out ? with_late_changes(std::move(*out), wall_ms) : out;
+}
+
+result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wall_ms) {
+    result<moment> out = std::move(marked);
     out->wall_ms = wall_ms;
     auto run_at = run_source();
     std::map<replica_id, std::string> unread; // of damaged packs, and why
@@ -243,8 +248,12 @@ result<moment> archive_reader::latest() {
         most = covered;
         out->upto = std::move(reached);
     }
-    if (most == 0)
-        return fail(errc::not_found, store_->place() + ": neither a backup nor runs are there");
+    if (most == 0) {
+        auto areas = archived_areas(*store_); // then the common area may well be empty
+        if (!areas) return fail(areas.error());
+        if (areas->empty() || !runs_.all().empty())
+            return fail(errc::not_found, store_->place() + ": neither a backup nor runs are there");
+    }
     std::erase_if(out->marks,
                   [&](const time_mark& mark) { return !out->upto.covers(mark.vector()); });
     return out;

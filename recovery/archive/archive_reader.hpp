@@ -72,6 +72,8 @@ public:
     [[nodiscard]] result<moment> at_time(std::uint64_t wall_ms);
     // With the changes behind those marks, too, that are stamped up to that time.
     [[nodiscard]] result<moment> at_exactly(std::uint64_t wall_ms);
+    // Adds those changes to a moment.
+    [[nodiscard]] result<moment> with_late_changes(moment marked, std::uint64_t wall_ms);
     // The latest moment: runs that continue some state without a gap. A change in it may lack a cause.
     [[nodiscard]] result<moment> latest();
     // Just before the change that holds this operation came to any member. not_found: it is not there.

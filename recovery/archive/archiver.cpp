@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
+#include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/backup_turn.hpp"
 #include "recovery/archive/known_archives.hpp"
@@ -31,10 +32,14 @@ public:
              std::unique_ptr<object_store> store)
         : from_(from), options_(options), work_(from->archive().make_worker(from->run())),
           into_(std::make_shared<repository>(std::move(store))),
-          runs_(
-              std::make_shared<run_shipper>(from, *work_, into_, patience * options.interval_ms)) {
+          runs_(std::make_shared<run_shipper>(from, *work_, into_, patience * options.interval_ms)),
+          areas_(from->archive().areas) {
         now_.status.place = into_->store().place();
+        areas_->use(known_archive(from->files(), now_.status.place));
     }
+    ~archiver() { areas_->stop(); }
+    archiver(const archiver&) = delete;
+    archiver& operator=(const archiver&) = delete;
 
     void begin() {
         auto engine = from_.lock();
@@ -53,10 +58,15 @@ private:
     // that fails is not waited for.
     void finish(std::function<void()> over) {
         auto engine = from_.lock();
+        over = [areas = areas_, over = std::move(over)] {
+            areas->end_waits();
+            over();
+        };
         bool unsealed =
             engine->with_core([](core& c) { return !c.data.history.own().is_sealed(); });
         bool all_there = opened_ && !under_way_ && !unsealed && now_.status.error.empty() &&
-                         last_mark_ == engine->log().end();
+                         last_mark_ == engine->log().end() && !areas_->waiting() &&
+                         marks_until_ms_ == UINT64_MAX;
         if (all_there) return over();
         over_ = std::move(over);
         runs_->take_all();
@@ -71,7 +81,7 @@ private:
     // Whether this round was the last one.
     bool finished(const result<void>& outcome) {
         if (!over_ || !last_vector_) return false;
-        if (outcome && !now_.upto.covers(*last_vector_)) return false;
+        if (outcome && (!now_.upto.covers(*last_vector_) || areas_->waiting())) return false;
         std::exchange(over_, {})();
         return true;
     }
@@ -106,9 +116,41 @@ private:
                 self->opened_ = false; // an operator may replace it
                 return self->end_round(fail(asked->error()));
             }
-            if (!(**asked).empty() && **asked != self->answered_) self->runs_->copy_again(**asked);
+            if (**asked != self->answered_) self->copy_again(**asked);
             self->answered_ = std::move(**asked);
-            self->ship();
+            self->mark_for_areas();
+        });
+    }
+
+    void copy_again(std::vector<missing_runs> asked) {
+        auto of_areas = std::stable_partition(asked.begin(), asked.end(),
+                                              [](const missing_runs& r) { return r.area.empty(); });
+        areas_->copy_again({of_areas, asked.end()});
+        asked.erase(of_areas, asked.end());
+        if (!asked.empty()) runs_->copy_again(std::move(asked));
+    }
+
+    // A time can be restored once the common area has a later mark, so changes of areas need one, too.
+    void mark_for_areas() {
+        auto engine = from_.lock();
+        if (!engine || engine->closed()) return;
+        areas_->use(into_->id());
+        if (!areas_->waiting()) return ship();
+        engine->mark([weak = weak_from_this(), &run = engine->run()](const time_mark&) {
+            run.post([weak] {
+                if (auto self = weak.lock()) self->ship();
+            });
+        });
+    }
+
+    // A mark of the common area promises that the archive has all that the areas had at its time.
+    void ship_areas() {
+        auto engine = from_.lock();
+        if (!engine || engine->closed()) return;
+        areas_->run(*engine, [this, begun_ms = engine->wall_ms()](const area_rounds::outcome& how) {
+            area_error_ = how.failed;
+            marks_until_ms_ = !how.complete ? 0 : areas_->waiting() ? begun_ms : UINT64_MAX;
+            send_marks();
         });
     }
 
@@ -122,7 +164,7 @@ private:
             } else if (turn_) {
                 turn_->end();
             }
-            send_marks();
+            ship_areas();
         });
     }
 
@@ -188,6 +230,7 @@ private:
             if (!kept) return fail(kept.error());
             for (time_mark& mark : *kept) {
                 if (!now_.upto.covers(mark.vector())) return {};
+                if (mark.wall_ms > marks_until_ms_ && mark.wall_ms <= now_ms) return {};
                 if (mark.wall_ms > newest_ms && mark.wall_ms <= now_ms)
                     into.push_back(std::move(mark));
             }
@@ -197,9 +240,10 @@ private:
         }
     }
 
-    void end_round(const result<void>& outcome) {
+    void end_round(result<void> outcome) {
         auto engine = from_.lock();
         if (!engine || engine->closed()) return;
+        if (auto why = std::exchange(area_error_, {}); why && outcome) outcome = fail(*why);
         archive_status& told = now_.status;
         bool was_failing = !told.error.empty();
         told.error = outcome ? "" : to_string(outcome.error());
@@ -307,6 +351,9 @@ private:
     std::unique_ptr<worker> work_;
     std::shared_ptr<repository> into_;
     std::shared_ptr<run_shipper> runs_;
+    std::shared_ptr<area_rounds> areas_;
+    std::optional<error> area_error_;           // of this round
+    std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;
     instant next_round_;
     std::uint64_t log_bytes_ = 0; // at the end of the last round
@@ -329,7 +376,8 @@ private:
 
 } // namespace
 
-repository_user user_of(driver& engine, const std::string& place) {
+repository_user user_of(driver& any_area, const std::string& place) {
+    driver& engine = *any_area.member();
     repository_user out;
     out.expected = known_archive(engine.doors().files, place);
     out.fresh_id = engine.doors().random.draw() | 1U;
@@ -356,11 +404,11 @@ repository_user user_of(driver& engine, const std::string& place) {
 }
 
 void keep_place(driver& engine, repository& used) {
-    auto kept = keep_known_archive(engine.doors().files, used.store().place(), used.id());
+    auto kept = keep_known_archive(engine.member()->files(), used.whole_place(), used.id());
     if (kept) return;
     engine.doors().events.on(
         {severity::warning, "archive.not_noted",
-         "this node would not miss the archive " + used.store().place() +
+         "this node would not miss the archive " + used.whole_place() +
              " if it were gone at the next start: " + to_string(kept.error())});
 }
 

@@ -1,570 +1,61 @@
 #include "recovery/archive/backup.hpp"
 
 #include "clock/time_text.hpp"
-#include "recovery/archive/backup_marker.hpp"
-#include "recovery/archive/expiry.hpp"
-#include "recovery/archive/run_shipper.hpp"
-#include "recovery/archive/verify_archive.hpp"
+#include "recovery/archive/backup_job.hpp"
+#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/waited_answer.hpp"
-#include "recovery/disk/snapshot.hpp"
 #include "replica/replica.hpp"
-
-#include <algorithm>
-#include <mutex>
 
 namespace weft {
 namespace {
 
-constexpr std::size_t state_read_bytes = 1U << 20U; // of a snapshot, on the loop
-constexpr std::size_t part_raw_bytes = 8U << 20U;   // of a state, in one object
-constexpr std::size_t parts_on_their_way_max = 2;
-constexpr std::int64_t store_retry_ms = 5'000;
-constexpr std::int64_t give_up_ms = 600'000;
-constexpr std::int64_t look_again_ms = 20;
-constexpr std::int64_t look_after_ms = 1'000; // while a call of the store lasts
-
-struct existing_parts { // of states, by name
-    std::set<std::string> there;
-    std::set<std::string> expired; // they may go at any time
-};
-result<existing_parts> parts_in(object_store& store) {
-    existing_parts out;
-    auto parts = store.list(states_prefix);
-    if (!parts) return fail(parts.error());
-    for (stored_object& one : *parts) out.there.insert(std::move(one.name));
-    auto expired = marked_objects(store);
-    if (!expired) return fail(expired.error());
-    out.expired = std::move(*expired);
-    return out;
+result<void> check_none_under_way(driver& engine) {
+    auto now = engine.backup();
+    if (!now || !now->under_way) return {};
+    return fail(errc::locked,
+                "a backup to " + now->place + " is under way; 'weft status' shows how far it is");
 }
 
-// Looks whether an object on which the backup relies was marked as expired since it began. Marked objects go
-// only after a long wait, so there is time to write the manifest, or to make the backup again.
-result<void> check_there(object_store& store, const backup_manifest& manifest) {
-    auto now = parts_in(store);
-    if (!now) return fail(now.error());
-    for (const std::string& name : objects_of(manifest)) {
-        bool gone = name.starts_with(states_prefix) && !now->there.contains(name);
-        if (gone || now->expired.contains(name))
-            return fail(errc::outdated,
-                        store.place() + ": " + name +
-                            " expired while the backup relied on it; make it again");
+result<void> check_backup(driver& engine, const backup_options& options, bool replaces_archive) {
+    if (engine.options().is_partial())
+        return fail(only_full_members(engine.options().name, "make backups"));
+    if (replaces_archive && !engine.area().empty()) {
+        return fail(errc::invalid_argument,
+                    "a new archive begins with a backup of everything; leave out the area");
     }
-    return {};
+    if (auto alone = check_none_under_way(engine); !alone) return alone;
+    if (options.name.empty()) return {};
+    if (auto good = check_backup_name(options.name); !good) return good;
+    if (options.name != "latest" && !parse_time(options.name, engine.wall_ms())) return {};
+    return fail(errc::invalid_argument, "'" + options.name +
+                                            "' would be taken for a time when it is restored; "
+                                            "give another name");
 }
-
-struct packed_part {    // of a state, on its way
-    std::size_t at = 0; // its place among them
-    std::unique_ptr<chunk_packer> packer = std::make_unique<chunk_packer>();
-    state_part what;
-    std::optional<error> failed;
-};
-
-// Tells of each call that begins (1) or ends (-1), whoever makes it.
-class counted_worker final : public worker {
-public:
-    counted_worker(std::unique_ptr<worker> by, std::function<void(int)> changed)
-        : by_(std::move(by)), changed_(std::move(changed)) {}
-
-    void run(std::function<void()> job, std::function<void()> done) override {
-        changed_(1);
-        by_->run(std::move(job), [this, done = std::move(done)] {
-            changed_(-1);
-            done();
-        });
-    }
-
-private:
-    std::unique_ptr<worker> by_;
-    std::function<void(int)> changed_;
-};
-
-class backup_job : public std::enable_shared_from_this<backup_job> {
-public:
-    backup_job(const std::shared_ptr<driver>& from, backup_options options,
-               std::unique_ptr<object_store> store, std::function<void(result<backup_status>)> done,
-               bool replaces_archive)
-        : from_(from), options_(std::move(options)), replaces_archive_(replaces_archive),
-          work_(std::make_unique<counted_worker>(from->archive().make_worker(from->run()),
-                                                 [this](int change) { expect_answer(change); })),
-          packing_(from->archive().make_worker(from->run())),
-          into_(std::make_shared<repository>(std::move(store))), done_(std::move(done)),
-          is_named_(!options_.name.empty()) {
-        told_.under_way = true;
-        told_.place = into_->store().place();
-        told_.begun_ms = from->wall_ms();
-        told_.kind = to_string(options_.kind);
-    }
-
-    void begin() {
-        auto engine = from_.lock();
-        timer_ = engine->run().make_timer([weak = weak_from_this()] {
-            auto self = weak.lock();
-            if (!self) return;
-            for (const auto& step : std::exchange(self->next_, {})) step();
-        });
-        patience_ = engine->run().make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->look_after_store();
-        });
-        into_->store().tell_waits([to = trouble_](const std::string& why) {
-            std::lock_guard hold(to->lock);
-            to->why = why;
-        });
-        tell("looking at what is there");
-        using there = std::pair<std::vector<listed_backup>, existing_parts>;
-        repository_user who = user_of(*engine, told_.place);
-        who.begins_anew = replaces_archive_;
-        beside<there>(
-            [who](repository& into) -> result<there> {
-                if (auto opened = into.open(who); !opened) return fail(opened.error());
-                auto backups = into.backups();
-                if (!backups) return fail(backups.error());
-                auto parts = parts_in(into.store());
-                if (!parts) return fail(parts.error());
-                return there{std::move(*backups), std::move(*parts)};
-            },
-            [this](there found) {
-                if (auto still = from_.lock()) keep_place(*still, *into_);
-                parts_there_ = std::make_shared<const existing_parts>(std::move(found.second));
-                choose(found.first);
-            },
-            false);
-    }
-
-private:
-    // ---- steps
-
-    void choose(const std::vector<listed_backup>& all) {
-        auto engine = from_.lock();
-        for (const listed_backup& one : all) names_.insert(one.name);
-        if (names_.contains(options_.name))
-            return finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" +
-                                                           options_.name +
-                                                           "' already; give another name"));
-        if (options_.kind == backup_kind::full) return take_state();
-        for (const listed_backup& one : all) { // the newest is the last
-            if (options_.kind == backup_kind::differential && one.what.kind != backup_kind::full)
-                continue;
-            manifest_.base = one.name;
-            base_ = one.what.moment.vector();
-        }
-        if (manifest_.base.empty()) return instead("there is no full backup yet to build on");
-        tell("copying changes");
-        engine->mark([weak = weak_from_this()](const time_mark& mark) {
-            auto self = weak.lock();
-            if (!self) return;
-            if (!mark.vector().covers(self->base_))
-                return self->instead("this member has not yet all of backup '" +
-                                     self->manifest_.base + "'");
-            self->manifest_.moment = mark;
-            self->ship();
-        });
-    }
-
-    // ---- changes
-
-    void ship() {
-        auto engine = from_.lock();
-        if (!engine) return;
-        if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *work_, into_, 0, base_);
-        runs_->ship([this](const result<void>& shipped) {
-            if (!shipped) return again_later(shipped.error(), [this] { ship(); });
-            first_failure_.reset();
-            if (!told_.error.empty()) {
-                told_.error.clear();
-                tell("copying changes");
-            }
-            // What is not durable yet will be soon.
-            if (!runs_->covered().covers(manifest_.moment.vector()))
-                return later(look_again_ms, [this] { ship(); });
-            name_packs();
-        });
-    }
-
-    void name_packs() {
-        using packs = std::optional<repository::chosen_packs>;
-        beside<packs>([after = base_, upto = manifest_.moment.vector()](
-                          repository& into) { return into.packs_between(after, upto); },
-                      [this](packs found) {
-                          if (!found)
-                              return instead("the log does not reach back to backup '" +
-                                             manifest_.base + "'");
-                          manifest_.packs = std::move(found->names);
-                          manifest_.pack_bytes = told_.stored_bytes = found->bytes;
-                          put_manifest();
-                      });
-    }
-
-    void instead(const std::string& why) {
-        told_.note = "a full backup was made, and not a " + told_.kind + " one: " + why;
-        told_.kind = to_string(options_.kind = backup_kind::full);
-        manifest_ = {};
-        take_state();
-    }
-
-    // ---- a state
-
-    void take_state() {
-        tell("taking a snapshot");
-        auto engine = from_.lock();
-        auto interrupted = read_backup_marker(engine->doors().files);
-        const auto& kept = engine->snapshots().kept();
-        bool goes_on = interrupted && interrupted->place == told_.place &&
-                       interrupted->begun_ms <= engine->wall_ms() && // else a clock was wrong
-                       interrupted->begun_ms + backup_marker::use_ms > engine->wall_ms() &&
-                       (options_.name.empty() || options_.name == interrupted->name) &&
-                       std::find(kept.begin(), kept.end(), interrupted->snapshot) != kept.end();
-        if (goes_on) {
-            options_.name = interrupted->name;
-            told_.note =
-                "it goes on with the backup that was interrupted: what was written since " +
-                time_text(interrupted->begun_ms) + " is not in it";
-            return read_state(interrupted->snapshot);
-        }
-        engine->mark([weak = weak_from_this()](const time_mark& mark) {
-            auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
-            if (!still) return;
-            self->clock_doubted_ = mark.clock_doubted;
-            still->with_core([weak](core& c) {
-                c.data.snapshots.take([weak](result<snapshot_info> taken) {
-                    auto later = weak.lock();
-                    if (!later) return;
-                    if (!taken) return later->finish(fail(taken.error()));
-                    later->read_state(*taken);
-                });
-            });
-        });
-    }
-
-    void read_state(const snapshot_info& from) {
-        auto engine = from_.lock();
-        auto held = engine->with_core([&](core& c) {
-            return c.data.snapshots.hold(from.at, "the backup to " + told_.place);
-        });
-        if (!held) return finish(fail(held.error()));
-        hold_ = *held;
-        if (from.size_bytes == 0)
-            return finish(fail(errc::not_found, "this replica holds nothing yet"));
-        std::string name = snapshot_name(from.at);
-        auto opened = engine->doors().files.open(name);
-        if (!opened) return finish(fail(opened.error()));
-        snapshot_ = std::move(*opened);
-        source_ = std::make_unique<snapshot_source>(
-            *snapshot_, engine->doors().files.place() + "/" + name, from.at);
-        auto header = source_->header(engine->options().cluster);
-        if (!header) return finish(fail(header.error()));
-        told_.all_bytes = from.size_bytes;
-        manifest_.moment = moment_of(*header, *engine);
-        manifest_.state = std::move(*header);
-        manifest_.packed = options_.packed;
-        name_it();
-        write_backup_marker(engine->doors().files,
-                            {told_.place, options_.name, from, told_.begun_ms});
-        tell("copying the state");
-        read_some();
-    }
-
-    // The first mark that has all of the state says when that was.
-    time_mark moment_of(const image_header& header, driver& engine) {
-        time_mark out{engine.wall_ms(), clock_doubted_, header.at, {}, header.digest};
-        for (const image_origin& o : header.origins)
-            out.applied.push_back({o.id, o.counter, o.last});
-        auto marks = engine.marks().read(header.at, 1);
-        if (marks && !marks->empty()) {
-            out.wall_ms = marks->front().wall_ms;
-            out.clock_doubted = marks->front().clock_doubted;
-        }
-        return out;
-    }
-
-    // A piece of the snapshot, then what else there is to do on the loop, and so on.
-    void read_some() {
-        auto engine = from_.lock();
-        if (!engine || engine->closed()) return;
-        for (std::size_t read = 0;
-             source_ && read < state_read_bytes && chunk_bytes_ < part_raw_bytes;) {
-            auto chunk = source_->next_stored();
-            if (!chunk) return finish(fail(chunk.error()));
-            if (!*chunk) {
-                source_.reset();
-                break;
-            }
-            read += static_cast<std::size_t>((*chunk)->raw_bytes);
-            chunk_bytes_ += static_cast<std::size_t>((*chunk)->raw_bytes);
-            told_.done_bytes += (*chunk)->stored.size();
-            chunks_.push_back(std::move(**chunk));
-        }
-        if (chunk_bytes_ >= part_raw_bytes || (!source_ && !chunks_.empty())) send_part();
-        if (!source_ && on_their_way_ == 0) return put_manifest();
-        if (!source_ || on_their_way_ >= parts_on_their_way_max)
-            return; // it goes on when one has arrived
-        engine->run().post([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->read_some();
-        });
-    }
-
-    // One worker packs a part while another one writes the part before.
-    void send_part() {
-        ++on_their_way_;
-        chunk_bytes_ = 0;
-        auto part = std::make_shared<packed_part>();
-        part->at = parts_++;
-        if (!packers_.empty()) {
-            part->packer = std::move(packers_.back());
-            packers_.pop_back();
-        }
-        auto pack = [part, chunks = std::exchange(chunks_, {}), packed = options_.packed,
-                     there = parts_there_] {
-            part->packer->clear();
-            for (const auto& one : chunks) {
-                auto content = decompress(one.packed, one.stored, one.raw_bytes);
-                if (!content) {
-                    part->failed = content.error();
-                    return;
-                }
-                part->packer->add(*content);
-            }
-            part->what = part->packer->pack(packed);
-            for (std::uint8_t salt = 1; there->expired.contains(name_of(part->what)) && salt != 0;
-                 ++salt)
-                part->what = part->packer->pack(packed, salt);
-        };
-        packing_->run(pack, [weak = weak_from_this(), part] {
-            auto self = weak.lock();
-            if (!self || !self->done_) return;
-            if (part->failed) return self->finish(fail(*part->failed));
-            self->store(part);
-        });
-    }
-
-    void store(const std::shared_ptr<packed_part>& part) {
-        beside<bool>(
-            [part, there = parts_there_](repository& into) -> result<bool> {
-                if (there->there.contains(name_of(part->what))) return false;
-                if (auto same = into.check_there(); !same) return fail(same.error());
-                return into.store().put(name_of(part->what), part->packer->content());
-            },
-            [this, part](bool fresh) {
-                --on_their_way_;
-                packers_.push_back(std::move(part->packer));
-                (fresh ? told_.stored_bytes : told_.reused_bytes) += part->what.stored_bytes;
-                manifest_.parts.resize(std::max(manifest_.parts.size(), part->at + 1));
-                manifest_.parts[part->at] =
-                    part->what; // one that was tried again comes behind others
-                tell("copying the state");
-                read_some();
-            });
-    }
-
-    // ---- the end
-
-    void name_it() {
-        if (!options_.name.empty()) return;
-        std::string name = time_text(manifest_.moment.wall_ms) + "-" + told_.kind;
-        std::erase(name, ':');
-        options_.name = name;
-        for (int n = 2; names_.contains(options_.name); ++n)
-            options_.name = name + "-" + std::to_string(n);
-    }
-
-    void put_manifest() {
-        if (std::exchange(ending_, true)) return;
-        auto engine = from_.lock();
-        name_it();
-        manifest_.kind = options_.kind;
-        manifest_.cluster = engine->options().cluster;
-        manifest_.member = engine->options().name;
-        manifest_.made_ms = engine->wall_ms();
-        beside<bool>(
-            [name = std::string(backups_prefix) + options_.name,
-             manifest = manifest_](repository& into) -> result<bool> {
-                if (auto same = into.check_there(); !same) return fail(same.error());
-                if (auto still = check_there(into.store(), manifest); !still)
-                    return fail(still.error());
-                bytes content = encode(manifest);
-                auto put = into.store().put(name, content);
-                if (!put || *put) return put;
-                // It may have come there at a try before, whose answer was lost.
-                auto there = into.store().get(name, 0, content.size() + 1);
-                if (!there) return fail(there.error());
-                return *there == content;
-            },
-            [this](bool fresh) {
-                if (fresh) return finish({});
-                if (!is_named_) { // another member made one of the same second
-                    names_.insert(std::exchange(options_.name, {}));
-                    ending_ = false;
-                    return put_manifest();
-                }
-                finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" +
-                                                        options_.name +
-                                                        "' already; give another name"));
-            });
-    }
-
-    void finish(const result<void>& outcome) {
-        auto engine = from_.lock();
-        if (!engine || !done_) return;
-        source_.reset();
-        if (hold_) engine->with_core([this](core& c) { c.data.snapshots.release(*hold_); });
-        told_.under_way = false;
-        told_.ended_ms = engine->wall_ms();
-        told_.moment_ms = manifest_.moment.wall_ms;
-        told_.error = outcome ? "" : to_string(outcome.error());
-        if (outcome) remove_backup_marker(engine->doors().files);
-        tell(outcome ? "done" : "failed");
-        engine->doors().events.on({outcome ? severity::info : severity::warning,
-                                   outcome ? "backup.done" : "backup.failed",
-                                   told_.place + ": " + (outcome ? options_.name : told_.error)});
-        engine->let_go(this);
-        auto done = std::exchange(done_, {});
-        done(outcome ? result<backup_status>(told_) : fail(outcome.error()));
-    }
-
-    // ---- how work is done
-
-    // Runs `job` on a worker, then `then` with its outcome on the loop. If the store does not answer, it is
-    // asked again later. Not so without `patient`: at the first call the URL may be wrong.
-    template <class Outcome>
-    void beside(const std::function<result<Outcome>(repository&)>& job,
-                const std::function<void(Outcome)>& then, bool patient = true) {
-        auto outcome = std::make_shared<result<Outcome>>();
-        work_->run([into = into_, job, outcome] { *outcome = job(*into); },
-                   [weak = weak_from_this(), outcome, job, then, patient] {
-                       auto self = weak.lock();
-                       if (!self || !self->done_ || self->from_.expired()) return;
-                       if (*outcome) {
-                           self->first_failure_.reset();
-                           self->told_.error.clear();
-                           return then(std::move(**outcome));
-                       }
-                       if (!patient) return self->finish(fail(outcome->error()));
-                       self->again_later(outcome->error(), [self = self.get(), job, then] {
-                           self->beside(job, then);
-                       });
-                   });
-    }
-
-    void expect_answer(int change) {
-        asked_ += change;
-        auto engine = from_.lock();
-        if (!engine || !done_) return;
-        answered_ = engine->now();
-        patience_->cancel();
-        if (asked_ > 0) patience_->set(engine->now().after_ms(look_after_ms));
-    }
-
-    // While a call lasts. It may hang for as long as a disk of another machine is away.
-    void look_after_store() {
-        auto engine = from_.lock();
-        if (!engine || !done_) return;
-        if (engine->now().ms_since(answered_) >= give_up_ms) {
-            return finish(fail(errc::timed_out, told_.place + ": no answer for " +
-                                                    std::to_string(give_up_ms / 60'000) +
-                                                    " minutes"));
-        }
-        std::string why;
-        {
-            std::lock_guard hold(trouble_->lock);
-            std::swap(why, trouble_->why);
-        }
-        if (!why.empty()) tell_trouble(why);
-        patience_->set(engine->now().after_ms(look_after_ms));
-    }
-
-    void again_later(const error& why, std::function<void()> what) {
-        auto engine = from_.lock();
-        bool passing = why.code == errc::unreachable || why.code == errc::io_failed ||
-                       why.code == errc::timed_out || why.code == errc::disk_full ||
-                       why.code == errc::link_lost;
-        if (!first_failure_) first_failure_ = engine->now();
-        if (!passing || engine->now().ms_since(*first_failure_) >= give_up_ms)
-            return finish(fail(why));
-        tell_trouble(to_string(why));
-        later(store_retry_ms, std::move(what));
-    }
-
-    void tell_trouble(const std::string& why) {
-        told_.error = why;
-        tell("waiting for the store");
-    }
-
-    void later(std::int64_t ms, std::function<void()> what) {
-        auto engine = from_.lock();
-        next_.push_back(std::move(what));
-        timer_->set(engine->now().after_ms(ms));
-    }
-
-    void tell(std::string doing) {
-        told_.name = options_.name;
-        told_.doing = std::move(doing);
-        if (auto engine = from_.lock()) engine->tell_backup(told_);
-    }
-
-    std::weak_ptr<driver> from_;
-    backup_options options_;
-    bool replaces_archive_;
-    std::unique_ptr<worker> work_;
-    std::unique_ptr<worker> packing_;
-    std::shared_ptr<repository> into_;
-    std::function<void(result<backup_status>)> done_;
-    std::unique_ptr<timer> timer_;
-    std::vector<std::function<void()>> next_; // when the timer fires
-    std::optional<instant> first_failure_;    // in a row
-    struct trouble {                          // that a call of the store has, told from its thread
-        std::mutex lock;
-        std::string why;
-    };
-    std::shared_ptr<trouble> trouble_ = std::make_shared<trouble>();
-    int asked_ = 0;    // calls that last …
-    instant answered_; // … since when none ended
-    std::unique_ptr<timer> patience_;
-    backup_status told_;
-    backup_manifest manifest_;
-    std::shared_ptr<const existing_parts> parts_there_;
-    bool is_named_;               // by who asked for it
-    std::set<std::string> names_; // of the backups that are there
-    bool ending_ = false;
-    bool clock_doubted_ = false; // when the snapshot was taken
-
-    version_vector base_; // of the backup that this one builds on
-    std::shared_ptr<run_shipper> runs_;
-
-    std::optional<log_hold> hold_;
-    std::unique_ptr<file> snapshot_;
-    std::unique_ptr<snapshot_source> source_; // null once all was read
-    std::vector<snapshot_source::stored_chunk> chunks_;
-    std::vector<std::unique_ptr<chunk_packer>> packers_; // that are free
-    std::size_t chunk_bytes_ = 0;
-    std::size_t parts_ = 0;        // that were sent …
-    std::size_t on_their_way_ = 0; // … and have not arrived
-};
 
 } // namespace
 
 void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
                   const backup_options& options, std::function<void(result<backup_status>)> done,
                   bool replaces_archive) {
-    auto now = engine->backup();
-    if (now && now->under_way) {
-        return done(fail(errc::locked, "a backup to " + now->place +
-                                           " is under way; 'weft status' shows how far it is"));
-    }
-    if (!options.name.empty()) {
-        if (auto good = check_backup_name(options.name); !good) return done(fail(good.error()));
-        if (options.name == "latest" || parse_time(options.name, engine->wall_ms()))
-            return done(
-                fail(errc::invalid_argument, "'" + options.name +
-                                                 "' would be taken for a time when it is restored; "
-                                                 "give another name"));
-    }
-    auto store = engine->archive().open(url, options.store);
+    if (auto good = check_backup(*engine, options, replaces_archive); !good)
+        return done(fail(good.error()));
+    const archive_doors& doors = engine->archive();
+    auto store = doors.open(url, options.store);
     if (!store) return done(fail(store.error()));
-    auto job = std::make_shared<backup_job>(engine, options, std::move(*store), std::move(done),
-                                            replaces_archive);
-    engine->keep(job);
-    job->begin();
+    run_backup(
+        engine,
+        {std::move(*store), doors.make_worker(engine->run()), doors.make_worker(engine->run())},
+        options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
+        [done = std::move(done)](const result<made_backup>& made) {
+            done(made ? result<backup_status>(made->status) : fail(made.error()));
+        });
+}
+
+void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
+                       const backup_options& options,
+                       std::function<void(const result<made_backup>&)> done) {
+    if (auto alone = check_none_under_way(*area); !alone) return done(fail(alone.error()));
+    run_backup(area, means, options, backup_role::part, std::move(done));
 }
 
 namespace {

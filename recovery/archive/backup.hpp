@@ -21,6 +21,9 @@ struct backup_options {
 // Makes a backup of a running replica at `url`, while everybody writes. One that was interrupted goes on
 // where it stopped, if the next one is asked for within an hour. Progress is in replica::status().
 //
+//   areas              a backup of a member has all areas, each as it was when its turn came. A backup of
+//                      `replica::area` has that area alone
+//   log_damaged        the backup was made, but without the areas that are named: their files are damaged
 //   full               has the state; the others have the runs since the last full one, or the last one. If
 //                      there is none, a full one is made instead, and `note` says so
 //   store              one that fails is asked again for ten minutes
@@ -28,7 +31,7 @@ struct backup_options {
 //   not_found          the archive that the replica had there is gone: a disk may not be mounted
 //   wrong_cluster      another cluster's archive is there
 //   locked             another backup is under way
-//   invalid_argument   the URL, or a name that is taken
+//   invalid_argument   the URL, a name that is taken, or this is a partial member
 [[nodiscard]] result<backup_status> back_up(replica& node, const std::string& url,
                                             const backup_options& options = {});
 // The same without waiting; `done` is called once, on the loop, or at once if it cannot begin. Not at all
@@ -47,5 +50,20 @@ void replace_archive(replica& node, const std::string& url, const backup_options
 void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
                   const backup_options& options, std::function<void(result<backup_status>)> done,
                   bool replaces_archive = false);
+
+// What backups of many areas share, one after the other. Only `work` calls the store.
+struct backup_means {
+    std::shared_ptr<object_store> store; // with the repository of the common area
+    std::shared_ptr<worker> work;
+    std::shared_ptr<worker> packing;
+};
+struct made_backup {
+    backup_status status;
+    time_mark moment; // that it stands for
+};
+// A backup of one area that reports no events. `done` is called once, also if the area closes. On the loop.
+void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
+                       const backup_options& options,
+                       std::function<void(const result<made_backup>&)> done);
 
 } // namespace weft

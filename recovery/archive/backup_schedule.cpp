@@ -4,6 +4,7 @@
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/backup_turn.hpp"
 #include "recovery/archive/expiry.hpp"
+#include "recovery/archive/member_areas.hpp"
 #include "replica/driver.hpp"
 
 #include <algorithm>
@@ -118,7 +119,8 @@ private:
     void decide(driver& engine, const result<known_backups>& there) {
         if (!there) return fail_to_begin(engine, there.error());
         remember(engine, *there);
-        bool is_empty = engine.with_core([](core& c) { return c.applied().entries().empty(); });
+        bool is_empty = engine.with_core([](core& c) { return c.applied().entries().empty(); }) &&
+                        held_areas(engine).empty();
         if (is_empty || age_ms(engine, false) < plan_.every_ms) {
             failed_ = false;
             due_.reset();

@@ -3,6 +3,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/age.hpp"
 #include "recovery/archive/archive_reader.hpp"
+#include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
@@ -140,10 +141,9 @@ result<void> check_whole(object_store& store, const std::vector<listed_backup>& 
     return {};
 }
 
-// Takes the backups that are to go out of `all`.
+// Takes the backups that are to go out of `all`. Those in `kept` stay.
 std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, std::uint64_t keep_from_ms,
-                                        std::uint64_t keep_full) {
-    std::set<std::string> kept;
+                                        std::uint64_t keep_full, std::set<std::string> kept) {
     std::uint64_t full = 0;
     bool before_window = false; // the state on which the oldest moments build was found
     for (auto one = all.rbegin(); one != all.rend(); ++one) { // the newest first
@@ -176,8 +176,11 @@ result<std::set<std::string>> marked_objects(object_store& store) {
     return out;
 }
 
-result<expiry_report> delete_backup(object_store& store, const std::string& name,
-                                    std::uint64_t now_ms) {
+namespace {
+
+// Deletes a backup in the repository of one area, or of the common one.
+result<expiry_report> delete_one(object_store& store, const std::string& name,
+                                 std::uint64_t now_ms) {
     auto archive = archive_reader::open(store);
     if (!archive) return fail(archive.error());
     std::vector<listed_backup> all = archive->backups();
@@ -211,8 +214,6 @@ result<expiry_report> delete_backup(object_store& store, const std::string& name
     return out;
 }
 
-namespace {
-
 // Whether the moments since then build on that state. Not so if it is newer than one of them: then a wrong
 // clock dated it.
 result<bool> begins_window(const listed_backup& state, archive_reader& archive,
@@ -228,45 +229,193 @@ result<bool> begins_window(const listed_backup& state, archive_reader& archive,
     return then->empty() || then->covers(has);
 }
 
-} // namespace
+struct expiry_rule {
+    judged_time now;
+    std::uint64_t keep_from_ms = 0;
+    std::uint64_t keep_full = 0;
+    bool dry_run = false;
+};
 
-result<expiry_report> expire(object_store& store, std::uint64_t keep_ms, std::uint64_t keep_full,
-                             std::uint64_t now_ms, bool dry_run) {
-    auto archive = archive_reader::open(store);
-    if (!archive) return fail(archive.error());
-    if (!archive->damaged().empty()) {
+// Expires the repository of one area, or of the common one. Gives the backups that stay.
+result<std::vector<listed_backup>> expire_one(object_store& store, archive_reader& archive,
+                                              const expiry_rule& rule, std::set<std::string> kept,
+                                              expiry_report& out) {
+    if (!archive.damaged().empty()) {
         return fail(errc::log_damaged,
-                    store.place() + ": " + archive->damaged().front().detail +
+                    store.place() + ": " + archive.damaged().front().detail +
                         "; nothing was deleted, for it is not known what it needs. 'weft "
                         "backups delete' removes it");
     }
-    judged_time now = judge_time(store, archive->times(), now_ms);
-    std::uint64_t keep_from_ms = kept_since(archive->times(), now.now_ms, keep_ms);
-    std::vector<listed_backup> all = archive->backups();
-    std::vector<listed_backup> gone = take_expired(all, keep_from_ms, keep_full);
+    std::vector<listed_backup> all = archive.backups();
+    std::vector<listed_backup> gone =
+        take_expired(all, rule.keep_from_ms, rule.keep_full, std::move(kept));
     if (auto whole = check_whole(store, all); !whole) return fail(whole.error());
     needed stays = needed_by(all);
     for (auto one = all.rbegin(); one != all.rend() && stays.all_runs; ++one) { // the newest first
-        auto begins = begins_window(*one, *archive, all, keep_from_ms);
+        auto begins = begins_window(*one, archive, all, rule.keep_from_ms);
         if (!begins) return fail(begins.error());
         if (!*begins) continue;
         stays.all_runs = false;
         stays.runs_from = one->what.state->vector();
         stays.marks_from = one->what.moment.wall_ms;
     }
-    expiry_report out;
-    out.doubt = now.doubt;
-    out.keeps_from_ms = stays.marks_from;
+    out.keeps_from_ms = std::max(out.keeps_from_ms, stays.marks_from);
     std::reverse(gone.begin(), gone.end()); // each before the one that it builds on
     for (const listed_backup& one : gone) {
         out.backups.push_back(one.name);
-        if (dry_run) continue;
+        if (rule.dry_run) continue;
         if (auto removed = store.remove(std::string(backups_prefix) + one.name); !removed)
             return fail(removed.error());
     }
-    if (!now.sure) return out;
-    if (auto swept = sweep(store, stays, archive->about(), now.now_ms, dry_run, out); !swept)
+    if (!rule.now.sure) return all;
+    if (auto swept = sweep(store, stays, archive.about(), rule.now.now_ms, rule.dry_run, out);
+        !swept)
         return fail(swept.error());
+    return all;
+}
+
+// ---- areas
+
+// For each area: its backups that backups of everything need, each with the name of one of those.
+using needed_of_areas = std::map<std::string, std::map<std::string, std::string>>;
+
+result<needed_of_areas> area_backups_needed_by(object_store& whole,
+                                               const std::vector<listed_backup>& all) {
+    needed_of_areas out;
+    for (const listed_backup& one : all) {
+        auto parts = read_area_backups(whole, one.name, one.what);
+        if (!parts) return fail(parts.error());
+        for (const auto& [area, part] : *parts) out[area].emplace(part.name, one.name);
+    }
+    return out;
+}
+
+void add_area(const expiry_report& area, expiry_report& sum) {
+    sum.area_backups += area.backups.size();
+    sum.marked += area.marked;
+    sum.marked_bytes += area.marked_bytes;
+    sum.deleted += area.deleted;
+    sum.deleted_bytes += area.deleted_bytes;
+}
+
+// A list is written just before its manifest, so a young one stays without it.
+result<void> remove_unused_lists(object_store& whole, const std::vector<listed_backup>& staying,
+                                 std::uint64_t now_ms) {
+    std::set<std::string> used;
+    for (const listed_backup& one : staying) used.insert(area_backups_object(one.name, one.what));
+    auto lists = whole.list(area_backups_prefix);
+    if (!lists) return fail(lists.error());
+    for (const stored_object& one : *lists) {
+        auto made_ms = area_backups_made_ms(one.name);
+        if (used.contains(one.name) || !made_ms || *made_ms + expiry_wait_ms > now_ms) continue;
+        if (auto removed = whole.remove(one.name); !removed) return removed;
+    }
+    return {};
+}
+
+// An idle area has no recent times, so the common area says what is old. A running backup of everything has
+// not listed its areas' backups yet: those made since the newest backup that is complete stay for a day.
+result<void> expire_areas(object_store& whole, const std::vector<listed_backup>& staying,
+                          const expiry_rule& rule, expiry_report& out) {
+    constexpr std::uint64_t backup_ms_max = 24 * expiry_wait_ms;
+    auto areas = archived_areas(whole);
+    if (!areas || areas->empty()) return areas ? result<void>{} : fail(areas.error());
+    auto needed_ones = area_backups_needed_by(whole, staying);
+    if (!needed_ones) return fail(needed_ones.error());
+    std::uint64_t running_since_ms = rule.now.now_ms - std::min(rule.now.now_ms, backup_ms_max);
+    for (const listed_backup& one : staying)
+        running_since_ms = std::max(running_since_ms, one.what.moment.wall_ms);
+    result<void> outcome;
+    for (const std::string& area : *areas) {
+        auto store = open_area_objects(whole, area);
+        auto archive = archive_reader::open(*store);
+        if (!archive) {
+            if (outcome) outcome = fail(in_area(area, archive.error()));
+            continue;
+        }
+        std::set<std::string> kept;
+        for (const auto& [name, by] : (*needed_ones)[area]) kept.insert(name);
+        for (const listed_backup& one : archive->backups()) {
+            if (one.what.made_ms > running_since_ms) kept.insert(one.name);
+        }
+        expiry_report here;
+        auto done = expire_one(*store, *archive, rule, std::move(kept), here);
+        if (!done && outcome) outcome = fail(in_area(area, done.error()));
+        add_area(here, out);
+        out.keeps_from_ms = std::max(out.keeps_from_ms, here.keeps_from_ms);
+    }
+    if (!outcome || rule.dry_run || !rule.now.sure) return outcome;
+    return remove_unused_lists(whole, staying, rule.now.now_ms);
+}
+
+result<expiry_report> delete_in_area(object_store& whole, const std::vector<listed_backup>& all,
+                                     const std::string& area, const std::string& name,
+                                     std::uint64_t now_ms) {
+    auto needed_ones = area_backups_needed_by(whole, all);
+    if (!needed_ones) return fail(needed_ones.error());
+    const auto& here = (*needed_ones)[area];
+    if (auto by = here.find(name); by != here.end()) {
+        return fail(errc::invalid_argument, "backup '" + name + "' of area '" + area +
+                                                "' stays: it is a part of backup '" + by->second +
+                                                "'; delete that one");
+    }
+    return delete_one(*open_area_objects(whole, area), name, now_ms);
+}
+
+// Deletes the areas' parts of a backup that is gone. One stays if another backup needs it.
+result<void> delete_parts(object_store& whole, const area_backups& parts,
+                          const std::vector<listed_backup>& others, std::uint64_t now_ms,
+                          expiry_report& out) {
+    auto needed_ones = area_backups_needed_by(whole, others);
+    if (!needed_ones) return fail(needed_ones.error());
+    for (const auto& [area, part] : parts) {
+        if (part.name.empty() || (*needed_ones)[area].contains(part.name)) continue;
+        auto gone = delete_one(*open_area_objects(whole, area), part.name, now_ms);
+        if (gone) {
+            add_area(*gone, out);
+        } else if (gone.error().code != errc::invalid_argument &&
+                   gone.error().code != errc::not_found) {
+            return fail(in_area(area, gone.error()));
+        }
+    }
+    return {};
+}
+
+} // namespace
+
+result<expiry_report> delete_backup(object_store& store, const std::string& name,
+                                    std::uint64_t now_ms, const std::string& area) {
+    if (auto about = read_about(store); !about) return fail(about.error());
+    auto all = list_backups(store);
+    if (!all) return fail(all.error());
+    if (!area.empty()) return delete_in_area(store, *all, area, name, now_ms);
+    auto out = delete_one(store, name, now_ms);
+    auto which =
+        std::find_if(all->begin(), all->end(), [&](const auto& b) { return b.name == name; });
+    if (!out || which == all->end()) return out;
+    listed_backup gone = std::move(*which);
+    all->erase(which);
+    // Where the list is damaged, expiry finds the areas' backups later.
+    auto parts = read_area_backups(store, name, gone.what);
+    if (!parts || parts->empty()) return out;
+    if (auto deleted = delete_parts(store, *parts, *all, now_ms, *out); !deleted)
+        return fail(deleted.error());
+    if (auto removed = store.remove(area_backups_object(name, gone.what)); !removed)
+        return fail(removed.error());
+    return out;
+}
+
+result<expiry_report> expire(object_store& store, std::uint64_t keep_ms, std::uint64_t keep_full,
+                             std::uint64_t now_ms, bool dry_run) {
+    auto archive = archive_reader::open(store);
+    if (!archive) return fail(archive.error());
+    judged_time now = judge_time(store, archive->times(), now_ms);
+    expiry_rule rule{now, kept_since(archive->times(), now.now_ms, keep_ms), keep_full, dry_run};
+    expiry_report out;
+    out.doubt = now.doubt;
+    auto staying = expire_one(store, *archive, rule, {}, out);
+    if (!staying) return fail(staying.error());
+    if (auto done = expire_areas(store, *staying, rule, out); !done) return fail(done.error());
     return out;
 }
 

@@ -15,6 +15,7 @@ inline constexpr std::string_view expired_prefix = "expired/";
 
 struct expiry_report {
     std::vector<std::string> backups; // that go
+    std::uint64_t area_backups = 0;   // how many backups of areas go
     std::uint64_t marked = 0;         // objects that go at the next call after the wait
     std::uint64_t marked_bytes = 0;
     std::uint64_t deleted = 0;
@@ -28,13 +29,16 @@ struct expiry_report {
 // Else, if nothing in the repository is nearly as new as this machine's clock says, that clock may be wrong:
 // ages are then counted up to the newest time that is there, and no object is marked or deleted.
 
-// Deletes a backup. invalid_argument names others that need it; not_found: it is not there, or no repository.
+// Deletes a backup, with the backups of areas that only it needs. With `area`, deletes a backup of that area.
+// invalid_argument names others that need it; not_found: it is not there, or no repository.
 [[nodiscard]] result<expiry_report> delete_backup(object_store& store, const std::string& name,
-                                                  std::uint64_t now_ms);
+                                                  std::uint64_t now_ms,
+                                                  const std::string& area = {});
 
 // Keeps each moment of the last `keep_ms`, and the newest `keep_full` full backups, with all that they
 // need; the rest goes. not_found if something that stays is missing already, or if no repository is there:
-// then nothing is deleted.
+// then nothing is deleted. The same goes for each area, and the backups of everything that stay keep their
+// areas' backups. An area in which something is missing stays as it is, and the error comes at the end.
 [[nodiscard]] result<expiry_report> expire(object_store& store, std::uint64_t keep_ms,
                                            std::uint64_t keep_full, std::uint64_t now_ms,
                                            bool dry_run);

@@ -38,6 +38,7 @@ void local_moment::find(callback done) {
     done_ = std::move(done);
     auto engine = from_.lock();
     if (!engine) return;
+    if (!engine->area().empty()) refuse_before_state(*engine);
     if (!wanted_.before.empty()) {
         auto change = parse_dot(wanted_.before);
         if (!change) return done_(fail(not_a_change(wanted_.before)));
@@ -50,6 +51,18 @@ void local_moment::find(callback done) {
     if (time) return find_time(*engine, *time);
     if (!check_backup_name(wanted_.at)) return done_(fail(time.error()));
     done_(fail(errc::not_found, time.error().detail + "; perhaps it is a backup's name"));
+}
+
+// A member may write in an area before the area's state has come. Its marks and its log of that time lack
+// what others had, and a revert to them would delete that.
+void local_moment::refuse_before_state(driver& engine) {
+    if (parse_vector(wanted_.at)) return;
+    done_ = [done = std::move(done_), area = engine.area(), came = engine.with_core([](core& c) {
+        return c.data.history.floor();
+    })](result<moment> found) {
+        if (!found || found->upto.covers(came)) return done(std::move(found));
+        done(fail(errc::not_found, "this member got area '" + area + "' only after that moment"));
+    };
 }
 
 void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {

@@ -26,6 +26,7 @@ private:
     // Gives each run of the log from `at_` on to `take`, until that says true or the log ends; then `done_`.
     void scan(std::function<result<bool>(const run_header&, const shared_bytes&)> take,
               bool must_end);
+    void refuse_before_state(driver& engine);
     void find_time(driver& engine, std::uint64_t wall_ms);
     void find_change(driver& engine, dot operation);
 

@@ -15,16 +15,23 @@ error digest_differs(const past& built, const time_mark& stated) {
                 " after the same changes, at " + time_text(stated.wall_ms)};
 }
 
-// A time at which nothing was archived, or from which no run leads on, is refused with those that are not.
-result<moment> at_listed_time(archive_reader& in, std::uint64_t wall_ms) {
+void note_joint_part(byte_view run, rebuilt_state& into) {
+    if (!is_of_format_3(run)) return;
+    auto header = read_run_header(run);
+    if (header && header->joint)
+        into.joint_parts[{header->origin, header->first}] = {*header->joint, header->oldest.ms()};
+}
+
+} // namespace
+
+result<std::uint64_t> listed_time(archive_reader& in, std::uint64_t wall_ms) {
     auto ranges = in.ranges();
     if (!ranges) return fail(ranges.error());
     std::string others;
     for (const time_range& one : *ranges) {
         // Listed times are whole seconds, and the first moment may be within one.
         std::uint64_t from_ms = one.first_ms - one.first_ms % 1000;
-        if (from_ms <= wall_ms && wall_ms <= one.last_ms)
-            return in.at_exactly(std::max(wall_ms, one.first_ms));
+        if (from_ms <= wall_ms && wall_ms <= one.last_ms) return std::max(wall_ms, one.first_ms);
         others += (others.empty() ? "; every moment from " : ", and from ") +
                   time_text(one.first_ms) + " to " + time_text(one.last_ms);
     }
@@ -34,8 +41,6 @@ result<moment> at_listed_time(archive_reader& in, std::uint64_t wall_ms) {
             : " can be restored, and 'latest'";
     return fail(errc::not_found, "the archive does not have " + time_text(wall_ms) + others);
 }
-
-} // namespace
 
 std::optional<dot> parse_dot(std::string_view text) {
     std::size_t colon = text.find(':');
@@ -79,7 +84,10 @@ result<moment> find_moment(archive_reader& in, const wanted_moment& wanted, std:
     if (auto backup = in.find(wanted.at)) return archive_reader::at_backup(**backup);
     if (auto vector = parse_vector(wanted.at)) return moment{std::move(*vector), {}};
     auto time = parse_time(wanted.at, now_ms);
-    if (time) return at_listed_time(in, *time);
+    if (time) {
+        auto listed = listed_time(in, *time);
+        return listed ? in.at_exactly(*listed) : fail(listed.error());
+    }
     bool like_a_time = !wanted.at.empty() && wanted.at.front() >= '0' && wanted.at.front() <= '9';
     return fail(like_a_time ? time.error() : in.find(wanted.at).error());
 }
@@ -101,6 +109,7 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
         });
         if (!loaded) return fail(loaded.error());
         start = std::move(*loaded);
+        out.state_ms = start.header.newest.ms();
         out.compared = !wanted && full.moment.digest == start.header.digest;
     }
 
@@ -109,7 +118,9 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     std::uint64_t all = when.upto.operations_beyond({}) - first;
     auto runs = [&, next = from.run_source()](dot operation) {
         if (progress) progress("operations", built.applied().operations_beyond({}) - first, all);
-        return next(operation);
+        auto run = next(operation);
+        if (run && *run) note_joint_part((**run).view, out);
+        return run;
     };
     // The marks on the way, as far as one follows another.
     std::vector<const time_mark*> marks;
@@ -131,6 +142,8 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     }
     auto went = latest ? built.go_towards(when.upto, runs) : built.go_to(when.upto, runs);
     if (!went) return fail(went.error());
+    std::erase_if(out.joint_parts,
+                  [&](const auto& one) { return !built.applied().covers(one.first); });
     out.changes = built.changes();
     out.unchecked = built.changes() - checked;
     out.image = built.take_image();

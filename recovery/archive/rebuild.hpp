@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,10 @@ struct wanted_moment {
 [[nodiscard]] std::optional<dot> parse_dot(std::string_view text);
 [[nodiscard]] error not_a_change(const std::string& text);
 
+// The time itself, or the first moment within its second. not_found if nothing was archived then, or no run
+// leads there; it names the times that can be restored.
+[[nodiscard]] result<std::uint64_t> listed_time(archive_reader& in, std::uint64_t wall_ms);
+
 //   not_found   names what is missing       invalid_argument   says how a moment is written
 [[nodiscard]] result<moment> find_moment(archive_reader& in, const wanted_moment& wanted,
                                          std::uint64_t now_ms);
@@ -39,6 +44,13 @@ struct rebuilt_state {
     std::uint64_t changes = 0; // that were applied to it
     bool compared = false;     // a member had the same digest at a vector on the way, or at the end
     std::uint64_t unchecked = 0; // changes behind the last such vector
+    std::uint64_t state_ms = 0;  // the newest stamp in the state that it began with
+    // Applied runs that are parts of changes in several areas, by their first operations.
+    struct part {
+        joint_part of;
+        std::uint64_t stamp_ms = 0;
+    };
+    std::map<dot, part> joint_parts;
 };
 
 // Builds the state of a moment from the archive, and compares its digest with what members had.

@@ -1,9 +1,12 @@
 #include "recovery/archive/repair_archive.hpp"
 
 #include "base/codec.hpp"
+#include "base/limits.hpp"
+#include "recovery/archive/area_objects.hpp"
 #include "recovery/disk/envelope.hpp"
 
 #include <algorithm>
+#include <set>
 #include <thread>
 
 namespace weft {
@@ -13,10 +16,14 @@ constexpr std::string_view requests_prefix = "requests/";
 constexpr std::string_view request_magic = "weft-rq\n";
 constexpr std::int64_t look_every_ms = 1'000;
 
-bytes encode(const std::vector<missing_runs>& all) {
+// The runs of the common area come first. Release 0.1.0 does not read what follows them.
+bytes encode(std::vector<missing_runs> all) {
+    auto of_areas = std::stable_partition(all.begin(), all.end(),
+                                          [](const missing_runs& r) { return r.area.empty(); });
     byte_writer out;
-    out.varint(all.size());
+    out.varint(static_cast<std::uint64_t>(of_areas - all.begin()));
     for (const missing_runs& one : all) {
+        if (!one.area.empty()) out.text(one.area);
         out.u64(static_cast<std::uint64_t>(one.origin));
         out.varint(one.first);
         out.varint(one.end);
@@ -31,17 +38,14 @@ std::vector<missing_runs> decode_request(byte_view content) {
     std::vector<missing_runs> out;
     for (std::size_t left = in.count(10); left > 0 && in.good(); --left)
         out.push_back({replica_id{in.u64()}, in.varint(), in.varint()});
+    while (in.good() && !in.at_end()) {
+        std::string area(in.text(limits::name_bytes_max));
+        out.push_back({replica_id{in.u64()}, in.varint(), in.varint(), std::move(area)});
+    }
     return in.good() ? out : std::vector<missing_runs>();
 }
 
-} // namespace
-
-std::string to_string(const missing_runs& which) {
-    return "operations " + std::to_string(which.first) + " to " + std::to_string(which.end - 1) +
-           " of " + to_string(which.origin);
-}
-
-result<std::vector<missing_runs>> find_missing_runs(object_store& store) {
+result<std::vector<missing_runs>> missing_in_one(object_store& store) {
     auto archive = archive_reader::open(store);
     if (!archive) return fail(archive.error());
     std::vector<missing_runs> out;
@@ -69,6 +73,35 @@ result<std::vector<missing_runs>> find_missing_runs(object_store& store) {
     return out;
 }
 
+// The empty name is the common area.
+result<std::vector<missing_runs>> missing_in(object_store& whole,
+                                             const std::set<std::string>& areas) {
+    std::vector<missing_runs> out;
+    for (const std::string& area : areas) {
+        auto some =
+            area.empty() ? missing_in_one(whole) : missing_in_one(*open_area_objects(whole, area));
+        if (!some) return fail(in_area(area, some.error()));
+        for (missing_runs& one : *some) out.push_back({one.origin, one.first, one.end, area});
+    }
+    return out;
+}
+
+} // namespace
+
+std::string to_string(const missing_runs& which) {
+    return "operations " + std::to_string(which.first) + " to " + std::to_string(which.end - 1) +
+           " of " + to_string(which.origin) +
+           (which.area.empty() ? "" : " in area '" + which.area + "'");
+}
+
+result<std::vector<missing_runs>> find_missing_runs(object_store& store) {
+    if (auto about = read_about(store); !about) return fail(about.error());
+    auto areas = archived_areas(store);
+    if (!areas) return fail(areas.error());
+    areas->emplace_back();
+    return missing_in(store, {areas->begin(), areas->end()});
+}
+
 result<std::string> request_runs(object_store& store, random_source& random,
                                  const std::vector<missing_runs>& which) {
     std::string name = std::string(requests_prefix) + to_hex(random.draw());
@@ -90,7 +123,9 @@ result<archive_repair> repair_archive(object_store& store, time_source& time, ra
         if (progress)
             progress("gaps closed by the members", out.found - out.left.size(), out.found);
         std::this_thread::sleep_for(std::chrono::milliseconds(look_every_ms));
-        auto still = find_missing_runs(store);
+        std::set<std::string> areas;
+        for (const missing_runs& one : out.left) areas.insert(one.area);
+        auto still = missing_in(store, areas);
         if (!still) return fail(still.error());
         out.left = std::move(*still);
     }

@@ -18,12 +18,13 @@ struct missing_runs { // of one origin, op counters [first, end)
     replica_id origin{};
     std::uint64_t first = 0;
     std::uint64_t end = 0;
+    std::string area = {};
 
     auto operator<=>(const missing_runs&) const = default;
 };
 [[nodiscard]] std::string to_string(const missing_runs& which);
 
-// Runs that marks tell of or a backup names, and that are not there.
+// Runs that marks tell of or a backup names, and that are not there: of all areas.
 [[nodiscard]] result<std::vector<missing_runs>> find_missing_runs(object_store& store);
 
 struct archive_repair {

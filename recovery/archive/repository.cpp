@@ -1,5 +1,8 @@
 #include "recovery/archive/repository.hpp"
 
+#include "recovery/archive/area_objects.hpp"
+#include "replica/area_status.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -47,7 +50,38 @@ result<repository_about> read_about(object_store& store) {
     return about;
 }
 
+repository::repository(std::shared_ptr<object_store> whole, std::string area)
+    : area_(std::move(area)), store_(std::move(whole)) {
+    if (area_.empty()) return;
+    common_ = std::make_unique<repository>(std::move(store_));
+    store_ = open_area_objects(common_->store(), area_);
+}
+
+// An area's repository has the id of the common one, so members that begin it at the same time agree.
+result<void> repository::open_area(const repository_user& who) {
+    if (auto opened = common_->open(who); !opened) return opened;
+    id_ = common_->id();
+    cluster_ = cluster_of_area(who.cluster, area_);
+    auto about = read_about(*store_);
+    if (!about && about.error().code == errc::not_found) {
+        about = repository_about{id_, cluster_, who.now_ms};
+        auto made = store_->put(repository_object, encode(*about));
+        if (!made) return fail(made.error());
+    }
+    if (!about) return fail(about.error());
+    if (about->cluster != cluster_) return of_another(about->cluster);
+    auto ours = about->id == id_ ? true : common_->was_replaced(about->id);
+    if (!ours) return fail(ours.error());
+    if (!*ours) {
+        return fail(errc::wrong_cluster, store_->place() +
+                                             ": it is left over from another archive that was at " +
+                                             whole_place() + "; move it away");
+    }
+    return add_archived_area(common_->store(), area_); // last, so that each listed area can be read
+}
+
 result<void> repository::open(const repository_user& who) {
+    if (common_) return open_area(who);
     std::string place = store_->place();
     settled_ = true;
     auto about = find_or_begin(who);
@@ -166,6 +200,11 @@ result<bool> repository::fits_history(const repository_user& who) {
 }
 
 result<void> repository::check_there() {
+    if (common_) {
+        auto there = read_about(*store_);
+        if (there) return {};
+        return there.error().code == errc::not_found ? common_->gone() : fail(there.error());
+    }
     auto about = read_about(*store_);
     if (about && about->id == id_) return {};
     if (!about && about.error().code != errc::not_found) return fail(about.error());

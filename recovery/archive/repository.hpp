@@ -36,8 +36,8 @@ struct repository_user {
 };
 
 class driver;
-// For a repository at `place`. On the loop.
-[[nodiscard]] repository_user user_of(driver& engine, const std::string& place);
+// The member of that driver, for a repository whose common area is at `place`. On the loop.
+[[nodiscard]] repository_user user_of(driver& any_area, const std::string& place);
 
 // Notes in the replica's directory which repository it uses. On the loop.
 class repository;
@@ -50,9 +50,11 @@ void keep_place(driver& engine, repository& used);
 // Blocks, as the store does; one thread at a time.
 class repository {
 public:
-    explicit repository(std::unique_ptr<object_store> store) : store_(std::move(store)) {}
+    // The repository of the common area in that store, or that of another area below it.
+    explicit repository(std::shared_ptr<object_store> whole, std::string area = {});
 
-    // Begins the repository, or checks whose it is.
+    // Begins the repository, or checks whose it is. That of an area opens the common one first, and belongs
+    // to whom that belongs.
     //
     //   wrong_cluster   it belongs to another cluster, also one of the same name, or to the one that this
     //                   cluster was restored from
@@ -62,7 +64,10 @@ public:
     // That it is still the one that was opened, or the one that took its place by the will of an operator or
     // of another member: two may have begun one at the same time.
     [[nodiscard]] result<void> check_there();
-    [[nodiscard]] std::uint64_t id() const { return id_; }
+    [[nodiscard]] std::uint64_t id() const { return id_; } // of the common one
+    [[nodiscard]] std::string whole_place() const {
+        return (common_ ? *common_ : *this).store_->place();
+    }
     // False after `open` or `check_there` has found something that another member may be writing at the same
     // time. Who goes on for long opens it once more then: not every store lets only the first one write.
     [[nodiscard]] bool settled() const { return settled_; }
@@ -94,6 +99,7 @@ public:
     [[nodiscard]] object_store& store() { return *store_; }
 
 private:
+    [[nodiscard]] result<void> open_area(const repository_user& who);
     [[nodiscard]] result<repository_about> find_or_begin(const repository_user& who);
     [[nodiscard]] result<bool> was_replaced(std::uint64_t earlier);
     [[nodiscard]] tl::unexpected<error> of_another(const std::string& cluster) const;
@@ -104,7 +110,9 @@ private:
     [[nodiscard]] result<run_index> packs_of(replica_id origin, std::uint64_t after,
                                              std::map<pack_name, std::uint64_t>* sizes = nullptr);
 
-    std::unique_ptr<object_store> store_;
+    std::string area_;
+    std::unique_ptr<repository> common_; // null if this is the common one
+    std::shared_ptr<object_store> store_;
     std::uint64_t id_ = 0;
     std::string cluster_;
     bool settled_ = true;

@@ -5,16 +5,20 @@
 #include "base/whole_characters.hpp"
 #include "clock/hlc.hpp"
 #include "clock/system_time.hpp"
+#include "recovery/archive/area_moments.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
+#include "replica/area_status.hpp"
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <unistd.h>
 
 namespace weft {
@@ -79,7 +83,7 @@ result<void> begin_new_cluster(state_image& image, replica_id by, const std::str
     version_vector seen = image.header.vector();
     hybrid_clock clock(image.header.newest);
     run.begin_change(clock.stamp(now_ms), seen.entries());
-    for (std::string_view key : {reserved_prefix, primary_key}) {
+    for (std::string_view key : {reserved_prefix, primary_key, holders_key}) {
         std::array<std::string_view, 1> path{key};
         if (image.objects.root().find({key, {type_kind::map}}) == nullptr) continue;
         operation removal;
@@ -129,35 +133,29 @@ replica_id newest_id(const image_header& header, const std::string& member) {
     return out;
 }
 
-std::string members_in(const image_header& header) {
-    std::vector<std::string> all;
-    for (const image_origin& o : header.origins) all.push_back(o.who.member);
-    std::sort(all.begin(), all.end());
-    all.erase(std::unique(all.begin(), all.end()), all.end());
-    std::string out;
-    for (const std::string& name : all) out += (out.empty() ? "" : ", ") + name;
+// How many operations the archive has behind that vector.
+std::uint64_t operations_beyond(const archive_reader& archive, const version_vector& upto) {
+    std::uint64_t out = 0;
+    for (const auto& [origin, packs] : archive.runs().all()) {
+        std::uint64_t newest = packs.back().end - 1; // they are in the order of their ends
+        out += newest - std::min(newest, upto.at(origin));
+    }
     return out;
 }
 
-struct restored { // what a directory is made of
+struct restored { // what the files of one area, or of the common one, are made of
     state_image image;
     identity who;
-    restore_report report;
-    bool replaces = false;     // a member; else it is a new cluster
-    std::string place = {};    // of the archive that it came from …
-    std::uint64_t archive = 0; // … and the id of that
+    bool replaces = false; // a member; else it is a new cluster
 };
 
-// The files of the replica. What says that they are not whole goes last.
-result<void> write_directory(env& doors, restored& what) {
+// The files of one area, or of the common one.
+result<void> write_history(env doors, restored& what) {
     disk& files = doors.files;
     identity& who = what.who;
 
-    if (auto begun = begin_writing(files); !begun) return begun;
     if (auto written = write_snapshot_now(files, std::move(what.image)); !written) return written;
-    if (what.replaces) { // it goes on with that archive
-        if (auto kept = keep_known_archive(files, what.place, what.archive); !kept) return kept;
-    } else { // an empty log that ended well: so this replica owns the rights of all before it
+    if (!what.replaces) { // an empty log that ended well: so this replica owns the rights of all before it
         auto facts = files.facts();
         if (!facts) return fail(facts.error());
         who.where = *facts;
@@ -169,9 +167,7 @@ result<void> write_directory(env& doors, restored& what) {
         who.durable = (*log)->durable_position();
         who.log_first = log_index{};
     }
-    if (auto stored = store_identity(files, who); !stored) return stored;
-    if (auto removed = files.remove(half_restored); !removed) return removed;
-    return files.sync_directory();
+    return store_identity(files, who);
 }
 
 result<void> check_options(const restore_options& o) {
@@ -185,6 +181,8 @@ result<void> check_options(const restore_options& o) {
             "cluster of its own, without --replace");
     if (!o.replace.empty() && !o.prefixes.empty())
         return refuse("a member that is replaced gets all keys; leave out --prefix");
+    if (!o.areas.empty() && !o.without_areas.empty())
+        return refuse("name the areas to restore, or those to leave out; not both");
     return {};
 }
 
@@ -193,85 +191,294 @@ public:
     void on(const log_event&) override {}
 };
 
-result<restored> prepare(object_store& from, time_source& time, random_source& random,
-                         const restore_options& options, const progress_function& progress) {
-    instant begun = time.now();
-    auto archive = archive_reader::open(from);
-    if (!archive) return fail(archive.error());
-    auto when = find_moment(*archive, options.when, time.wall_ms());
-    if (!when) return fail(when.error());
-    auto built = rebuild(*archive, *when, options.when.is_latest(), {}, progress);
-    if (!built) return fail(built.error());
+// One restore. The common area is rebuilt before anything is written. The other areas follow one by one, so
+// that only one of them is in memory.
+class restoration {
+public:
+    restoration(object_store& from, time_source& time, random_source& random,
+                const restore_options& options, const progress_function& progress)
+        : from_(from), time_(time), random_(random), options_(options), progress_(progress),
+          begun_(time.now()) {}
 
-    restored out{std::move(built->image),  {},           {},
-                 !options.replace.empty(), from.place(), archive->about().id};
-    image_header& header = out.image.header;
-    restore_report& told = out.report;
-    told.readable_ms = time.now().ms_since(begun);
-    told.from = built->from;
-    told.changes = built->changes;
-    told.newest_ms = header.newest.ms();
-    told.compared = built->compared;
-    told.unchecked = built->unchecked;
-    if (!options.when.is_latest()) told.open = when->open;
-    told.upto = header.vector();
-    for (const auto& [origin, packs] : archive->runs().all()) {
-        std::uint64_t newest = packs.back().end - 1; // they are in the order of their ends
-        if (options.when.is_latest() && newest > told.upto.at(origin))
-            told.left_out_operations += newest - told.upto.at(origin);
+    result<void> prepare() {
+        auto archive = archive_reader::open(from_);
+        if (!archive) return fail(archive.error());
+        about_ = archive->about();
+        if (auto chosen = choose_areas(); !chosen) return chosen;
+        name_cluster();
+        auto moments = area_moments::of(from_, *archive, options_.when, time_.wall_ms());
+        if (!moments) return fail(moments.error());
+        moments_ = std::move(*moments);
+        take_areas_of_backup();
+        auto built = with_common_ ? rebuild_common(*archive) : leave_common_empty(*archive);
+        if (!built) return fail(built.error());
+        told_.from = built->from;
+        told_.upto = built->image.header.vector();
+        for (const image_origin& o : built->image.header.origins) ++told_.writers[o.who.member];
+        auto made = take("", *archive, std::move(*built));
+        if (!made) return fail(made.error());
+        common_ = std::move(*made);
+        told_.readable_ms = time_.now().ms_since(begun_);
+        return areas_.empty() ? check_replaced() : result<void>{};
     }
-    for (const image_origin& o : header.origins) ++told.writers[o.who.member];
-    auto complete = archive->complete_until(told.upto);
-    if (!complete) return fail(complete.error());
-    told.complete_ms = std::min(*complete, when->wall_ms);
 
-    identity& who = out.who;
-    who.base = log_index{};
-    who.snapshots = {log_index{}};
-    if (out.replaces) {
-        who.cluster = archive->about().cluster;
-        who.member = options.replace;
-        who.id = newest_id(header, options.replace);
-        if (who.id == replica_id{}) {
-            return fail(errc::not_found, "no member '" + options.replace +
-                                             "' ever wrote in cluster " + who.cluster +
-                                             "; those that did: " + members_in(header));
+    result<restore_report> only_read() {
+        if (auto read = each_area([](const std::string&, restored&) { return result<void>{}; });
+            !read)
+            return fail(read.error());
+        return std::move(told_);
+    }
+
+    // What says that the files are not whole goes last.
+    result<restore_report> write(env doors) {
+        disk& files = doors.files;
+        auto lock = files.lock();
+        if (!lock) return fail(lock.error());
+        if (auto empty = check_empty(files); !empty) return fail(empty.error());
+        if (progress_) progress_("writing the directory", 0, 0);
+        auto written = begin_writing(files);
+        if (written) written = write_areas(doors);
+        if (written && common_.replaces) // it goes on with that archive
+            written = keep_known_archive(files, from_.place(), about_.id);
+        if (written) written = write_history(doors, common_);
+        if (written) written = files.remove(half_restored);
+        if (written) written = files.sync_directory();
+        if (!written) return fail(written.error());
+        told_.writable_ms = time_.now().ms_since(begun_);
+        return std::move(told_);
+    }
+
+private:
+    using area_function = std::function<result<void>(const std::string& area, restored&)>;
+
+    result<void> choose_areas() {
+        auto all = archived_areas(from_);
+        if (!all) return fail(all.error());
+        with_common_ = options_.areas.empty() || !options_.replace.empty();
+        if (options_.areas.empty()) areas_ = *all;
+        for (const std::string& area : options_.areas) {
+            with_common_ = with_common_ || area.empty();
+            if (area.empty() || std::find(areas_.begin(), areas_.end(), area) != areas_.end())
+                continue;
+            if (auto there = check_archived(from_, *all, area); !there) return there;
+            areas_.push_back(area);
         }
-    } else {
-        if (!options.prefixes.empty())
-            out.image = only_some(std::move(out.image), options.prefixes);
-        who.cluster = options.as_cluster;
-        if (who.cluster.empty()) {
-            who.cluster = std::string(whole_characters(archive->about().cluster,
-                                                       limits::name_bytes_max - 14)) +
-                          "-restored-" + to_hex(random.draw()).substr(0, 4);
+        for (const std::string& area : options_.without_areas) {
+            if (auto there = check_archived(from_, *all, area); !there) return there;
+            std::erase(areas_, area);
         }
-        who.member = options.name;
-        who.id = replica_id{random.draw() | 1U};
-        for (const image_origin& o : header.origins) who.earlier.add(o.id, true);
+        return {};
+    }
+
+    // A backup knows its areas even if the archive has lost their names, or never had them.
+    void take_areas_of_backup() {
+        if (!moments_.backup() || !options_.areas.empty()) return;
+        areas_.clear();
+        const auto& without = options_.without_areas;
+        for (const auto& [area, part] : *moments_.backup()) {
+            if (std::find(without.begin(), without.end(), area) != without.end()) continue;
+            if (part.name.empty()) {
+                told_.unknown_areas.push_back(area +
+                                              ": the backup was made without it: " + part.left_out);
+            } else {
+                areas_.push_back(area);
+            }
+        }
+    }
+
+    void name_cluster() {
+        told_.cluster = options_.replace.empty() ? options_.as_cluster : about_.cluster;
+        if (!told_.cluster.empty()) return;
+        told_.cluster = std::string(whole_characters(about_.cluster, limits::name_bytes_max - 14)) +
+                        "-restored-" + to_hex(random_.draw()).substr(0, 4);
+    }
+
+    result<rebuilt_state> rebuild_common(archive_reader& archive) {
+        auto when = find_moment(archive, options_.when, time_.wall_ms());
+        if (!when) return fail(when.error());
+        auto built = rebuild(archive, *when, options_.when.is_latest(), {}, progress_);
+        if (!built) return built;
+        if (!options_.when.is_latest()) told_.open = when->open;
+        auto complete = archive.complete_until(built->image.header.vector());
+        if (!complete) return fail(complete.error());
+        told_.complete_ms = std::min(*complete, when->wall_ms);
+        if (moments_.backup() &&
+            !areas_.empty()) // the areas may have changed while the common one did not
+            told_.complete_ms = std::min(told_.complete_ms, when->marks.front().wall_ms);
+        follow(*when, *built);
+        return built;
+    }
+
+    result<rebuilt_state> leave_common_empty(archive_reader& archive) {
+        std::uint64_t wall_ms = options_.when.is_latest() ? UINT64_MAX : moments_.wall_ms();
+        auto members = archive.members();
+        if (!members) return fail(members.error());
+        told_.complete_ms = members->empty() ? 0 : wall_ms;
+        for (const auto& [member, newest_ms] : *members)
+            told_.complete_ms = std::min(told_.complete_ms, newest_ms);
+        if (moments_.wall_ms() != 0) told_.open = archive.at_time(wall_ms).value_or(moment{}).open;
+        return rebuilt_state{};
+    }
+
+    // A version vector or a change means something in one area only. The other areas follow by the time.
+    void follow(const moment& when, const rebuilt_state& built) {
+        bool of_one_area = !options_.when.before.empty() || parse_vector(options_.when.at);
+        if (!of_one_area || moments_.wall_ms() != 0) return;
+        std::uint64_t wall_ms = built.image.header.newest.ms();
+        for (const time_mark& mark : when.marks) wall_ms = std::max(wall_ms, mark.wall_ms);
+        moments_ = area_moments::at_time(wall_ms);
+        if (!areas_.empty()) told_.complete_ms = std::min(told_.complete_ms, wall_ms);
+    }
+
+    // Counts a rebuilt state, and makes it that of the member or of the new cluster.
+    result<restored> take(const std::string& area, const archive_reader& archive,
+                          rebuilt_state built) {
+        torn_.add(area, built);
+        restored out{std::move(built.image), {}, !options_.replace.empty()};
+        image_header& header = out.image.header;
+        told_.changes += built.changes;
+        told_.newest_ms = std::max(told_.newest_ms, header.newest.ms());
+        told_.compared = told_.compared || built.compared;
+        told_.unchecked += built.unchecked;
+        if (options_.when.is_latest() && (with_common_ || !area.empty()))
+            told_.left_out_operations += operations_beyond(archive, header.vector());
+        for (const image_origin& o : header.origins) writers_.insert(o.who.member);
+
+        identity& who = out.who;
+        who.base = log_index{};
+        who.snapshots = {log_index{}};
+        who.cluster = area.empty() ? told_.cluster : cluster_of_area(told_.cluster, area);
+        if (out.replaces) {
+            who.member = options_.replace;
+            who.id = newest_id(header, options_.replace);
+            if (who.id == replica_id{}) who.id = replica_id{random_.draw() | 1U};
+        } else if (auto begun = make_new(out); !begun) {
+            return fail(begun.error());
+        }
+        header.cluster = who.cluster;
+        header.at = log_index{};
+        header.floor = header.vector();
+        for (const auto& child : out.image.objects.root().children())
+            told_.objects += child.value.live() && !is_reserved(child.key.name()) ? 1 : 0;
+        return out;
+    }
+
+    result<void> make_new(restored& out) {
+        if (!options_.prefixes.empty())
+            out.image = only_some(std::move(out.image), options_.prefixes);
+        identity& who = out.who;
+        who.member = options_.name;
+        who.id = replica_id{random_.draw() | 1U};
+        std::set<std::string> members;
+        for (const image_origin& o : out.image.header.origins) {
+            who.earlier.add(o.id, true);
+            members.insert(o.who.member);
+        }
         // The members of the old cluster are none here, so nothing has to be written for them to read. One
         // of an older release that comes says so itself.
-        for (const auto& [member, ids] : told.writers)
-            who.formats.push_back({member, format_level, 1});
-        auto begins =
-            begin_new_cluster(out.image, who.id, who.member, archive->about(), time.wall_ms());
-        if (!begins) return fail(begins.error());
+        for (const std::string& member : members) who.formats.push_back({member, format_level, 1});
+        return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms());
     }
-    header.cluster = told.cluster = who.cluster;
-    header.at = log_index{};
-    header.floor = header.vector();
-    for (const auto& child : out.image.objects.root().children())
-        told.objects += child.value.live() && !is_reserved(child.key.name()) ? 1 : 0;
-    return out;
-}
 
-result<void> write(env doors, restored& what, const progress_function& progress) {
-    auto lock = doors.files.lock();
-    if (!lock) return fail(lock.error());
-    if (auto empty = check_empty(doors.files); !empty) return empty;
-    if (progress) progress("writing the directory", 0, 0);
-    return write_directory(doors, what);
-}
+    [[nodiscard]] result<void> check_replaced() const {
+        if (options_.replace.empty() || writers_.contains(options_.replace) ||
+            archiving_.contains(options_.replace))
+            return {};
+        std::string all;
+        for (const std::string& name : writers_) all += (all.empty() ? "" : ", ") + name;
+        return fail(errc::not_found, "no member '" + options_.replace + "' ever wrote in cluster " +
+                                         told_.cluster + "; those that did: " + all);
+    }
+
+    // Nothing if the area had nothing at that moment.
+    result<std::optional<restored>> rebuild_area(const std::string& area) {
+        auto store = open_area_objects(from_, area);
+        auto archive = archive_reader::open(*store);
+        if (!archive) return fail(archive.error());
+        auto found = moments_.in(area, *archive);
+        if (!found) return fail(found.error());
+        if (found->when.upto.empty()) {
+            if (!options_.areas.empty()) {
+                return fail(errc::not_found, found->unknown.empty()
+                                                 ? "it had nothing at that moment"
+                                                 : found->unknown);
+            }
+            if (!found->unknown.empty())
+                told_.unknown_areas.push_back(area + ": " + found->unknown);
+            return std::nullopt;
+        }
+        auto built = rebuild(*archive, found->when, options_.when.is_latest());
+        if (!built) return fail(built.error());
+        follow(found->when, *built);
+        for (const std::string& unread : found->when.open)
+            told_.open.push_back(area + ": " + unread);
+        if (!with_common_ && told_.areas == 0) told_.from = built->from;
+        for (const auto& [member, ms] :
+             archive->members().value_or(std::map<std::string, std::uint64_t>{}))
+            archiving_.insert(member);
+        for (const listed_backup& one : archive->backups()) archiving_.insert(one.what.member);
+        ++told_.areas;
+        return take(area, *archive, std::move(*built));
+    }
+
+    result<void> each_area(const area_function& use) {
+        if (areas_.empty()) return {};
+        for (std::size_t i = 0; i < areas_.size(); ++i) {
+            if (progress_) progress_("areas", i, areas_.size());
+            auto made = rebuild_area(areas_[i]);
+            if (!made) {
+                unreachable_ = true;
+                error why = in_area(areas_[i], made.error());
+                if (options_.areas.empty())
+                    why.detail += ". --without-area restores the other areas";
+                return fail(std::move(why));
+            }
+            if (!*made) continue;
+            if (auto used = use(areas_[i], **made); !used) return used;
+        }
+        if (options_.areas.empty() && options_.without_areas.empty())
+            told_.torn_changes = torn_.describe();
+        told_.readable_ms = time_.now().ms_since(begun_);
+        auto known = check_replaced();
+        unreachable_ = !known;
+        return known;
+    }
+
+    result<void> write_areas(env& doors) {
+        if (areas_.empty()) return {};
+        auto volume = open_volume(doors, {.cluster = told_.cluster});
+        if (!volume) return fail(volume.error());
+        auto written = each_area([&](const std::string& area, restored& what) {
+            auto files = (*volume)->directory(area);
+            auto done =
+                write_history({doors.time, doors.random, *files, doors.run, doors.events}, what);
+            return done ? (*volume)->sync_now() : done; // else all areas would wait in memory
+        });
+        if (written) return (*volume)->close();
+        (*volume)->abandon();
+        volume->reset();
+        // A moment that cannot be reached leaves nothing behind.
+        if (unreachable_ && begin_writing(doors.files)) (void)doors.files.remove(half_restored);
+        return written;
+    }
+
+    object_store& from_;
+    time_source& time_;
+    random_source& random_;
+    const restore_options& options_;
+    const progress_function& progress_;
+    instant begun_;
+    repository_about about_;
+    bool with_common_ = true;
+    std::vector<std::string> areas_;
+    area_moments moments_;
+    restored common_;
+    torn_changes torn_;
+    std::set<std::string> writers_;   // members that wrote in any area
+    std::set<std::string> archiving_; // members that archived an area, or made a backup of one
+    bool unreachable_ = false;        // the archive does not have what was asked for
+    restore_report told_;
+};
 
 } // namespace
 
@@ -289,13 +496,9 @@ result<restore_report> restore(object_store& from, env doors, const restore_opti
                                const progress_function& progress) {
     if (auto good = check_options(options); !good) return fail(good.error());
     if (auto empty = check_empty(doors.files); !empty) return fail(empty.error());
-    instant begun = doors.time.now();
-    auto ready = prepare(from, doors.time, doors.random, options, progress);
-    if (!ready) return fail(ready.error());
-    if (options.dry_run) return std::move(ready->report);
-    if (auto written = write(doors, *ready, progress); !written) return fail(written.error());
-    ready->report.writable_ms = doors.time.now().ms_since(begun);
-    return std::move(ready->report);
+    restoration work(from, doors.time, doors.random, options, progress);
+    if (auto ready = work.prepare(); !ready) return fail(ready.error());
+    return options.dry_run ? work.only_read() : work.write(doors);
 }
 
 result<restore_report> restore(const std::string& url, const std::string& directory,
@@ -318,17 +521,13 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     if (!options.dry_run && ::access(directory.c_str(), F_OK) == 0) {
         if (auto good = open(); !good) return fail(good.error());
     }
-    instant begun = time.now();
-    auto ready = prepare(**store, time, random, options, progress);
-    if (!ready) return fail(ready.error());
-    if (options.dry_run) return std::move(ready->report);
+    restoration work(**store, time, random, options, progress);
+    if (auto ready = work.prepare(); !ready) return fail(ready.error());
+    if (options.dry_run) return work.only_read();
     if (!files) {
         if (auto good = open(); !good) return fail(good.error());
     }
-    auto written = write({time, random, *files, run, events}, *ready, progress);
-    if (!written) return fail(written.error());
-    ready->report.writable_ms = time.now().ms_since(begun);
-    return std::move(ready->report);
+    return work.write({time, random, *files, run, events});
 }
 
 std::string cluster_of(const std::string& directory) {

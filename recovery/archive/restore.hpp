@@ -13,6 +13,10 @@ namespace weft {
 struct restore_options {
     wanted_moment when = {};
     std::vector<std::string> prefixes = {}; // only keys that begin so; empty: all
+    // Only these areas; empty: all. The common area is the empty name. A member that is replaced always gets
+    // it.
+    std::vector<std::string> areas = {};
+    std::vector<std::string> without_areas = {}; // these are left out
     // The data becomes a cluster of its own, so that it never mixes with that which may still run: of this
     // name, by default of the old one's with "-restored-" and some digits.
     std::string as_cluster = {};
@@ -41,10 +45,20 @@ struct restore_report {
     std::map<std::string, std::size_t> writers; // member -> replica ids under which it wrote
     std::int64_t readable_ms = 0; // since the begin: the state stood in memory, checked …
     std::int64_t writable_ms = 0; // … and the directory was durable
+
+    // `objects`, `changes`, `newest_ms`, `unchecked` and `left_out_operations` count the areas, too. The
+    // other fields above are of the common area.
+    std::uint64_t areas = 0;
+    std::vector<std::string> unknown_areas =
+        {}; // left out, because the archive lacks their past: which, and why
+    std::vector<std::string> torn_changes =
+        {}; // of several areas, of which only some parts are in it
 };
 
 // Makes a replica's directory of a moment in the archive at `url`. If the moment cannot be reached, nothing
 // is written; a directory that was only half written does not open, and restoring into it begins again.
+// A version vector or a change names a moment of one area: of the common one, or else of the first of
+// `areas`. The other areas are restored to the time of that moment.
 //
 //   invalid_argument   the directory holds something else, or options that exclude each other
 //   errors             as of find_moment and rebuild

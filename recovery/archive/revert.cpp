@@ -1,8 +1,10 @@
 #include "recovery/archive/revert.hpp"
 
 #include "base/reserved_key.hpp"
+#include "recovery/archive/area_moments.hpp"
 #include "recovery/archive/local_moment.hpp"
 #include "recovery/archive/local_past.hpp"
+#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/revert_deeds.hpp"
 #include "recovery/archive/revert_history.hpp"
 #include "recovery/archive/revert_record.hpp"
@@ -60,10 +62,14 @@ public:
 
     void begin() {
         auto engine = from_.lock();
-        set_timer(*engine);
+        set_up(*engine);
         if (!request_.change.empty()) {
             request_.to = {.at = {}, .before = request_.change};
             request_.all = request_.keys.empty() && request_.prefixes.empty();
+        }
+        if (engine->ties().awaits && !engine->area().empty()) {
+            return finish(fail(errc::not_here_yet,
+                               "the state of area '" + engine->area() + "' is not here yet"));
         }
         if (auto claimed = claim(*engine); !claimed) return finish(fail(claimed.error()));
         if (!request_.archive.empty()) return build_from_archive({errc::not_found, ""});
@@ -78,7 +84,7 @@ public:
     // After an interruption.
     void go_on(const revert_record& record) {
         auto engine = from_.lock();
-        set_timer(*engine);
+        set_up(*engine);
         record_ = record;
         request_.keys = record.keys;
         request_.prefixes = record.prefixes;
@@ -92,6 +98,11 @@ private:
     // from here on stays.
     result<void> claim(driver& engine) {
         const std::string& self = engine.options().name;
+        auto before = engine.with_core([](core& c) { return read_revert_record(c.state()); });
+        bool was_removed = before && engine.member()->with_core([&](core& c) {
+            const auto& members = c.links.membership.listed();
+            return members.exists && members.find(before->member) == nullptr;
+        });
         return engine.with_core([&](core& c) -> result<void> {
             begun_ = c.state();
             record_.begun = c.data.history.seen();
@@ -110,8 +121,7 @@ private:
                 return fail(errc::locked, "another revert is under way here");
             }
             auto other = read_revert_record(c.state());
-            bool is_gone = other && c.links.membership.listed().exists &&
-                           c.links.membership.listed().find(other->member) == nullptr;
+            bool is_gone = other && was_removed && other->member == before->member;
             if (other && other->member != self && !is_gone) {
                 return fail(
                     errc::locked,
@@ -168,33 +178,22 @@ private:
                             take_objects take = &revert_job::take_then) {
         auto engine = from_.lock();
         bool given = !request_.archive.empty();
-        std::string url = given ? request_.archive : engine->options().archive.url;
+        const archive_options& own = engine->options().archive;
+        std::string url = given ? request_.archive : own.url;
         if (url.empty()) {
             return finish(
                 fail(errc::not_found,
                      why_not_here.detail +
                          "; if an archive reaches back further, give it with --archive URL"));
         }
-        auto store =
-            engine->archive().open(url, given ? request_.store : engine->options().archive.store);
+        auto store = engine->archive().open(url, given ? request_.store : own.store);
         if (!store) return finish(fail(store.error()));
-        struct outcome {
-            moment when;
-            keyspace objects;
-        };
-        auto found = std::make_shared<result<outcome>>();
+        auto found = std::make_shared<result<archived_past>>();
         // clang-tidy takes the store for lost. NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
         auto build = [from = std::shared_ptr<object_store>(std::move(*store)), found,
-                      to = request_.to, known, now = engine->wall_ms(), wanted = filter()] {
-            *found = [&]() -> result<outcome> {
-                auto archive = archive_reader::open(*from);
-                if (!archive) return fail(archive.error());
-                auto when = known.upto.empty() ? find_moment(*archive, to, now) : known;
-                if (!when) return fail(when.error());
-                auto built = rebuild(*archive, *when, false, wanted);
-                if (!built) return fail(built.error());
-                return outcome{std::move(*when), std::move(built->image.objects)};
-            }();
+                      to = request_.to, known, now = engine->wall_ms(), wanted = filter(),
+                      area = engine->area()] {
+            *found = read_past(*from, area, to, known, now, wanted);
         };
         bool finds = known.upto.empty();
         work_->run(build, [weak = weak_from_this(), found, finds, take] {
@@ -522,6 +521,7 @@ private:
         auto engine = from_.lock();
         if (!engine || !done_) return;
         if (!outcome) (void)forget(*engine);
+        if (is_alone_) engine->ties().opens_at_start = false;
         if (outcome) {
             outcome->took_ms = engine->now().ms_since(began_);
             const time_mark* mark = to_.widest();
@@ -533,7 +533,10 @@ private:
         std::exchange(done_, {})(std::move(outcome));
     }
 
-    void set_timer(driver& engine) {
+    void set_up(driver& engine) {
+        if (!engine.area().empty())
+            stays_open_ = open_held_area(engine, engine.area()).value_or(nullptr);
+        if (is_alone_) engine.ties().opens_at_start = true;
         timer_ = engine.run().make_timer([weak = weak_from_this()] {
             auto self = weak.lock();
             if (self && self->step_) std::exchange(self->step_, {})();
@@ -550,6 +553,7 @@ private:
     }
 
     std::weak_ptr<driver> from_;
+    std::shared_ptr<replica> stays_open_; // the area
     revert_request request_;
     std::unique_ptr<worker> work_;
     std::function<void(result<revert_report>)> done_;
@@ -654,7 +658,11 @@ void resume_revert(const std::shared_ptr<driver>& engine) {
     };
     auto job = std::make_shared<revert_job>(engine, revert_request{}, tell);
     engine->keep(job);
-    job->go_on(*record);
+    if (engine->area().empty()) return job->go_on(*record);
+    engine->ties().opens_at_start = true;
+    engine->run().post([weak = std::weak_ptr(job), record] { // the area is still being opened
+        if (auto still = weak.lock()) still->go_on(*record);
+    });
 }
 
 } // namespace weft

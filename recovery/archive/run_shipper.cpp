@@ -85,6 +85,12 @@ void run_shipper::look() {
 void run_shipper::ask_for_others() {
     std::set<replica_id> origins;
     for (const foreign_run& one : foreign_) origins.insert(one.last.replica);
+    if (looks_first_) {
+        version_vector applied = from_.lock()->with_core([](core& c) { return c.applied(); });
+        for (const auto& e : applied.above(covered_)) {
+            if (!own_.contains(e.replica)) origins.insert(e.replica);
+        }
+    }
     if (origins.empty()) return gather();
     beside<version_vector>(
         [covered = covered_, asked = std::vector(origins.begin(), origins.end())](

@@ -35,6 +35,8 @@ public:
     void copy_again(std::vector<missing_runs> which);
     // From now on runs of other members are copied at once, too.
     void take_all() { patience_ms_ = 0; }
+    // Runs of other members are copied only if the repository lacks them when their turn comes.
+    void look_before_copying() { looks_first_ = true; }
     // The next `ship` looks again at what the repository has.
     void look_anew() { looked_ = false; }
 
@@ -66,6 +68,7 @@ private:
     version_vector needless_;
     callback done_;
 
+    bool looks_first_ = false;
     bool looked_ = false; // what the repository has is known
     version_vector covered_;
     version_vector lacking_;

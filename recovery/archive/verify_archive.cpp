@@ -1,5 +1,7 @@
 #include "recovery/archive/verify_archive.hpp"
 
+#include "recovery/archive/area_objects.hpp"
+
 #include <set>
 
 namespace weft {
@@ -24,16 +26,18 @@ verified_moment verify_one(archive_reader& from, time_source& time, std::string 
 }
 
 // What an object should be by its name.
-result<void> check_object(const std::string& name, bytes content) {
+result<void> check_object(const std::string& whole_name, bytes content) {
+    std::string_view name = name_in_area(whole_name);
     auto checked = [&](const auto& decoded) -> result<void> {
         if (decoded) return {};
-        return fail(decoded.error().code, name + ": " + decoded.error().detail);
+        return fail(decoded.error().code, whole_name + ": " + decoded.error().detail);
     };
     if (name == repository_object) return checked(decode_about(content));
     if (name == owner_object) return checked(decode_owner(content));
     if (auto pack = parse_pack_name(name)) return checked(unpack(*pack, std::move(content)));
     if (name.starts_with(marks_prefix)) return checked(decode_mark_batch(content));
     if (name.starts_with(backups_prefix)) return checked(decode_manifest(content));
+    if (name.starts_with(area_backups_prefix)) return checked(decode_area_backups(content));
     if (name.starts_with(states_prefix)) return checked(check_part(name, content));
     return {};
 }
@@ -51,6 +55,91 @@ verified_moment verify_backup(archive_reader& from, time_source& time, const lis
     return out;
 }
 
+// Verifies these backups of an area. With `all` also its other backups, and with `latest` its newest moment.
+struct area_wish {
+    std::set<std::string> backups;
+    bool all = false;
+    bool latest = false;
+};
+void verify_area(object_store& whole, const std::string& area, area_wish wish, time_source& time,
+                 const progress_function& progress, std::vector<verified_moment>& out) {
+    auto add = [&](verified_moment one) {
+        one.area = area;
+        out.push_back(std::move(one));
+    };
+    auto store = open_area_objects(whole, area);
+    auto archive = archive_reader::open(*store);
+    if (!archive) return add({.name = "?", .problem = archive.error()});
+    if (wish.all) {
+        for (const error& why : archive->damaged()) add({.name = "?", .problem = why});
+        for (const listed_backup& one : archive->backups()) wish.backups.insert(one.name);
+    }
+    for (const std::string& name : wish.backups) {
+        auto one = archive->find(name);
+        add(one ? verify_backup(*archive, time, **one, progress)
+                : verified_moment{.name = name, .problem = one.error()});
+    }
+    if (!wish.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
+    auto newest = archive->latest();
+    add(newest ? verify_one(*archive, time, "latest", *newest, progress)
+               : verified_moment{.name = "latest", .problem = newest.error()});
+}
+
+// `name` is as for verify_archive.
+result<void> verify_areas(object_store& whole, const archive_reader& common,
+                          const std::string& name, time_source& time,
+                          const progress_function& progress, std::vector<verified_moment>& out) {
+    std::map<std::string, area_wish> wishes;
+    if (name.empty() || name == "latest") {
+        auto areas = archived_areas(whole);
+        if (!areas) return fail(areas.error());
+        for (const std::string& area : *areas) wishes[area] = {{}, name.empty(), true};
+    }
+    for (const listed_backup& one : common.backups()) {
+        if (!name.empty() && one.name != name) continue;
+        auto parts = read_area_backups(whole, one.name, one.what);
+        if (!parts) {
+            out.push_back({.name = one.name, .problem = parts.error()});
+            continue;
+        }
+        for (const auto& [area, part] : *parts) {
+            if (part.name.empty()) {
+                error why{errc::not_found, "the backup was made without it: " + part.left_out};
+                out.push_back({.name = one.name, .problem = why, .area = area});
+            } else {
+                wishes[area].backups.insert(part.name);
+            }
+        }
+    }
+    for (auto& [area, wish] : wishes)
+        verify_area(whole, area, std::move(wish), time, progress, out);
+    return {};
+}
+
+// Adds what the backups of one area, or of the common one, need and `there` lacks.
+result<void> find_missing(object_store& whole, const std::string& area,
+                          const std::set<std::string>& there, std::vector<std::string>& missing) {
+    auto backups =
+        area.empty() ? list_backups(whole) : list_backups(*open_area_objects(whole, area));
+    if (!backups) return fail(backups.error());
+    for (const listed_backup& backup : *backups) {
+        auto need = [&](const std::string& name) {
+            if (!there.contains(name))
+                missing.push_back(name + ", which backup " + backup.name + " needs");
+        };
+        for (const std::string& name : objects_of(backup.what)) need(name_in_whole(area, name));
+        if (!there.contains(area_backups_object(backup.name, backup.what)) || !area.empty())
+            continue;
+        // A list that cannot be read was reported as damaged.
+        for (const auto& [of, part] :
+             read_area_backups(whole, backup.name, backup.what).value_or(area_backups{})) {
+            if (!part.name.empty())
+                need(name_in_whole(of, std::string(backups_prefix) + part.name));
+        }
+    }
+    return {};
+}
+
 } // namespace
 
 std::vector<std::string> objects_of(const backup_manifest& manifest) {
@@ -66,11 +155,16 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     auto archive = archive_reader::open(store);
     if (!archive) return fail(archive.error());
     std::vector<verified_moment> out;
+    auto with_areas = [&]() -> result<std::vector<verified_moment>> {
+        auto verified = verify_areas(store, *archive, name, time, progress, out);
+        if (!verified) return fail(verified.error());
+        return std::move(out);
+    };
     if (!name.empty() && name != "latest") {
         auto one = archive->find(name);
         if (!one) return fail(one.error());
         out.push_back(verify_backup(*archive, time, **one, progress));
-        return out;
+        return with_areas();
     }
     if (name.empty()) {
         for (const error& why : archive->damaged()) out.push_back({.name = "?", .problem = why});
@@ -80,7 +174,7 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     auto newest = archive->latest();
     if (!newest) return fail(newest.error());
     out.push_back(verify_one(*archive, time, "latest", *newest, progress));
-    return out;
+    return with_areas();
 }
 
 result<checked_objects> check_objects(object_store& store, const progress_function& progress) {
@@ -101,13 +195,12 @@ result<checked_objects> check_objects(object_store& store, const progress_functi
             out.damaged.push_back(good.error());
         if (progress) progress("bytes", out.bytes, bytes_all);
     }
-    auto backups = list_backups(store);
-    if (!backups) return fail(backups.error());
-    for (const listed_backup& backup : *backups) {
-        for (const std::string& name : objects_of(backup.what)) {
-            if (!there.contains(name))
-                out.missing.push_back(name + ", which backup " + backup.name + " needs");
-        }
+    auto areas = archived_areas(store);
+    if (!areas) return fail(areas.error());
+    areas->emplace(areas->begin());
+    for (const std::string& area : *areas) {
+        if (auto found = find_missing(store, area, there, out.missing); !found)
+            return fail(found.error());
     }
     return out;
 }

@@ -18,14 +18,17 @@ struct verified_moment {
     std::uint64_t changes = 0;    // that were replayed
     std::uint64_t newest_ms = 0;  // when the newest change in it was made
     std::int64_t readable_ms = 0; // how long it took until the state could be read and written
+    std::string area = {};
 };
 
 // Restores the backup of that name in memory, or all and the newest moment. One that fails is in the answer.
+// The areas follow the common one, each with its own backups.
 [[nodiscard]] result<std::vector<verified_moment>>
 verify_archive(object_store& store, time_source& time, const std::string& name,
                const progress_function& progress = {});
 
-// Reads every object of the repository, and checks its checksums and names. Nothing is restored.
+// Reads every object of the repository and of its areas, and checks its checksums and names. Nothing is
+// restored.
 struct checked_objects {
     std::uint64_t objects = 0;
     std::uint64_t bytes = 0;

@@ -1,5 +1,6 @@
 #include "recovery/disk/volume_replay.hpp"
 
+#include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
 #include <algorithm>
@@ -241,9 +242,7 @@ private:
                       ": the file is missing, and no record says that it was cleaned");
     }
     static tl::unexpected<error> refuse(const std::string& what) {
-        return fail(errc::log_damaged,
-                    what + ". Nothing was changed. Restore a backup, or move all files "
-                           "areas-*.weft away and take the areas from peers again");
+        return fail(errc::log_damaged, what + std::string(damage_remedy));
     }
 
     env& doors_;

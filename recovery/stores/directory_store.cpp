@@ -147,7 +147,11 @@ public:
     result<std::vector<stored_object>> list(std::string_view prefix,
                                             std::string_view after) override {
         std::vector<stored_object> out;
-        if (auto read = read_folder("", prefix, after, out); !read) return fail(read.error());
+        // The folders above the prefix may have ten thousand entries. The root is read if it is missing, to
+        // say so.
+        bool has_root = ::access(root_.c_str(), R_OK | X_OK) == 0;
+        std::string top(has_root ? prefix.substr(0, prefix.rfind('/') + 1) : "");
+        if (auto read = read_folder(top, prefix, after, out); !read) return fail(read.error());
         std::sort(out.begin(), out.end(),
                   [](const stored_object& a, const stored_object& b) { return a.name < b.name; });
         return out;

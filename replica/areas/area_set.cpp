@@ -85,6 +85,19 @@ bool area_set::holds(const std::string& name) const {
     return name.empty() || !partial_ || held_.contains(name);
 }
 
+std::vector<std::string> area_set::names() const {
+    std::vector<std::string> out;
+    for (const auto& [name, area] : held_) out.push_back(name);
+    return out;
+}
+
+std::optional<std::uint64_t> area_set::hash_while_closed(const std::string& name) {
+    const held_area* area = find(name);
+    if (area == nullptr) return 0;
+    if (area->open || area->stopped || !area->summary.closed) return std::nullopt;
+    return area->summary.hash;
+}
+
 std::shared_ptr<replica> area_set::find_open(std::string_view name) {
     std::lock_guard hold(mutex_);
     held_area* area = find(name);
@@ -570,7 +583,7 @@ void area_set::before_close(driver& engine) {
         return summary_of(c, area->open->confirmed, archive_);
     });
     summary.doubted = area->summary.doubted;
-    summary.closed = true;
+    summary.closed = !engine.ties().opens_at_start;
     std::lock_guard hold(mutex_);
     area->open->closing = true;
     area->summary = std::move(summary);

@@ -77,6 +77,13 @@ public:
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
 
+    // ---- for archives and backups, on the loop
+
+    [[nodiscard]] std::vector<std::string> names() const;
+    // As in area_summary; nothing if the area is open or stopped.
+    [[nodiscard]] std::optional<std::uint64_t> hash_while_closed(const std::string& name);
+    [[nodiscard]] bool has_unarchived() const { return !unarchived_.empty(); }
+
     // ---- for drivers
 
     void stepped(driver& engine, const core_glance& now);

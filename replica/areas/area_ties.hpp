@@ -23,6 +23,8 @@ struct area_ties {
     std::atomic<bool> awaits{false};    // reads of what is missing answer not_here_yet
     std::atomic<bool> releasing{false}; // local writes are refused
     std::optional<error> why_closed; // set before the driver closes, if `closed` would not say why
+    // Work is under way that goes on when the area is opened again, so the next start opens it. For the loop.
+    bool opens_at_start = false;
 };
 
 // What the area_set is told of a core after each step.

@@ -36,12 +36,16 @@ std::optional<error> why_stopped(const core& decisions) {
                  "replica id " + to_string(decisions.data.ids.forked()) + " has two histories"};
 }
 
+std::uint64_t area_hash(const version_vector& seen, const state_digest& digest) {
+    return seen.empty() ? 0 : (hash_of_vector(seen) ^ digest.words[0]) | 2U;
+}
+
 area_summary summary_of(core& decisions, const version_vector& confirmed, std::uint64_t archive) {
     const keyspace& state = decisions.state();
     version_vector seen = decisions.data.history.seen();
     area_summary out;
     out.awaits_state = decisions.data.first_state.awaits();
-    if (!seen.empty()) out.hash = (hash_of_vector(seen) ^ state.digest().words[0]) | 2U;
+    out.hash = area_hash(seen, state.digest());
     out.objects = users_objects(state);
     out.state_bytes = decisions.data.history.state_bytes();
     version_vector elsewhere = decisions.links.holders.elsewhere();

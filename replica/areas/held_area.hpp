@@ -10,6 +10,7 @@ namespace weft {
 
 class core;
 class replica;
+struct state_digest;
 
 // One area that a member holds. While the area is closed, this is all that it takes of the memory.
 //
@@ -42,6 +43,9 @@ struct held_area {
 
 // Why changes of that core's area cannot be applied, here or at a peer; nothing if they can.
 [[nodiscard]] std::optional<error> why_stopped(const core& decisions);
+
+// area_summary::hash of an area with that state; 0 if it never had a change.
+[[nodiscard]] std::uint64_t area_hash(const version_vector& seen, const state_digest& digest);
 
 // The summary of an open area as it is now. `archive` is the hash that `archived_at` gets.
 [[nodiscard]] area_summary summary_of(core& decisions, const version_vector& confirmed,

@@ -18,6 +18,7 @@ sim_world = static_library('sim_world', sim_sources, dependencies: weft, include
 sim_tests = files(
   'addresses_test.cpp',
   'archive_test.cpp',
+  'area_archive_test.cpp',
   'changes_test.cpp',
   'clock_test.cpp',
   'closing_test.cpp',

@@ -1,0 +1,378 @@
+#include "recovery/archive/area_archiver.hpp"
+
+#include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/known_archives.hpp"
+#include "recovery/archive/member_areas.hpp"
+#include "recovery/archive/run_shipper.hpp"
+#include "recovery/disk/envelope.hpp"
+#include "recovery/disk/numbered_file.hpp"
+#include "replica/state/vector_codec.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t archive_lanes = 4;
+constexpr std::int64_t durable_look_ms = 10;
+constexpr int durable_looks_max = 100; // then the area waits for the next round
+
+constexpr std::string_view archived_file = "archived.weft";
+constexpr std::string_view archived_magic = "weft-ad\n";
+
+// What a repository has of an area, as the area's directory notes it. Without the note the repository is
+// asked.
+struct archived_note {
+    std::uint64_t repository_id = 0;
+    version_vector upto; // its runs are there, and a mark
+    log_index at{};      // of that mark
+    std::uint64_t wall_ms = 0;
+};
+
+archived_note read_archived_note(disk& files, const std::string& url) {
+    auto content = read_file(files, archived_file);
+    if (!content) return {};
+    auto opened = unwrap(archived_magic, *content);
+    if (!opened || opened->version != 1) return {};
+    byte_reader in(opened->body);
+    bool same_place = in.text(opened->body.size()) == url;
+    archived_note out{in.u64(), decode_vector(in), log_index{in.varint()}, in.u64()};
+    return same_place && in.good() ? out : archived_note{};
+}
+
+void write_archived_note(disk& files, const std::string& url, const archived_note& what) {
+    byte_writer out;
+    out.text(url);
+    out.u64(what.repository_id);
+    encode_vector(out, what.upto);
+    out.varint(static_cast<std::uint64_t>(what.at));
+    out.u64(what.wall_ms);
+    (void)files.remove(archived_file);
+    if (auto made = files.create(archived_file))
+        (void)(*made)->append(wrap(archived_magic, 1, out.view()));
+}
+
+// Such an error stays until an operator acts, and says nothing about other areas.
+bool is_lasting(errc code) {
+    return code == errc::wrong_cluster || code == errc::log_damaged || code == errc::incompatible ||
+           code == errc::invalid_argument;
+}
+
+} // namespace
+
+// Copies one open area to its repository when a round asks for that.
+class area_archiver : public std::enable_shared_from_this<area_archiver> {
+public:
+    area_archiver(const std::shared_ptr<driver>& from, std::size_t lane)
+        : from_(from), run_(from->run()), area_(from->area()), lane_(lane),
+          url_(from->options().archive.url), has_(read_archived_note(from->files(), url_)) {}
+    ~area_archiver() {
+        if (done_) run_.post([done = std::move(done_)] { done(false); });
+    }
+    area_archiver(const area_archiver&) = delete;
+    area_archiver& operator=(const area_archiver&) = delete;
+
+    [[nodiscard]] const std::string& area() const { return area_; }
+    [[nodiscard]] std::size_t lane() const { return lane_; }
+
+    // 0: the repository is not known yet.
+    void use(std::uint64_t repository_id) {
+        if (repository_id != 0 && has_.repository_id != repository_id) {
+            has_ = {repository_id, {}};
+            opened_ = false;
+        }
+        tell();
+    }
+    void copy_again(const missing_runs& which) { asked_.push_back(which); }
+
+    [[nodiscard]] bool waiting() {
+        auto engine = from_.lock();
+        if (!engine || engine->closed()) return false;
+        return !asked_.empty() || engine->with_core([this](core& c) {
+            return !c.data.history.own().is_sealed() || !has_.upto.covers(c.applied());
+        });
+    }
+
+    // The area finishes. It calls `over` when the archive has all of it.
+    void before_close(std::function<void()> over) {
+        over_ = std::move(over);
+        if (!waiting()) end_wait();
+    }
+    void end_wait() {
+        if (over_) std::exchange(over_, {})();
+    }
+
+    // Notes what this round is to copy. All areas do so at once, and share one sync.
+    void mark() {
+        goal_.reset();
+        from_.lock()->mark([weak = weak_from_this()](const time_mark& now) {
+            if (auto self = weak.lock()) self->goal_ = now;
+        });
+    }
+
+    // `done` gets false if the area has not been copied, and nothing has failed. It is called once, also if
+    // the area closes.
+    void copy(const backup_means& means, std::function<void(const result<bool>&)> done) {
+        done_ = std::move(done);
+        auto engine = from_.lock();
+        if (!engine || engine->closed()) return finish(false);
+        looks_ = 0;
+        backed_up_ = false;
+        if (!into_) {
+            means_ = means;
+            into_ = std::make_shared<repository>(means.store, area_);
+            runs_ = std::make_shared<run_shipper>(engine, *means_.work, into_, 0);
+            runs_->look_before_copying();
+        }
+        if (opened_) return ship();
+        beside([who = user_of(*engine, into_->whole_place())](
+                   repository& into) { return into.open(who); },
+               [this] {
+                   opened_ = true;
+                   runs_->look_anew();
+                   ship();
+               });
+    }
+
+private:
+    void ship() {
+        if (!asked_.empty()) runs_->copy_again(asked_);
+        runs_->ship([this](const result<void>& shipped) {
+            if (!shipped) return finish(fail(shipped.error()));
+            asked_.clear();
+            if (!runs_->lacking().empty()) return close_gap();
+            if (goal_ && runs_->covered().covers(goal_->vector())) return send_marks();
+            wait_for_disk();
+        });
+    }
+
+    void wait_for_disk() {
+        if (++looks_ > durable_looks_max) return finish(false);
+        if (!timer_) {
+            timer_ = run_.make_timer([weak = weak_from_this()] {
+                if (auto self = weak.lock()) self->ship();
+            });
+        }
+        timer_->set(from_.lock()->now().after_ms(durable_look_ms));
+    }
+
+    // The area came here as a state, or its log was cut. Members do not take turns as for the common area: if
+    // two of them close the same gap, that costs one small backup.
+    void close_gap() {
+        runs_->look_anew();
+        if (std::exchange(backed_up_, true)) return finish(false);
+        begin_area_backup(from_.lock(), means_, {.kind = backup_kind::full},
+                          [weak = weak_from_this()](const result<made_backup>& made) {
+                              auto self = weak.lock();
+                              if (!self) return;
+                              if (made) return self->ship();
+                              if (made.error().code == errc::locked) return self->finish(false);
+                              self->finish(fail(made.error()));
+                          });
+    }
+
+    // Each state is marked once, with the first time at which the area had it.
+    void send_marks() {
+        auto engine = from_.lock();
+        auto kept = engine->marks().read(std::min(has_.at, goal_->at), SIZE_MAX);
+        if (!kept) return finish(fail(kept.error()));
+        kept->push_back(*goal_); // also if it could not be written
+        auto batch = std::make_shared<mark_batch>();
+        batch->member = engine->options().name;
+        version_vector goal = goal_->vector();
+        version_vector marked = has_.upto;
+        for (time_mark& one : *kept) {
+            version_vector then = one.vector();
+            if (marked.covers(then) || !goal.covers(then) || one.wall_ms > goal_->wall_ms) continue;
+            marked = std::move(then);
+            batch->marks.push_back(std::move(one));
+        }
+        if (batch->marks.empty()) return finish(true);
+        beside([batch](repository& into) { return into.put_marks(*batch); },
+               [this] {
+                   has_ = {has_.repository_id, goal_->vector(), goal_->at, goal_->wall_ms};
+                   write_archived_note(from_.lock()->files(), url_, has_);
+                   finish(true);
+               });
+    }
+
+    void beside(std::function<result<void>(repository&)> job, std::function<void()> then) {
+        auto outcome = std::make_shared<result<void>>();
+        means_.work->run([into = into_, job = std::move(job), outcome] { *outcome = job(*into); },
+                         [weak = weak_from_this(), outcome, then = std::move(then)] {
+                             auto self = weak.lock();
+                             if (!self || self->from_.expired()) return;
+                             if (!*outcome) return self->finish(fail(outcome->error()));
+                             then();
+                         });
+    }
+
+    void finish(const result<bool>& copied) {
+        auto engine = from_.lock();
+        error_ = copied ? "" : to_string(copied.error());
+        if (copied) {
+            failing_since_ms_ = 0;
+        } else {
+            opened_ = false;
+            if (failing_since_ms_ == 0 && engine) failing_since_ms_ = engine->wall_ms();
+        }
+        tell();
+        if (over_ && !waiting()) end_wait();
+        if (done_) std::exchange(done_, {})(copied ? copied : fail(in_area(area_, copied.error())));
+    }
+
+    // The area stays open, and keeps its log, until this covers what it has applied.
+    void tell() {
+        auto engine = from_.lock();
+        if (!engine || engine->closed()) return;
+        archived_part now{has_.upto, {url_, has_.wall_ms, {}, error_, failing_since_ms_}};
+        engine->with_core([&](core& c) { c.data.marks.is_archived(std::move(now)); });
+    }
+
+    std::weak_ptr<driver> from_;
+    loop& run_;
+    std::string area_;
+    std::size_t lane_;
+    std::string url_;
+    archived_note has_;
+    std::string error_;
+    std::uint64_t failing_since_ms_ = 0;
+    std::vector<missing_runs> asked_; // by a repair
+    std::function<void()> over_;
+
+    // From the first change on.
+    backup_means means_;
+    std::shared_ptr<repository> into_;
+    std::shared_ptr<run_shipper> runs_;
+    bool opened_ = false; // the repository
+
+    // Of one round.
+    std::optional<time_mark> goal_;
+    std::function<void(const result<bool>&)> done_;
+    std::unique_ptr<timer> timer_;
+    int looks_ = 0;
+    bool backed_up_ = false;
+};
+
+void area_rounds::add(const std::shared_ptr<driver>& area) {
+    if (areas_.size() >= tidy_at_) {
+        std::erase_if(areas_, [](const auto& one) { return one.expired(); });
+        tidy_at_ = 2 * areas_.size() + 1;
+    }
+    auto work = std::make_shared<area_archiver>(area, added_++ % archive_lanes);
+    work->use(repository_id_);
+    areas_.push_back(work);
+    area->before_close(
+        [rounds = weak_from_this(), weak = std::weak_ptr(work)](std::function<void()> over) {
+            auto self = rounds.lock();
+            auto one = weak.lock();
+            if (!self || !one || self->ended_) return over();
+            one->before_close(std::move(over));
+        });
+    area->keep(std::move(work));
+}
+
+void area_rounds::use(std::uint64_t repository_id) {
+    if (std::exchange(repository_id_, repository_id) == repository_id) return;
+    for (const auto& weak : areas_) {
+        if (auto one = weak.lock()) one->use(repository_id);
+    }
+}
+
+bool area_rounds::waiting() {
+    return !asked_.empty() || std::any_of(areas_.begin(), areas_.end(), [](const auto& weak) {
+        auto one = weak.lock();
+        return one && one->waiting();
+    });
+}
+
+void area_rounds::copy_again(const std::vector<missing_runs>& which) {
+    asked_.insert(asked_.end(), which.begin(), which.end());
+}
+
+result<void> area_rounds::make_lanes(driver& member) {
+    const archive_options& options = member.options().archive;
+    while (lanes_.size() < archive_lanes) {
+        auto store = member.archive().open(options.url, options.store);
+        if (!store) return fail(store.error());
+        std::shared_ptr<worker> work = member.archive().make_worker(member.run());
+        lanes_.push_back({{std::move(*store), work, work}, {}});
+    }
+    return {};
+}
+
+void area_rounds::open_asked(driver& member) {
+    if (asked_.empty()) return;
+    std::vector<std::string> held = held_areas(member);
+    for (const missing_runs& gap : std::exchange(asked_, {})) {
+        if (!std::binary_search(held.begin(), held.end(), gap.area)) continue;
+        auto area = open_held_area(member, gap.area);
+        if (!area) continue;
+        opened_.push_back(std::move(*area));
+        for (const auto& weak : areas_) {
+            if (auto one = weak.lock(); one && one->area() == gap.area) one->copy_again(gap);
+        }
+    }
+}
+
+void area_rounds::run(driver& member, std::function<void(const outcome&)> done) {
+    open_asked(member);
+    outcome_ = {.complete = !has_areas_to_open(member), .failed = {}};
+    std::vector<std::shared_ptr<area_archiver>> changed;
+    for (const auto& weak : areas_) {
+        if (auto one = weak.lock(); one && one->waiting()) changed.push_back(std::move(one));
+    }
+    if (changed.empty()) return done(outcome_);
+    if (auto made = make_lanes(member); !made) return done({false, made.error()});
+    for (const auto& one : changed) {
+        one->mark();
+        lanes_[one->lane()].waiting.push_back(one);
+    }
+    done_ = std::move(done);
+    busy_ = lanes_.size();
+    for (std::size_t i = 0; i < archive_lanes; ++i) go_on(i);
+}
+
+void area_rounds::go_on(std::size_t in_lane) {
+    if (lanes_.empty()) return;
+    lane& here = lanes_[in_lane];
+    while (!here.waiting.empty()) {
+        auto next = here.waiting.front().lock();
+        here.waiting.pop_front();
+        if (!next) continue;
+        return next->copy(here.means, [weak = weak_from_this(), in_lane](const result<bool>& how) {
+            if (auto self = weak.lock()) self->ended(in_lane, how);
+        });
+    }
+    if (--busy_ > 0) return;
+    opened_.clear();
+    std::exchange(done_, {})(outcome_);
+}
+
+void area_rounds::ended(std::size_t in_lane, const result<bool>& copied) {
+    if (lanes_.empty()) return;
+    if (!copied && !outcome_.failed) outcome_.failed = copied.error();
+    bool store_fails = !copied && !is_lasting(copied.error().code);
+    if (store_fails || (copied && !*copied)) outcome_.complete = false;
+    if (store_fails) {
+        lanes_[in_lane].waiting.clear();
+        // The next round begins with other areas, in case the error is this area's alone.
+        std::rotate(areas_.begin(), areas_.begin() + std::ssize(areas_) / 2, areas_.end());
+    }
+    go_on(in_lane);
+}
+
+void area_rounds::end_waits() {
+    ended_ = true;
+    for (const auto& weak : areas_) {
+        if (auto one = weak.lock()) one->end_wait();
+    }
+}
+
+void area_rounds::stop() {
+    lanes_.clear();
+    opened_.clear();
+    done_ = nullptr;
+}
+
+} // namespace weft

@@ -1,0 +1,67 @@
+#pragma once
+#include "recovery/archive/backup.hpp"
+#include "recovery/archive/repair_archive.hpp"
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace weft {
+
+class area_archiver;
+
+// Copies the open areas of a member to its archive, in the rounds of the common area's archiver. An area has
+// no timer, thread or connection of its own, and one that has not changed is not asked about in the store.
+// Loop thread only.
+class area_rounds : public std::enable_shared_from_this<area_rounds> {
+public:
+    // From now on the area takes part in the rounds, as long as it is open.
+    void add(const std::shared_ptr<driver>& area);
+
+    // The repository that the common area uses. What areas copied to another one does not count.
+    void use(std::uint64_t repository_id);
+    // Whether some open area has changes that the archive lacks.
+    [[nodiscard]] bool waiting();
+    // The next round copies these runs again; it opens their areas.
+    void copy_again(const std::vector<missing_runs>& which);
+
+    struct outcome {
+        // The archive has everything that the areas had when the round began, but for areas that cannot be
+        // archived until an operator acts.
+        bool complete = true;
+        std::optional<error> failed; // the first error
+    };
+    // One at a time. `done` is called once, unless the member closes before.
+    void run(driver& member, std::function<void(const outcome&)> done);
+    // The member finishes, and no more round comes. Areas that wait for one may close.
+    void end_waits();
+    // Ends the threads. The member closes.
+    void stop();
+
+private:
+    // Areas are copied one after the other in each lane, so that a slow store costs less time.
+    struct lane {
+        backup_means means;
+        std::deque<std::weak_ptr<area_archiver>> waiting;
+    };
+
+    [[nodiscard]] result<void> make_lanes(driver& member);
+    void open_asked(driver& member);
+    void go_on(std::size_t in_lane);
+    void ended(std::size_t in_lane, const result<bool>& copied);
+
+    std::vector<std::weak_ptr<area_archiver>> areas_;
+    std::size_t added_ = 0;
+    std::size_t tidy_at_ = 0; // closed areas are taken out of `areas_` when it has so many
+    std::uint64_t repository_id_ = 0;
+    bool ended_ = false;
+    std::vector<lane> lanes_;
+    std::vector<missing_runs> asked_;
+    std::vector<std::shared_ptr<replica>> opened_; // for this round
+    std::size_t busy_ = 0;                         // lanes
+    outcome outcome_;
+    std::function<void(const outcome&)> done_;
+};
+
+} // namespace weft

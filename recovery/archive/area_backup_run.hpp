@@ -1,0 +1,54 @@
+#pragma once
+#include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/backup.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Backs up all areas of a member, one after the other, as a part of a backup of everything. Each area is open
+// only for its turn. Loop thread only.
+class area_backup_run : public std::enable_shared_from_this<area_backup_run> {
+public:
+    struct listener {
+        // Before each area, and after the last one. The status has the sums of all areas so far.
+        std::function<void(const backup_status& sums)> progress;
+        // Once, unless the run or the member goes before. An area whose files are damaged is in the list as
+        // left out.
+        std::function<void(result<area_backups>)> done;
+    };
+
+    // `earlier` are the areas of the backup that this one builds on. An area that has not changed since then
+    // gets no new backup.
+    area_backup_run(const std::shared_ptr<driver>& member, backup_means means,
+                    backup_options options, area_backups earlier, listener whom);
+    void begin();
+
+private:
+    void next();
+    void back_up_one(driver& member);
+    void take(const result<made_backup>& made);
+    void leave_out(const error& why);
+    [[nodiscard]] bool reuse(std::uint64_t hash);
+    void area_done();
+
+    std::weak_ptr<driver> member_;
+    backup_means means_;
+    backup_options options_;
+    area_backups earlier_;
+    listener whom_;
+    std::vector<std::string> areas_;
+    std::size_t at_ = 0;
+    std::shared_ptr<replica> open_; // the area whose turn it is
+    std::unique_ptr<timer> timer_;
+    area_backups made_;
+    backup_status sums_;
+};
+
+// log_damaged names the areas that the backup `name` was made without.
+[[nodiscard]] result<void> check_none_left_out(const std::string& name, const area_backups& all);
+
+} // namespace weft

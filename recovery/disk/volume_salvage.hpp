@@ -1,0 +1,26 @@
+#pragma once
+#include "base/env.hpp"
+#include "clock/version_vector.hpp"
+
+#include <map>
+#include <memory>
+#include <string>
+
+// Reads a volume without changing it, for repairs and for a member that comes back after its removal.
+namespace weft {
+
+// Whether open_volume would open the volume, with its errors.
+[[nodiscard]] result<void> check_volume(env& doors, const std::string& cluster);
+
+using salvaged_files = std::map<std::string, bytes>;           // by name
+using salvaged_volume = std::map<std::string, salvaged_files>; // by directory
+
+// What the intact records of a volume hold, in memory. Damaged records and missing segments are passed over.
+// So a file may have zeros where they wrote, may be too short, or may be there though it was removed: its
+// own checksums must judge it.
+[[nodiscard]] result<salvaged_volume> salvage_volume(disk& files, const std::string& cluster);
+
+// These files as a directory that can only be read. They outlive it.
+[[nodiscard]] std::unique_ptr<disk> open_salvaged(const salvaged_files& files, std::string place);
+
+} // namespace weft

@@ -1,0 +1,125 @@
+#include "recovery/repair_areas.hpp"
+
+#include "recovery/disk/envelope.hpp"
+#include "recovery/disk/snapshot.hpp"
+#include "recovery/disk/volume.hpp"
+#include "recovery/disk/volume_salvage.hpp"
+#include "recovery/replay.hpp"
+#include "replica/area_status.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// Without this file a start opens the area, and so does not rely on what it was before the repair.
+constexpr std::string_view area_summary_file = "area.weft";
+
+result<void> repair_area(env doors, disk& files, const std::string& area, replica_options options,
+                         bool dry_run, repair_report& report) {
+    if (area.empty()) return {}; // that directory is the member's own
+    options.cluster = cluster_of_area(options.cluster, area);
+    options.area = area;
+    auto done = repair_history({doors.time, doors.random, files, doors.run, doors.events}, options,
+                               dry_run);
+    if (!done) return fail(done.error().code, "area '" + area + "': " + done.error().detail);
+    bool changed = done->needed || !done->regained.empty();
+    if (changed && !dry_run) (void)files.remove(area_summary_file);
+    report.needed = report.needed || done->needed;
+    for (std::string& line : describe(*done))
+        report.of_areas.push_back("area '" + area + "': " + line);
+    return {};
+}
+
+result<void> put_volume_aside(disk& files, repair_report& report) {
+    auto names = files.list();
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names) {
+        if (!is_volume_file(name)) continue;
+        auto aside = put_aside(files, name);
+        if (!aside) return fail(aside.error());
+        report.aside.push_back(*aside);
+    }
+    return {};
+}
+
+result<void> write_salvaged(disk& into, const salvaged_files& files) {
+    for (const auto& [name, content] : files) {
+        if (name == area_summary_file) continue;
+        auto made = into.create(name);
+        if (!made) return fail(made.error());
+        if (auto written = (*made)->append(content); !written) return written;
+    }
+    return {};
+}
+
+result<void> look_at_areas(env doors, const replica_options& options, repair_report& report) {
+    auto all = salvage_volume(doors.files, options.cluster);
+    if (!all) return fail(all.error());
+    for (const auto& [area, files] : *all) {
+        auto read = open_salvaged(files, doors.files.place() + " (area " + area + ")");
+        if (auto seen = repair_area(doors, *read, area, options, true, report); !seen) return seen;
+    }
+    return {};
+}
+
+result<void> renew_volume(env doors, const replica_options& options, repair_report& report) {
+    auto all = salvage_volume(doors.files, options.cluster);
+    if (!all) return fail(all.error());
+    if (auto aside = put_volume_aside(doors.files, report); !aside) return aside;
+    auto volume = open_volume(doors, {.cluster = options.cluster, .copied = true});
+    if (!volume) return fail(volume.error());
+    for (auto& [area, files] : *all) {
+        auto into = (*volume)->directory(area);
+        result<void> done = write_salvaged(*into, std::exchange(files, {}));
+        if (done) done = repair_area(doors, *into, area, options, false, report);
+        if (done) done = (*volume)->sync_now();
+        if (!done) return done;
+    }
+    return (*volume)->close();
+}
+
+// What the common area holds, for the records that depend on it.
+result<version_vector> held_by_common(env doors, const replica_options& options) {
+    auto kept = list_snapshots(doors.files);
+    if (!kept) return fail(kept.error());
+    auto there =
+        replay_directory(doors, *kept, options, load_identity(doors.files).value_or(std::nullopt));
+    if (!there) return fail(there.error());
+    return there->start.state->applied();
+}
+
+result<void> repair_in_volume(env doors, const replica_options& options, repair_report& report) {
+    auto common = held_by_common(doors, options);
+    if (!common) return fail(common.error());
+    auto volume = open_volume(doors, {.cluster = options.cluster, .common = std::move(*common)});
+    if (!volume) return fail(volume.error());
+    for (const std::string& area : (*volume)->names()) {
+        result<void> done =
+            repair_area(doors, *(*volume)->directory(area), area, options, false, report);
+        if (done) done = (*volume)->sync_now();
+        if (!done) return done;
+    }
+    return (*volume)->close();
+}
+
+} // namespace
+
+result<void> repair_areas(env doors, const replica_options& options, bool dry_run,
+                          repair_report& report) {
+    auto names = doors.files.list();
+    if (!names) return fail(names.error());
+    if (std::none_of(names->begin(), names->end(), is_volume_file)) return {};
+    auto whole = check_volume(doors, options.cluster);
+    if (!whole && whole.error().code != errc::log_damaged) return whole;
+    if (!whole) {
+        const std::string& why = whole.error().detail;
+        report.needed = true;
+        report.end_known = false;
+        report.found.push_back(why.substr(0, why.find(damage_remedy)));
+    }
+    if (dry_run) return look_at_areas(doors, options, report);
+    return whole ? repair_in_volume(doors, options, report) : renew_volume(doors, options, report);
+}
+
+} // namespace weft

@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Archives, backups, restores and repairs of areas by the program's commands: real processes.
+
+usage: tests/node/area_archive_test.py PATH_TO_WEFT [unittest arguments]"""
+import json
+
+import s3_service
+from program import DATA, DONE, USAGE, Case, Node, eventually, main, run
+
+
+class Areas(Case):
+    def weft(self, *words, status=DONE):
+        outcome = run(*words)
+        self.assertEqual(outcome.returncode, status, outcome.err + outcome.out)
+        return outcome.out + outcome.err
+
+    def told(self, *words):
+        outcome = run(*words, "--json")
+        self.assertEqual(outcome.returncode, DONE, outcome.err + outcome.out)
+        return json.loads(outcome.out)
+
+    def restored(self, url, name, *options):
+        told = self.told("restore", url, "--dir", self.place / name, "--name", name, *options)
+        return Node(self, name), told
+
+    def test_a_backup_has_all_areas_or_one(self):
+        url = self.place / "backups"
+        hub = Node(self, "hub")
+        for area in ("site:1", "Site:1"):
+            hub.do("set", "door", area, "--area", area)
+        self.assertIn("with 2 areas", hub.do("backup", url, "--name", "all"))
+        hub.do("set", "door", "later", "--area", "site:1")
+        hub.do("backup", url, "--area", "site:1", "--name", "one")
+        self.assertEqual(self.told("backups", "list", url)["areas"], ["Site:1", "site:1"])
+        self.assertIn("one", self.weft("backups", "list", url, "--area", "site:1"))
+        self.assertIn("2 of 2 areas: good", self.weft("backups", "verify", url))
+
+        copy, told = self.restored(url, "all", "--at", "all")
+        self.assertEqual((told["areas"], told["objects"]), (2, 2))
+        self.assertEqual(copy.value("door", "--area", "site:1"), "site:1")
+        copy, told = self.restored(url, "one", "--at", "one", "--area", "site:1")
+        self.assertEqual(told["areas"], 1)
+        self.assertEqual(copy.value("door", "--area", "site:1"), "later")
+        self.assertIn("has no area 'site:2'", run("restore", url, "--dir", self.place / "no", "--area", "site:2").err)
+
+        hub.do("revert", "door", "--to", "all", "--archive", url, "--area", "site:1", "--yes")
+        self.assertEqual(hub.value("door", "--area", "site:1"), "site:1")
+
+        for part in (url / "areas/%53ite%3a1/states").iterdir():
+            part.write_bytes(part.read_bytes()[:-1])
+        self.assertIn("area Site:1", self.weft("backups", "verify", url, status=DATA))
+        self.assertIn("--without-area", self.weft("restore", url, "--dir", self.place / "rest", status=DATA))
+        self.assertEqual(self.restored(url, "rest", "--without-area", "Site:1")[1]["areas"], 1)
+
+    def test_an_office_archives_its_gateway_in_an_encrypted_bucket(self):
+        key = self.place / "key"
+        key.touch(0o600)
+        key.write_text("5a" * 32)
+        service = s3_service.Service()
+        self.addCleanup(service.stop)
+        keys = self.place / "keys"
+        keys.write_text("[default]\naws_access_key_id = id\naws_secret_access_key = secret\n")
+        store = ["--key-file", key, "--s3-endpoint", service.url, "--s3-credentials", keys]
+        url = "s3://bucket/shop"
+        hub = Node(self, "hub", "--archive", url, "--archive-interval", "0.2", *store)
+        gateway = Node(self, "gw", "--join", hub.url, "--hold", "site:1")
+        gateway.do("set", "door", "open", "--area", "site:1")
+        self.refused(gateway.weft("backup", self.place / "no"), USAGE, "partial member")
+        eventually("the office has it", lambda: "open" in hub.weft("get", "door", "--area", "site:1").out)
+        hub.do("set", "last", "word", "--area", "office")
+        self.assertEqual(hub.stop(), DONE)  # which waits for the archive
+        self.assertIn("2 of 2 areas: good", self.weft("backups", "verify", url, *store))
+        copy, _ = self.restored(url, "copy", *store)
+        self.assertEqual(copy.value("door", "--area", "site:1"), "open")
+        self.assertEqual(copy.value("last", "--area", "office"), "word")
+
+    def test_a_damaged_volume_is_repaired(self):
+        hub = Node(self, "hub")
+        for area in ("a", "b"):
+            hub.do("set", "k", "value of " + area, "--area", area)
+        hub.stop()
+        segment = next(hub.dir.glob("areas-*.weft"))
+        segment.write_bytes(segment.read_bytes().replace(b"value of a", b"VALUE of a"))
+        self.assertIn("weft repair", self.weft("serve", "--dir", hub.dir, "--name", "hub", status=DATA))
+        self.weft("repair", "--dir", hub.dir, "--dry-run", status=DATA)
+        self.assertIn("put aside: areas-", self.weft("repair", "--dir", hub.dir))
+        self.assertEqual(hub.start().value("k", "--area", "b"), "value of b")
+
+
+if __name__ == "__main__":
+    main()

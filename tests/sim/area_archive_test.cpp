@@ -1,0 +1,458 @@
+#include "clock/time_text.hpp"
+#include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/backup.hpp"
+#include "recovery/archive/expiry.hpp"
+#include "recovery/archive/repair_archive.hpp"
+#include "recovery/archive/restore.hpp"
+#include "recovery/archive/revert.hpp"
+#include "recovery/archive/verify_archive.hpp"
+#include "recovery/disk/volume.hpp"
+#include "replica/driver.hpp"
+#include "simulator/store.hpp"
+#include "tests/sim/member_story.hpp"
+
+#include <boost/test/data/monomorphic.hpp>
+#include <boost/test/data/test_case.hpp>
+
+// Archives, backups, restores, reverts and repairs of members that have areas.
+using namespace weft;
+using namespace weft::sim;
+
+namespace {
+
+template <class T>
+T must_be(result<T> outcome) {
+    BOOST_REQUIRE_MESSAGE(outcome.has_value(), (outcome ? "" : to_string(outcome.error())));
+    if constexpr (!std::is_void_v<T>) return std::move(*outcome);
+}
+
+// An office that archives, and its gateways.
+struct archiving_office : member_story {
+    store_contents store;
+    host& hub;
+
+    explicit archiving_office(std::uint64_t seed = seeds::unit)
+        : store(timeline(), seed), hub(add("hub", {})) {
+        hub.set_archive(store.doors());
+        hub.options().archive = {.url = "sim", .interval_ms = 200};
+        start(hub);
+        run_ms(1'000);
+    }
+
+    host& gateway(const std::string& name, const std::string& area) {
+        host& fresh = add(name, {});
+        fresh.set_archive(store.doors());
+        fresh.options().join = {"sim:hub"};
+        fresh.options().hold = {area};
+        start(fresh);
+        run_ms(15'000);
+        return fresh;
+    }
+
+    static void add_in(host& where, std::string_view area, std::int64_t by = 1) {
+        must_be(where->area(area).counter("n").increment(by));
+    }
+    static std::int64_t count_in(host& where, std::string_view area) {
+        return where->area(area).counter("n").read().value_or(-1);
+    }
+
+    // A time that lies well between what was written before and what is written after.
+    std::string now() {
+        run_ms(2'500);
+        std::string out = time_text(hub->engine().wall_ms());
+        run_ms(2'500);
+        return out;
+    }
+
+    template <class Outcome, class Start>
+    result<Outcome> answer(Start begin) {
+        std::optional<result<Outcome>> out;
+        begin([&](result<Outcome> how) { out = std::move(how); });
+        wait_until([&] { return out.has_value(); }, 600'000);
+        return *out;
+    }
+    result<backup_status> backup(host& at, const backup_options& how, std::string_view area = "") {
+        auto of = must_be(at->open_area(area));
+        return answer<backup_status>([&](auto done) { back_up(*of, "sim", how, done); });
+    }
+    result<revert_report> revert_in(host& at, std::string_view area, const revert_request& what) {
+        return answer<revert_report>(
+            [&](auto done) { revert(*must_be(at->open_area(area)), what, done); });
+    }
+
+    // Calls `use` with the doors of a process that works on a directory in which nothing runs.
+    template <class Use>
+    auto with_doors(sim_directory& of, Use use) {
+        sim_time time(timeline(), 0, 0);
+        sim_loop run(timeline(), time);
+        sim_random chance(random().fork());
+        struct : event_sink {
+            void on(const log_event&) override {}
+        } nobody;
+        sim_disk files(of, run, time, [] { return 0; });
+        return use(env{time, chance, files, run, nobody});
+    }
+    result<restore_report> restore_to(sim_directory& into, const restore_options& how) {
+        return with_doors(into, [&](env doors) { return restore(*store.open(), doors, how); });
+    }
+    // A new cluster of one member on what was restored.
+    host& restored(restore_options how, restore_report* told = nullptr) {
+        how.as_cluster = how.name = "copy" + std::to_string(all().size());
+        host& copy = add(how.name, {});
+        restore_report report = must_be(restore_to(copy.directory(), how));
+        if (told != nullptr) *told = report;
+        copy.options().cluster = how.as_cluster;
+        start(copy);
+        run_ms(100);
+        return copy;
+    }
+
+    std::vector<verified_moment> problems() {
+        sim_time time(timeline(), 0, 0);
+        auto all = must_be(verify_archive(*store.open(), time, ""));
+        std::erase_if(all, [](const verified_moment& one) { return !one.problem; });
+        return all;
+    }
+    void expect_verified() {
+        for (const verified_moment& one : problems())
+            BOOST_ERROR(one.area << ' ' << one.name << ": " << one.problem->detail);
+        BOOST_TEST(must_be(find_missing_runs(*store.open())).empty());
+        checked_objects objects = must_be(check_objects(*store.open()));
+        BOOST_TEST((objects.damaged.empty() && objects.missing.empty()));
+    }
+    [[nodiscard]] std::vector<std::string> objects_at(std::string_view prefix) const {
+        std::vector<std::string> out;
+        for (const auto& [name, content] : store.objects) {
+            if (name.starts_with(prefix)) out.push_back(name);
+        }
+        return out;
+    }
+    static std::size_t open_areas(host& at) {
+        auto all = must_be(at->areas());
+        return static_cast<std::size_t>(std::ranges::count_if(all, &area_status::open));
+    }
+};
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(simulated_area_archive)
+
+BOOST_AUTO_TEST_CASE(each_area_comes_back_as_it_was_at_a_time) {
+    archiving_office s;
+    s.add_in(s.hub, "idle");
+    s.add_in(s.hub, "Süd/../1", 2);
+    std::string then = s.now();
+    s.add_in(s.hub, "Süd/../1", 3);
+    s.add_in(s.hub, "later");
+    s.run_ms(3'000);
+    s.expect_verified();
+
+    restore_report told;
+    host& old = s.restored({.when = {then}}, &told);
+    BOOST_TEST(told.areas == 2U);
+    BOOST_TEST(told.open.empty());
+    BOOST_TEST(told.unknown_areas.empty());
+    BOOST_TEST(s.count_in(old, "idle") == 1);
+    BOOST_TEST(s.count_in(old, "Süd/../1") == 2);
+    BOOST_TEST(s.count_in(old, "later") == 0);
+    s.add_in(old, "idle");
+    BOOST_TEST(s.count_in(old, "idle") == 2);
+
+    host& one = s.restored({.areas = {"Süd/../1"}});
+    BOOST_TEST(s.count_in(one, "Süd/../1") == 5);
+    BOOST_TEST(must_be(one->areas()).size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(an_idle_area_costs_the_archive_nothing) {
+    archiving_office s;
+    s.add_in(s.hub, "a");
+    s.run_ms(120'000);
+    BOOST_TEST(s.open_areas(s.hub) == 0U);
+    auto before = s.objects_at(areas_prefix);
+    BOOST_TEST(s.count_in(s.hub, "a") == 1);
+    BOOST_TEST(s.count_in(s.hub, "only-read") == 0);
+    s.run_ms(120'000);
+    must_be(s.hub.stop());
+    s.start(s.hub);
+    s.run_ms(1'000);
+    BOOST_TEST(s.open_areas(s.hub) == 0U);
+    BOOST_TEST(s.objects_at(areas_prefix) == before, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_that_begins_late_gets_closed_areas_too) {
+    archiving_office s;
+    must_be(s.hub.stop());
+    archive_options later = std::exchange(s.hub.options().archive, {});
+    s.start(s.hub);
+    for (int i = 0; i < 30; ++i) s.add_in(s.hub, "a" + std::to_string(i), i + 1);
+    s.run_ms(100);
+    must_be(s.hub.stop());
+    s.hub.options().archive = later;
+    s.start(s.hub);
+    s.run_ms(10'000);
+    host& copy = s.restored({});
+    for (int i = 0; i < 30; ++i) BOOST_TEST(s.count_in(copy, "a" + std::to_string(i)) == i + 1);
+}
+
+// Whatever time the archive calls complete has all that the office had confirmed by then.
+BOOST_DATA_TEST_CASE(a_complete_time_lacks_no_area, boost::unit_test::data::xrange(1U, 9U), seed) {
+    archiving_office s(seed);
+    random_generator random(seed);
+    s.store.failing = 0.05;
+    s.store.slow_ms = 50;
+    std::vector<std::pair<std::uint64_t, std::string>> written;
+    for (int turn = 0; turn < 120; ++turn) {
+        std::string area = "a" + std::to_string(random.below(6));
+        s.add_in(s.hub, area);
+        written.emplace_back(s.hub->engine().wall_ms(), area);
+        s.run_ms(random.between(50, 400));
+        s.store.unreachable = random.chance(s.store.unreachable ? 0.7 : 0.03);
+        if (!random.chance(0.03)) continue;
+        s.hub.kill(random.chance(0.5));
+        s.start(s.hub);
+    }
+    s.hub.kill(true);
+    s.run_ms(1'000);
+    s.store.failing = 0;
+    s.store.unreachable = false;
+    restore_report told;
+    host& copy = s.restored({}, &told);
+    BOOST_TEST(told.complete_ms > written.front().first);
+    std::map<std::string, std::int64_t> least;
+    for (const auto& [ms, area] : written) least[area] += ms < told.complete_ms ? 1 : 0;
+    for (const auto& [area, count] : least) BOOST_TEST(s.count_in(copy, area) >= count);
+}
+
+BOOST_AUTO_TEST_CASE(backups_have_all_areas_and_pass_over_unchanged_ones) {
+    archiving_office s;
+    s.add_in(s.hub, "busy");
+    s.add_in(s.hub, "idle");
+    BOOST_TEST(must_be(s.backup(s.hub, {.name = "first"})).areas == 2U);
+    s.run_ms(120'000);
+    s.add_in(s.hub, "busy");
+    s.add_in(s.hub, "new");
+    BOOST_TEST(
+        must_be(s.backup(s.hub, {.kind = backup_kind::incremental, .name = "second"})).areas == 3U);
+    BOOST_TEST(s.open_areas(s.hub) == 2U);
+    BOOST_TEST(s.objects_at("areas/idle/backups/").size() == 1U);
+    s.add_in(s.hub, "busy");
+    must_be(s.backup(s.hub, {.name = "alone"}, "busy"));
+    s.run_ms(3'000);
+    s.expect_verified();
+
+    host& first = s.restored({.when = {"first"}});
+    BOOST_TEST(s.count_in(first, "busy") == 1);
+    BOOST_TEST(s.count_in(first, "new") == 0);
+    host& second = s.restored({.when = {"second"}});
+    BOOST_TEST(s.count_in(second, "busy") == 2);
+    BOOST_TEST(s.count_in(second, "idle") == 1);
+    BOOST_TEST(s.count_in(s.restored({.when = {"alone"}, .areas = {"busy"}}), "busy") == 3);
+}
+
+BOOST_AUTO_TEST_CASE(expiry_keeps_the_areas_of_the_backups_that_stay) {
+    archiving_office s;
+    for (const char* name : {"one", "two", "three"}) {
+        s.add_in(s.hub, "a");
+        must_be(s.backup(s.hub, {.name = name}));
+        s.run_ms(3'000);
+    }
+    s.add_in(s.hub, "a");
+    must_be(s.backup(s.hub, {.name = "own"}, "a"));
+    s.run_ms(3'000);
+    std::uint64_t now_ms = s.hub->engine().wall_ms();
+    s.hub.kill(false);
+    auto store = s.store.open();
+    std::string part = s.objects_at("areas/a/backups/").front();
+    BOOST_TEST(!delete_backup(*store, part.substr(part.rfind('/') + 1), now_ms, "a"));
+    BOOST_TEST(must_be(expire(*store, 0, 2, now_ms, false)).area_backups == 1U);
+    BOOST_TEST(must_be(expire(*store, 0, 2, now_ms + 2 * expiry_wait_ms, false)).deleted > 0U);
+    BOOST_TEST(s.objects_at(area_backups_prefix).size() == 2U);
+    s.expect_verified();
+    BOOST_TEST(s.count_in(s.restored({.when = {"two"}}), "a") == 2);
+    BOOST_TEST(must_be(delete_backup(*store, "two", now_ms)).area_backups == 1U);
+    s.expect_verified();
+    BOOST_TEST(s.count_in(s.restored({}), "a") == 4);
+}
+
+BOOST_AUTO_TEST_CASE(lost_runs_of_a_closed_area_are_brought_again) {
+    archiving_office s;
+    s.add_in(s.hub, "a");
+    s.add_in(s.hub, "b");
+    std::string then = s.now();
+    s.run_ms(120'000);
+    s.store.objects.erase(s.objects_at("areas/a/runs/").front());
+    sim_directory into(fresh_facts(90));
+    auto refused = s.restore_to(into, {.when = {then}});
+    BOOST_REQUIRE(!refused);
+    BOOST_TEST(refused.error().detail.starts_with("area 'a'"));
+    BOOST_TEST(must_be(s.restore_to(into, {.when = {then}, .without_areas = {"a"}})).areas == 1U);
+
+    auto missing = must_be(find_missing_runs(*s.store.open()));
+    BOOST_REQUIRE(missing.size() == 1U);
+    sim_random chance(s.random().fork());
+    must_be(request_runs(*s.store.open(), chance, missing));
+    s.run_ms(3'000);
+    s.expect_verified();
+}
+
+BOOST_AUTO_TEST_CASE(a_restore_names_a_change_of_which_it_has_one_part) {
+    archiving_office s;
+    s.add_in(s.hub, "from", 10);
+    s.add_in(s.hub, "to", 10);
+    s.run_ms(3'000);
+    auto before = s.objects_at("areas/to/");
+    must_be(s.hub->transact({"from", "to"}, [](transaction& t) {
+        (void)t.area("from").counter("n").decrement();
+        (void)t.area("to").counter("n").increment();
+    }));
+    s.run_ms(3'000);
+    restore_report told;
+    s.restored({}, &told);
+    BOOST_TEST(told.torn_changes.empty());
+    for (const std::string& name : s.objects_at("areas/to/")) {
+        if (!std::ranges::binary_search(before, name)) s.store.objects.erase(name);
+    }
+    s.restored({}, &told);
+    BOOST_TEST(told.torn_changes.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(gateways_refill_a_restored_office) {
+    archiving_office s;
+    host& gw = s.gateway("gw", "site");
+    s.add_in(gw, "site");
+    s.add_in(s.hub, "office");
+    s.run_ms(3'000);
+    BOOST_TEST(s.backup(gw, {}).error().detail.find("partial member") != std::string::npos);
+    s.store.unreachable = true;
+    s.add_in(gw, "site");
+    s.run_ms(3'000);
+    s.hub.kill(true);
+    s.add_in(gw, "site");
+    s.run_ms(1'000);
+    s.store.unreachable = false;
+    s.hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(91)));
+    must_be(s.restore_to(s.hub.directory(), {.replace = "hub"}));
+    s.start(s.hub);
+    s.run_ms(60'000);
+    BOOST_TEST(s.count_in(s.hub, "site") == 3);
+    BOOST_TEST(s.count_in(s.hub, "office") == 1);
+    s.expect_verified();
+    BOOST_TEST(s.count_in(s.restored({}), "site") == 3);
+
+    must_be(gw.stop());
+    gw.options().archive.url = "sim";
+    BOOST_TEST(gw.start().error().detail.find("partial member") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(a_revert_stays_in_its_area_and_asks_the_archive_for_what_came_before) {
+    archiving_office s;
+    s.add_in(s.hub, "site", 5);
+    s.add_in(s.hub, "other", 5);
+    std::string then = s.now();
+    s.add_in(s.hub, "site", 2);
+    s.add_in(s.hub, "other", 2);
+    host& gw = s.gateway("gw", "site");
+    BOOST_TEST(
+        (s.revert_in(gw, "site", {.all = true, .to = {then}}).error().code == errc::not_found));
+    must_be(s.revert_in(gw, "site", {.all = true, .to = {then}, .archive = "sim"}));
+    s.run_ms(3'000);
+    BOOST_TEST(s.count_in(s.hub, "site") == 5);
+    BOOST_TEST(s.count_in(s.hub, "other") == 7);
+    must_be(s.revert_in(s.hub, "other", {.all = true, .to = {then}}));
+    BOOST_TEST(s.count_in(s.hub, "other") == 5);
+}
+
+BOOST_DATA_TEST_CASE(an_interrupted_revert_of_an_area_goes_on, boost::unit_test::data::xrange(2),
+                     killed) {
+    archiving_office s;
+    constexpr int keys = 2'000;
+    auto add_to_all = [&] {
+        must_be(s.hub->area("a").transact([](transaction& t) {
+            for (int i = 0; i < keys; ++i)
+                (void)t.counter("k" + std::to_string(10'000 + i)).increment();
+        }));
+    };
+    add_to_all();
+    std::string then = s.now();
+    add_to_all();
+    s.run_ms(100);
+    revert(*must_be(s.hub->open_area("a")), {.all = true, .to = {then}}, [](const auto&) {});
+    s.wait_until([&] { return s.hub->area("a").counter("k11000").read() == 1; });
+    BOOST_REQUIRE(s.hub->area("a").counter("k11999").read() == 2);
+    if (killed != 0) {
+        s.hub.kill(false);
+    } else {
+        must_be(s.hub.stop());
+    }
+    s.start(s.hub);
+    s.wait_until([&] { return s.hub.count("revert.done") == 1; });
+    for (const char* key : {"k10000", "k11000", "k11999"})
+        BOOST_TEST(s.hub->area("a").counter(key).read().value() == 1);
+}
+
+// One byte of the volume rots, at a gateway that nobody else has heard of for a while.
+BOOST_DATA_TEST_CASE(a_repair_keeps_what_is_good_in_a_volume,
+                     boost::unit_test::data::xrange(1U, 10U), tenths) {
+    archiving_office s;
+    host& gw = s.gateway("gw", "site");
+    must_be(gw->hold("second"));
+    for (int i = 0; i < 20; ++i) {
+        s.add_in(gw, "site");
+        s.run_ms(100);
+    }
+    s.run_ms(3'000);
+    s.cut("hub", "gw");
+    s.add_in(gw, "second");
+    s.run_ms(100);
+    must_be(gw.stop());
+    s.with_doors(gw.directory(), [&](env doors) {
+        auto names = must_be(doors.files.list());
+        auto segment = must_be(doors.files.open(*std::ranges::find_if(names, is_volume_file)));
+        std::uint64_t at = must_be(segment->size()) * tenths / 11;
+        bytes one = must_be(segment->read(at, 1));
+        one[0] ^= std::byte{0x40};
+        must_be(segment->overwrite(at, one));
+        must_be(segment->sync());
+    });
+    BOOST_REQUIRE(!gw.start());
+    BOOST_TEST(must_be(gw.repair(true)).needed);
+    BOOST_TEST(must_be(gw.repair()).needed);
+    BOOST_TEST(!must_be(gw.repair()).needed);
+    s.start(gw);
+    s.network().heal_all();
+    s.add_in(gw, "site");
+    s.run_ms(60'000);
+    BOOST_TEST(s.count_in(gw, "site") == 21);
+    BOOST_TEST(s.count_in(s.hub, "site") == 21);
+    if (tenths <= 5) BOOST_TEST(s.count_in(s.hub, "second") == 1); // later bytes may be that change
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_gateway_rejoins_with_what_only_its_areas_have) {
+    archiving_office s;
+    host& gw = s.gateway("gw", "site");
+    s.add_in(gw, "site");
+    s.run_ms(20'000);
+    s.partition(std::vector<std::string>{"gw"}, sim_partition::lose);
+    s.run_ms(10'000);
+    must_be(s.hub->remove_member("gw"));
+    s.add_in(gw, "site", 5);
+    s.network().heal_all();
+    s.run_ms(20'000);
+    must_be(gw.stop());
+    gw.options().rejoin = true;
+    s.start(gw);
+    s.run_ms(30'000);
+    BOOST_TEST(gw.count("rejoin.done") == 1U);
+    BOOST_TEST(s.count_in(s.hub, "site") == 6);
+
+    must_be(gw.stop()); // as if the note that all is done were lost
+    s.with_doors(gw.directory(), [](env doors) {
+        must_be(doors.files.rename("rejoin-identity.done", "rejoin-identity.weft"));
+    });
+    s.start(gw);
+    s.run_ms(30'000);
+    BOOST_TEST(gw.count("rejoin.done") == 2U);
+    BOOST_TEST(s.count_in(s.hub, "site") == 6);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
