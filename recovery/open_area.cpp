@@ -111,10 +111,14 @@ result<void> settle_hold(area_store& store, replica_options& options, const std:
                 "', which --hold does not name. Others may rely on it: start it without --hold, or "
                 "start the partial member in an empty directory");
     }
-    return write_whole(*own, partial_name, {});
+    return note_partial(store);
 }
 
 } // namespace
+
+result<void> note_partial(area_store& store) {
+    return write_whole(*store.directory(""), partial_name, {});
+}
 
 result<void> check_hold(const replica_options& options) {
     if (!options.area.empty())

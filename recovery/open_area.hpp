@@ -36,4 +36,8 @@ open_engine(replica_home home, replica_options options, engine_place place);
                                                            const version_vector& common,
                                                            bool copied);
 
+// Has the store remember that its member is partial.
+class area_store;
+[[nodiscard]] result<void> note_partial(area_store& store);
+
 } // namespace weft

@@ -4,6 +4,7 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/volume_salvage.hpp"
+#include "recovery/open_area.hpp"
 #include "recovery/replay.hpp"
 #include "replica/area_status.hpp"
 
@@ -63,9 +64,26 @@ result<void> look_at_areas(env doors, const replica_options& options, repair_rep
     return {};
 }
 
+struct common_facts {
+    version_vector held;  // for the records that depend on it
+    bool partial = false; // as the list of members has this member
+};
+result<common_facts> read_common(env doors, const replica_options& options) {
+    auto kept = list_snapshots(doors.files);
+    if (!kept) return fail(kept.error());
+    std::optional<identity> known = load_identity(doors.files).value_or(std::nullopt);
+    auto there = replay_directory(doors, *kept, options, known);
+    if (!there) return fail(there.error());
+    catalogue members = read_catalogue(there->start.state->state());
+    const listed_member* self = known ? members.find(known->member) : nullptr;
+    return common_facts{there->start.state->applied(), self != nullptr && self->what.partial};
+}
+
 result<void> renew_volume(env doors, const replica_options& options, repair_report& report) {
     auto all = salvage_volume(doors.files, options.cluster);
     if (!all) return fail(all.error());
+    auto common = read_common(doors, options);
+    if (!common) return fail(common.error());
     if (auto aside = put_volume_aside(doors.files, report); !aside) return aside;
     auto volume = open_volume(doors, {.cluster = options.cluster, .copied = true});
     if (!volume) return fail(volume.error());
@@ -76,23 +94,17 @@ result<void> renew_volume(env doors, const replica_options& options, repair_repo
         if (done) done = (*volume)->sync_now();
         if (!done) return done;
     }
+    // The damage may have hit the volume's own note of that.
+    if (auto noted = common->partial ? note_partial(**volume) : result<void>{}; !noted)
+        return noted;
     return (*volume)->close();
 }
 
-// What the common area holds, for the records that depend on it.
-result<version_vector> held_by_common(env doors, const replica_options& options) {
-    auto kept = list_snapshots(doors.files);
-    if (!kept) return fail(kept.error());
-    auto there =
-        replay_directory(doors, *kept, options, load_identity(doors.files).value_or(std::nullopt));
-    if (!there) return fail(there.error());
-    return there->start.state->applied();
-}
-
 result<void> repair_in_volume(env doors, const replica_options& options, repair_report& report) {
-    auto common = held_by_common(doors, options);
+    auto common = read_common(doors, options);
     if (!common) return fail(common.error());
-    auto volume = open_volume(doors, {.cluster = options.cluster, .common = std::move(*common)});
+    auto volume =
+        open_volume(doors, {.cluster = options.cluster, .common = std::move(common->held)});
     if (!volume) return fail(volume.error());
     for (const std::string& area : (*volume)->names()) {
         result<void> done =
