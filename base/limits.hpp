@@ -105,6 +105,8 @@ inline constexpr std::size_t areas_open_max = 2'048; // beyond these, areas leav
 inline constexpr std::uint64_t area_stays_bytes = 4U << 20U;
 // An area's snapshot is due when its log has grown by this much, and by as much as its state is large.
 inline constexpr std::uint64_t area_snapshot_log_bytes = 128U << 10U;
+// Of an area's newest runs so much stays in memory, beside those that a linked peer still lacks.
+inline constexpr std::size_t area_tail_bytes = 64U << 10U;
 inline constexpr std::size_t areas_catching_up_max = 32; // at the same time, on one link
 // A part of a change waits so long for the parts in other areas.
 inline constexpr std::int64_t parts_wait_ms = 10'000;

@@ -28,6 +28,14 @@ void area_holders::leave(bool leaves) {
     turn_.again();
 }
 
+// If the member takes the area again meanwhile, it names itself again.
+void area_holders::strike(const std::string& member) {
+    if (first_state_.awaits()) return;
+    (void)changes_.make(turn_.wall_ms,
+                        [&] { return changes_.write_reserved(holders_key, {{member}, {}}); });
+    read_partial();
+}
+
 void area_holders::tend() {
     if (!circle_) return;
     if (history_.take_reserved_change()) read_partial();

@@ -41,6 +41,9 @@ public:
     // While this member gives the area up, it does not name itself as a holder.
     void leave(bool leaves);
 
+    // That partial member does not hold the area, whatever the area says: it has lost its disk.
+    void strike(const std::string& member);
+
     void tend();
     void look_for_first_state();
     [[nodiscard]] instant due() const;

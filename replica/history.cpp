@@ -76,7 +76,7 @@ void history::start(const replica_identity& who, const version_vector& log_floor
     floor_.join(log_floor);
     arbiter_.start(tail_.end());
     durability_.start(tail_.end(), applied_);
-    tail_.let_go(tail_.end());
+    let_go(tail_.end());
     tail_.compact();
     own_.start(who.id, applied_.at(who.id) + 1, dependencies_.open(who.id));
     started_after_ = last_operation();
@@ -363,6 +363,12 @@ void history::retry_held_back(const retried& tell) {
             progress = true;
         }
     }
+}
+
+// A member may have thousands of areas open.
+void history::let_go(log_index before) {
+    if (!options_.area.empty()) tail_.shorten(before, limits::area_tail_bytes);
+    tail_.let_go(before);
 }
 
 bool history::much_to_tell() const {

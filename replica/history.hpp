@@ -131,7 +131,7 @@ public:
     // The log has lost its runs up to this vector.
     void raise_floor(const version_vector& to) { floor_.join(to); }
     // Runs before that index are in the log, and no session needs their bytes soon.
-    void let_go(log_index before) { tail_.let_go(before); }
+    void let_go(log_index before);
 
     // The state, with all own changes applied.
     [[nodiscard]] const keyspace& state() {

@@ -10,14 +10,20 @@ void log_tail::push(logged_run run) {
     held_bytes_ += buffer_bytes(run.size);
     reach_bytes_ += memory_bytes(run.bytes);
     runs_.push_back(std::move(run));
-    while (reach_bytes_ > limits::log_tail_bytes_max && runs_.size() > 1) {
-        if (held_ == begin_) let_go_of_one();
-        const logged_run& oldest = runs_.front();
-        reach_bytes_ -= sizeof oldest + buffer_bytes(oldest.size);
-        before_.advance(oldest.origin, oldest.end - 1);
-        begin_ = next(begin_);
-        runs_.pop_front();
-    }
+    shorten(end(), limits::log_tail_bytes_max);
+}
+
+void log_tail::shorten(log_index index, std::size_t reach_bytes) {
+    while (reach_bytes_ > reach_bytes && begin_ < index && runs_.size() > 1) forget_one();
+}
+
+void log_tail::forget_one() {
+    if (held_ == begin_) let_go_of_one();
+    const logged_run& oldest = runs_.front();
+    reach_bytes_ -= sizeof oldest + buffer_bytes(oldest.size);
+    before_.advance(oldest.origin, oldest.end - 1);
+    begin_ = next(begin_);
+    runs_.pop_front();
 }
 
 void log_tail::let_go(log_index index) {

@@ -40,6 +40,9 @@ public:
     // Lets go of the bytes of runs before `index`, the oldest first, while more than log_tail_bytes_kept are
     // here. These runs must be in the log.
     void let_go(log_index index);
+    // Forgets runs before `index` altogether, the oldest first, while the tail reaches over more than
+    // `reach_bytes`. These runs must be in the log.
+    void shorten(log_index index, std::size_t reach_bytes);
     // Lets go of the files that a replay read: runs are parts of them until then.
     void compact();
 
@@ -64,6 +67,7 @@ private:
         return allocations + size;
     }
     void let_go_of_one();
+    void forget_one();
 
     log_index begin_;
     log_index held_; // the first run whose bytes are here

@@ -222,6 +222,28 @@ void area_set::on_offer(session_id from, const area_offer& said) {
     peer.named_all = true;
     for (std::uint64_t number : untold_parts_[from]) tell_parts(from, number);
     untold_parts_.erase(from);
+    if (!partial_) strike_holder(peer);
+}
+
+// A member that was replaced may hold other areas than before. Acknowledgements would wait for it in vain.
+void area_set::strike_holder(const area_offers::peer& peer) {
+    std::string name = peer.name;
+    std::vector<std::string> wrong;
+    for (auto& [area_name, area] : held_) {
+        if (peer.holds.contains(area_name)) continue;
+        auto names_it = [&](const std::vector<std::string>& holders) {
+            return std::binary_search(holders.begin(), holders.end(), name);
+        };
+        bool is_named = area.open ? area.open->engine->with_core([&](core& c) {
+            return names_it(c.links.area_holders.partial());
+        })
+                                  : names_it(area.summary.partial_holders);
+        if (is_named) wrong.push_back(area_name);
+    }
+    for (const std::string& area : wrong) {
+        if (auto engine = open_engine(area))
+            (*engine)->with_core([&](core& c) { c.links.area_holders.strike(name); });
+    }
 }
 
 // ---- channels
@@ -345,9 +367,11 @@ void area_set::when_peer(const std::string& peer, peer_wait what, instant until,
         }
         return std::nullopt;
     };
+    if (followed_.is_stale) follow_member();
+    if (member_ == nullptr || !link_of()) return done({}); // its release knows no areas
     auto have_caught_up = [this, link_of] {
         auto id = link_of();
-        if (!id) return true;
+        if (!id) return false;
         if (!offers_.find(*id)->named_all || !offers_.coming(*id).empty()) return false;
         return std::all_of(open_.begin(), open_.end(), [&](const std::string& name) {
             const held_area::in_memory& open = *find(name)->open;

@@ -144,6 +144,7 @@ private:
     void tell_circle(held_area& area);
     void offer(session_id to, const std::vector<held_area*>& areas, bool last);
     void on_offer(session_id from, const area_offer& said);
+    void strike_holder(const area_offers::peer& peer);
     void on_asked(session_id from, const area_standing& theirs);
     void on_ended(session_id over, const channel_close& ours, const channel_close& theirs);
     void link(held_area& area, bool urgent);

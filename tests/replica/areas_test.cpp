@@ -149,6 +149,32 @@ BOOST_AUTO_TEST_CASE(what_is_held_outlives_the_process) {
     BOOST_TEST(names_of_areas(office()) == (area_names{"a", "b", "c"}));
 }
 
+BOOST_AUTO_TEST_CASE(a_replaced_gateway_is_no_holder_of_what_it_held) {
+    BOOST_REQUIRE(gateway("gw", {"a"})->wait_until_here("a"));
+    BOOST_TEST(office().areas()->front().holders == (area_names{"gw", "hub"}));
+    std::filesystem::remove_all(path / "gw");
+    auto gw = gateway("gw", {"b"});
+    wait_until([&] { return office().areas()->front().holders == area_names{"hub"}; });
+    auto made =
+        office().area("a").transact([](transaction& t) { (void)t.counter("n").increment(); });
+    BOOST_CHECK(made->wait(ack_level::majority()));
+}
+
+BOOST_AUTO_TEST_CASE(an_area_keeps_little_of_its_log_in_memory) {
+    auto gw = gateway("gw", {"a"});
+    BOOST_REQUIRE(gw->wait_until_here("a"));
+    BOOST_REQUIRE(gw->pause_peer("hub"));
+    auto area = office().area("a");
+    for (int i = 0; i < 1'000; ++i) { // a transaction that names areas begins a run
+        BOOST_REQUIRE(
+            area.transact({"b"}, [](transaction& t) { (void)t.counter("n").increment(); }));
+    }
+    BOOST_REQUIRE(area.snapshot());
+    BOOST_TEST(area.status()->log_tail_bytes < 2 * limits::area_tail_bytes);
+    BOOST_REQUIRE(gw->resume_peer("hub"));
+    wait_until([&] { return count_in(*gw, "a") == 1'000; });
+}
+
 BOOST_AUTO_TEST_CASE(nobody_reads_half_of_a_change_in_several_areas) {
     auto gw = gateway("gw", {"a", "b"});
     BOOST_REQUIRE(gw->wait_until_here("a") && gw->wait_until_here("b"));
