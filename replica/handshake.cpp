@@ -102,7 +102,7 @@ hello_message handshake::make_hello() const {
     hello.joins = !membership_.listed().exists && !options_.join.empty();
     if (addresses_.own().url().size() <= limits::url_bytes_max) hello.url = addresses_.own().url();
     hello.region = options_.region;
-    hello.observer = options_.observer || options_.read_only;
+    hello.observer = options_.observes();
     return hello;
 }
 
