@@ -6,6 +6,7 @@
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/backup_turn.hpp"
 #include "recovery/archive/known_archives.hpp"
+#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/stores/store_url.hpp"
 
@@ -206,7 +207,7 @@ private:
             return end_round({});
         }
         batch->member = engine->options().name;
-        batch->others = engine->with_core([](core& c) { return c.links.peers.other_members(); });
+        batch->others = other_full_members(*engine);
         auto outcome = std::make_shared<result<void>>();
         work_->run([into = into_, batch, outcome] { *outcome = into->put_marks(*batch); },
                    [weak = weak_from_this(), batch, outcome, at = engine->now()] {
@@ -292,7 +293,7 @@ private:
     void close_gap() {
         auto engine = from_.lock();
         if (gap_backup_) return;
-        auto others = engine->with_core([](core& c) { return c.links.peers.other_members(); });
+        auto others = other_full_members(*engine);
         auto before_us =
             std::lower_bound(others.begin(), others.end(), engine->options().name) - others.begin();
         if (!gap_since_) gap_since_ = engine->now();

@@ -142,8 +142,8 @@ private:
 
     // The first member by name begins at once. One that waits for its peers' state is the last.
     [[nodiscard]] static std::int64_t members_before(driver& engine) {
+        auto others = other_full_members(engine);
         return engine.with_core([&](core& c) -> std::int64_t {
-            auto others = c.links.peers.other_members();
             if (c.identity().awaits_state) return std::ssize(others) + looks_an_interval;
             return std::lower_bound(others.begin(), others.end(), engine.options().name) -
                    others.begin();

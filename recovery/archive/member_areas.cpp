@@ -17,6 +17,17 @@ std::optional<std::uint64_t> hash_of_closed_area(driver& engine, const std::stri
 
 bool has_areas_to_open(driver& engine) { return engine.ties().all->has_unarchived(); }
 
+std::vector<std::string> other_full_members(driver& member) {
+    return member.with_core([](core& c) {
+        std::vector<std::string> out = c.links.peers.other_members();
+        std::erase_if(out, [&](const std::string& name) {
+            const listed_member* one = c.links.membership.listed().find(name);
+            return one != nullptr && one->what.partial;
+        });
+        return out;
+    });
+}
+
 error only_full_members(const std::string& member, const std::string& what) {
     return {errc::invalid_argument,
             "'" + member + "' is a partial member and cannot " + what +

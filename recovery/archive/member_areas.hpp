@@ -25,6 +25,9 @@ class replica;
 // Whether some closed area has changes that the archive lacks. The member opens such areas a few at a time.
 [[nodiscard]] bool has_areas_to_open(driver& engine);
 
+// The other members that can archive and make backups, sorted. `member` is the driver of the common area.
+[[nodiscard]] std::vector<std::string> other_full_members(driver& member);
+
 // invalid_argument at a partial member, with the reason. `what` is what it was asked to do.
 [[nodiscard]] error only_full_members(const std::string& member, const std::string& what);
 

@@ -5,7 +5,7 @@ usage: tests/node/area_archive_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 
 import s3_service
-from program import DATA, DONE, USAGE, Case, Node, eventually, main, run
+from program import DATA, DONE, Case, Node, eventually, main, run
 
 
 class Areas(Case):
@@ -65,7 +65,7 @@ class Areas(Case):
         hub = Node(self, "hub", "--archive", url, "--archive-interval", "0.2", *store)
         gateway = Node(self, "gw", "--join", hub.url, "--hold", "site:1")
         gateway.do("set", "door", "open", "--area", "site:1")
-        self.refused(gateway.weft("backup", self.place / "no"), USAGE, "partial member")
+        self.refused(gateway.weft("backup", self.place / "no"), DATA, "partial member")
         eventually("the office has it", lambda: "open" in hub.weft("get", "door", "--area", "site:1").out)
         hub.do("set", "last", "word", "--area", "office")
         self.assertEqual(hub.stop(), DONE)  # which waits for the archive

@@ -223,6 +223,55 @@ BOOST_DATA_TEST_CASE(a_complete_time_lacks_no_area, boost::unit_test::data::xran
     for (const auto& [area, count] : least) BOOST_TEST(s.count_in(copy, area) >= count);
 }
 
+BOOST_AUTO_TEST_CASE(an_area_that_came_as_a_state_gets_a_backup_and_has_no_past_before) {
+    archiving_office s;
+    host& gw = s.gateway("gw", "site");
+    must_be(gw.stop());
+    gw.options().snapshot_log_bytes = gw.options().log_bytes_max = 2'000;
+    gw.options().log_segment_bytes = 1'000;
+    s.cut("hub", "gw");
+    s.start(gw);
+    must_be(gw->hold("far"));
+    for (int i = 0; i < 300; ++i) {
+        s.add_in(gw, "far");
+        if (i % 100 == 99)
+            must_be(s.answer<snapshot_info>([&](auto done) { gw->area("far").snapshot(done); }));
+        s.run_ms(20);
+    }
+    std::string then = s.now();
+    s.network().heal_all();
+    s.run_ms(70'000);
+    BOOST_TEST(s.objects_at("areas/far/backups/").size() == 1U);
+    s.expect_verified();
+    restore_report told;
+    BOOST_TEST(s.count_in(s.restored({}, &told), "far") == 300);
+    BOOST_TEST(told.complete_ms > 0U); // nobody waits for marks of the gateway
+    s.restored({.when = {then}}, &told);
+    BOOST_TEST(told.unknown_areas.size() == 1U);
+    BOOST_TEST(!s.revert_in(s.hub, "far", {.all = true, .to = {then}}));
+}
+
+BOOST_AUTO_TEST_CASE(two_offices_share_the_archive_and_the_scheduled_backups) {
+    archiving_office s;
+    host& second = s.add("second", {});
+    second.set_archive(s.store.doors());
+    second.options().archive = s.hub.options().archive;
+    second.options().backups.every_ms = 20'000;
+    second.options().join = {"sim:hub"};
+    s.start(second);
+    s.run_ms(15'000);
+    for (int i = 0; i < 60; ++i) {
+        s.add_in(i % 2 == 0 ? s.hub : second, "a" + std::to_string(i % 3));
+        s.run_ms(700);
+    }
+    s.run_ms(30'000);
+    s.expect_verified();
+    auto backups = must_be(list_backups(*s.store.open()));
+    BOOST_REQUIRE(backups.size() > 1U);
+    host& copy = s.restored({.when = {backups.back().name}});
+    for (const char* area : {"a0", "a1", "a2"}) BOOST_TEST(s.count_in(copy, area) == 20);
+}
+
 BOOST_AUTO_TEST_CASE(backups_have_all_areas_and_pass_over_unchanged_ones) {
     archiving_office s;
     s.add_in(s.hub, "busy");
