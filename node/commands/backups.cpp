@@ -95,7 +95,9 @@ int list(const backups_command& given, object_store& whole, object_store& store)
     }
     say((given.area.empty() ? "" : "area '" + given.area + "' of ") + "cluster '" +
         common->about().cluster + "', since " + time_text(archive->about().made_ms));
-    if (!areas->empty()) say(some_of(*areas) + "; --area NAME lists the backups of one");
+    if (!areas->empty())
+        say(some_of(*areas) +
+            ". Sizes below are of the common area; --area NAME lists another one");
     if (!archive->backups().empty()) {
         std::vector<std::vector<std::string>> table{
             {"BACKUP", "KIND", "MOMENT", "MEMBER", "NEEDS", "SIZE"}};
@@ -243,9 +245,9 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
                 ": BROKEN: " + one.problem->detail);
         } else if (one.area.empty()) {
             say(one.name + ": good; " + digest_text(one.compared, one.unchecked) + "; " +
-                counted(one.changes, "change") + " replayed, the newest of " +
-                time_text(one.newest_ms) + "; readable and writable after " +
-                std::to_string(one.readable_ms) + " ms");
+                counted(one.changes, "change") + " replayed" +
+                (one.newest_ms == 0 ? "" : ", the newest of " + time_text(one.newest_ms)) +
+                "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
         }
     }
     json::array gaps;

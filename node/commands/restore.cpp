@@ -23,7 +23,8 @@ void print(const restore_command& given, const restore_report& r) {
     say((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
         (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " + given.dir +
         ", as cluster '" + r.cluster + "'");
-    say("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) + ", " +
+    say("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) +
+        (r.areas > 1 ? " (areas may begin with backups of their own), " : ", ") +
         counted(r.changes, "change") + " replayed");
     if (r.newest_ms > 0) say("newest     change of " + time_text(r.newest_ms));
     say("complete   " +

@@ -97,7 +97,7 @@ public:
           is_named_(!options_.name.empty()) {
         told_.under_way = true;
         told_.place = into_->store().place();
-        told_.begun_ms = from->wall_ms();
+        told_.begun_ms = asked_ms_ = from->wall_ms();
         told_.kind = to_string(options_.kind);
     }
 
@@ -237,6 +237,7 @@ private:
             told_.note =
                 "it goes on with the backup that was interrupted: what was written since " +
                 time_text(interrupted->begun_ms) + " is not in it";
+            asked_ms_ = interrupted->begun_ms;
             return read_state(interrupted->snapshot);
         }
         engine->mark([weak = weak_from_this()](const time_mark& mark) {
@@ -300,6 +301,12 @@ private:
         if (marks && !marks->empty()) {
             out.wall_ms = marks->front().wall_ms;
             out.clock_doubted = marks->front().clock_doubted;
+        }
+        // The common area may rest for weeks while the others change. Expiry must not take the backup for so
+        // old.
+        if (has_areas(engine) && out.wall_ms < asked_ms_) {
+            out.wall_ms = asked_ms_;
+            out.clock_doubted = clock_doubted_;
         }
         return out;
     }
@@ -593,6 +600,7 @@ private:
     bool is_named_;               // by who asked for it
     std::set<std::string> names_; // of the backups that are there
     bool ending_ = false;
+    std::uint64_t asked_ms_ = 0; // for the state that it has, perhaps before an interruption
     bool clock_doubted_ = false; // when the snapshot was taken
 
     version_vector base_; // of the backup that this one builds on

@@ -298,6 +298,15 @@ BOOST_AUTO_TEST_CASE(backups_have_all_areas_and_pass_over_unchanged_ones) {
     BOOST_TEST(s.count_in(s.restored({.when = {"alone"}, .areas = {"busy"}}), "busy") == 3);
 }
 
+BOOST_AUTO_TEST_CASE(a_backup_is_not_as_old_as_a_resting_common_area) {
+    archiving_office s;
+    add_to(s.hub, "n");
+    s.run_ms(60'000);
+    s.add_in(s.hub, "a");
+    std::uint64_t asked_ms = s.hub->engine().wall_ms();
+    BOOST_TEST(must_be(s.backup(s.hub, {})).moment_ms >= asked_ms);
+}
+
 BOOST_AUTO_TEST_CASE(expiry_keeps_the_areas_of_the_backups_that_stay) {
     archiving_office s;
     for (const char* name : {"one", "two", "three"}) {
