@@ -210,7 +210,15 @@ private:
         auto equal = [&] { return digests_equal(); };
         if (!wait(equal, patience))
             return fail(errc::timed_out, "the members of the copy did not become equal");
-        objects_ = members_.front().at().status()->objects;
+        auto first = members_.front().at().status();
+        if (!first) return fail(first.error());
+        objects_ = first->objects + first->areas.objects;
+        auto has_areas = [&](const played_member& one) {
+            auto now = one.at().status();
+            return now && now->areas.held == first->areas.held && now->areas.not_here_yet == 0;
+        };
+        if (!wait([&] { return std::ranges::all_of(members_, has_areas); }, patience))
+            return fail(errc::timed_out, "the members of the copy did not get all areas");
         if (!primary_.at("enabled").as_bool()) return {};
         return elect();
     }
