@@ -100,7 +100,12 @@ int run(const verify_command& given) {
     if (!given.area && !peers.empty()) {
         // --peer may be a URL or an id, and areas list their holders by name.
         auto areas = verify_areas(*node, given.peer.empty() ? "" : plain(peers[0].at("peer")));
-        if (!areas) return complain(areas.error());
+        if (!areas) { // a difference that was found still counts
+            (void)complain(
+                {areas.error().code, "the areas were not compared: " + areas.error().detail});
+            unknown = true;
+            areas = json::array();
+        }
         for (const json::value& area : *areas) {
             differs = differs || any_is(area.at("peers").as_array(), "differs");
             unknown = unknown || !area.at("error").is_null() ||

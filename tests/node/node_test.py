@@ -386,7 +386,7 @@ class Http(Case):
                 ("GET", "/v1/objects/k?tpye=set", None, "did you mean 'type'?"),
                 ("DELETE", "/v1/objects/k?timeout=5", None, "no parameter 'timeout'; there are: type, ack, timeout_ms"),
                 ("GET", "/v1/watch?prefix=a&conflict=true", None, "did you mean 'conflicts'?"),
-                ("GET", "/v1/status?json=true", None, "no parameter 'json'; there are none"),
+                ("GET", "/v1/members?json=true", None, "no parameter 'json'; there are none"),
                 ("POST", "/v1/link/b/pause?for=5", None, "no parameter 'for'"),
                 ("GET", "/v1/audit?untill=5", None, "did you mean 'until'?")]:
             body = operation and json.dumps([operation] if target.startswith("/v1/ops") else operation)
@@ -1021,6 +1021,7 @@ class Replication(Case):
 
         def serve(listening):
             connection = listening.accept()[0]
+            listening.close()  # the node is gone before it lists its areas
             connection.recv(65536)
             body = json.dumps(answer).encode()
             connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
