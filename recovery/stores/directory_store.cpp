@@ -149,8 +149,8 @@ public:
         std::vector<stored_object> out;
         // The folders above the prefix may have ten thousand entries. The root is read if it is missing, to
         // say so.
-        bool has_root = ::access(root_.c_str(), R_OK | X_OK) == 0;
-        std::string top(has_root ? prefix.substr(0, prefix.rfind('/') + 1) : "");
+        std::string top(prefix.substr(0, prefix.rfind('/') + 1));
+        if (!check_object_name(top + 'x') || ::access(path_of(".").c_str(), R_OK) != 0) top.clear();
         if (auto read = read_folder(top, prefix, after, out); !read) return fail(read.error());
         std::sort(out.begin(), out.end(),
                   [](const stored_object& a, const stored_object& b) { return a.name < b.name; });
@@ -211,7 +211,7 @@ private:
                              std::string_view after, std::vector<stored_object>& out) const {
         std::string path = path_of(folder);
         std::unique_ptr<DIR, int (*)(DIR*)> listing(::opendir(path.c_str()), ::closedir);
-        if (!listing && errno == ENOENT && !folder.empty()) return {}; // it went in between
+        if (!listing && (errno == ENOENT || errno == ENOTDIR) && !folder.empty()) return {};
         if (!listing) return refused("open", path, errno, root_);
         errno = 0;
         while (const dirent* entry = ::readdir(listing.get())) {
