@@ -46,8 +46,9 @@ driver::~driver() {
 result<void> driver::start() {
     struct until_started {
         bool& starts;
-        ~until_started() { starts = false; }
-    } in_this_call{starts_};
+        bool of_area; // the member's start goes on with its areas
+        ~until_started() { starts = of_area; }
+    } in_this_call{starts_, !area().empty()};
     std::weak_ptr<driver> weak = weak_from_this();
     pace_.at_deadline = parts_.doors.run.make_timer([weak] {
         auto self = weak.lock();

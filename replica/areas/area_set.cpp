@@ -59,7 +59,9 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     if (!in_use_) return {};
     resume_scrubbing();
     follow_member();
-    for (auto& [name, area] : held_) {
+    for (const std::string& name : names()) {
+        if (open_.size() > limits::areas_open_max) close_idle(now()); // as after a restore
+        held_area& area = *find(name);
         if (!area.summary.closed || area.summary.state_bytes > limits::area_stays_bytes) {
             (void)open_area(area); // a damaged area stops alone
         } else if (area.summary.archived_at != archive_ && archive_ != 0) {
@@ -479,7 +481,7 @@ void area_set::tend() {
     }
     if (member_ == nullptr) return;
     for (std::size_t i = 0; i < opened_at_once && !unarchived_.empty(); ++i) {
-        if (open_.size() >= 2 * limits::areas_open_many) break;
+        if (open_.size() >= limits::areas_open_max * 7 / 8) break;
         if (held_area* area = find(unarchived_.back())) (void)open_area(*area);
         unarchived_.pop_back();
     }
