@@ -59,4 +59,9 @@ inline constexpr std::array regressions{
     regression{2'540'907'969, "a world whose slow disk had to sync a segment for each large value"},
 };
 
+// The same of worlds with areas.
+inline constexpr std::array area_regressions{
+    regression{1, "the first world with areas"},
+};
+
 } // namespace weft::seeds

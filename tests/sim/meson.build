@@ -1,5 +1,10 @@
 # What a simulated world is made of; the tests and sim_main share it.
 sim_sources = files(
+  'area_model.cpp',
+  'area_scenario.cpp',
+  'area_world.cpp',
+  'area_world_checks.cpp',
+  'area_world_faults.cpp',
   'checkers.cpp',
   'cluster.cpp',
   'crash_images.cpp',
@@ -19,6 +24,7 @@ sim_tests = files(
   'addresses_test.cpp',
   'archive_test.cpp',
   'area_archive_test.cpp',
+  'area_worlds_test.cpp',
   'changes_test.cpp',
   'clock_test.cpp',
   'closing_test.cpp',

@@ -20,10 +20,12 @@ struct world_options {
     std::int64_t fault_ms = 0; // of virtual time, before all is healed; 0: drawn too
     bool print = false;
     std::optional<std::set<std::size_t>> events =
-        {};                 // only these fault events, by number; else all
-    bool disks_lie = false; // say that they synced and did not: a fault that must be found
-    bool plans = false;     // the members get a list, and other plans while all goes wrong
-    bool conflicts = false; // rules of every strategy, and people who settle what waits
+        {};                     // only these fault events, by number; else all
+    bool disks_lie = false;     // say that they synced and did not: a fault that must be found
+    bool plans = false;         // the members get a list, and other plans while all goes wrong
+    bool conflicts = false;     // rules of every strategy, and people who settle what waits
+    bool areas = false;         // an area_world; `events` are its steps, and `replicas` is drawn
+    bool one_disk_lost = false; // with `areas`: exactly one disk is lost
 
     bool operator==(const world_options&) const = default;
 };

@@ -1,5 +1,7 @@
 #include "tests/sim/shrink.hpp"
 
+#include "tests/sim/area_scenario.hpp"
+
 #include <algorithm>
 
 namespace weft::sim {
@@ -10,6 +12,12 @@ public:
     shrinker(world_options failing, const std::function<bool(const world_options&)>& fails,
              std::size_t tries_max)
         : best_(std::move(failing)), fails_(fails), left_(tries_max) {
+        if (best_.areas) {
+            area_scenario drawn = area_scenario::draw(best_);
+            best_.events.emplace();
+            for (const area_step& step : drawn.steps) best_.events->insert(step.number);
+            return;
+        }
         scenario drawn = scenario::draw(best_);
         best_.fault_ms = drawn.fault_ms;
         best_.events.emplace();
@@ -21,6 +29,7 @@ public:
         do {
             before = best_;
             leave_out_events();
+            if (best_.areas) continue;
             take_fewer_replicas();
             take_less_time();
         } while (best_ != before && left_ > 0);

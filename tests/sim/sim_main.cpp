@@ -1,3 +1,4 @@
+#include "tests/sim/area_world.hpp"
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/speed.hpp"
 #include "tests/sim/world.hpp"
@@ -28,8 +29,8 @@ struct outcome {
     bool good = false;
 };
 
-outcome run_here(const world_options& options) {
-    world world(options);
+template <class World>
+void run_and_tell(World& world) {
     std::printf("%s", world.describe().c_str());
     std::fflush(stdout);
     world.run();
@@ -37,6 +38,16 @@ outcome run_here(const world_options& options) {
                 static_cast<unsigned long long>(world.trace_hash()));
     for (const std::string& problem : world.found()) std::printf("  WRONG: %s\n", problem.c_str());
     std::fflush(stdout);
+}
+
+outcome run_here(const world_options& options) {
+    if (options.areas) {
+        area_world world(options);
+        run_and_tell(world);
+        return {{}, world.virtual_ms(), world.converged()};
+    }
+    world world(options);
+    run_and_tell(world);
     return {world.available(), world.virtual_ms(), world.converged()};
 }
 
@@ -78,6 +89,7 @@ void explain(const world_options& failing) {
     least.print = true;
     (void)run_apart(least, trace.c_str());
     std::printf("shrunk: ./dev sim %s\ntrace: %s\n", command_line(least).c_str(), trace.c_str());
+    if (least.areas) return; // the trace tells each step
     for (const fault_event& event : scenario::draw(least).events) {
         std::printf("  %s\n", scenario::draw(least).tell(event, least.replicas).c_str());
     }
@@ -96,6 +108,9 @@ int usage(const char* wrong) {
                  "  --lying-disks    disks that do not do their syncs: must fail\n"
                  "  --plans          a list of members, and other plans while all goes wrong\n"
                  "  --conflicts      rules of every strategy, and people who settle what waits\n"
+                 "  --areas          full and partial members, which take and release areas\n"
+                 "  --one-disk-lost  the same, and exactly one disk is lost\n"
+                 "  --mixed          every eighth seed is a world with areas; so without options\n"
                  "  --verbose        prints what replicas report\n"
                  "  --speed          how fast is simulated time under load and faults?\n"
                  "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
@@ -108,6 +123,7 @@ int main(int count, char** words) {
     std::uint64_t first = 1;
     std::uint64_t seeds = 200;
     bool until_failure = false;
+    bool mixed = count == 1;
     world_options options;
     for (int i = 1; i < count; ++i) {
         std::string word = words[i];
@@ -131,6 +147,15 @@ int main(int count, char** words) {
         }
         if (word == "--conflicts") {
             options.conflicts = true;
+            continue;
+        }
+        if (word == "--areas" || word == "--one-disk-lost") {
+            options.areas = true;
+            options.one_disk_lost = word != "--areas";
+            continue;
+        }
+        if (word == "--mixed") {
+            mixed = true;
             continue;
         }
         bool named = word.starts_with("--");
@@ -164,6 +189,7 @@ int main(int count, char** words) {
     totals all;
     while ((all.worlds < seeds || seeds == 0) && !(until_failure && all.failed > 0)) {
         options.seed = first + all.worlds++;
+        if (mixed) options.areas = options.seed % 8 == 0;
         outcome told = run_apart(options);
         all.tried += told.available.tried;
         all.taken += told.available.taken;
@@ -179,6 +205,7 @@ int main(int count, char** words) {
                        : 100 * static_cast<double>(all.taken) / static_cast<double>(all.tried);
     std::printf("%llu worlds, %llu failed, %llu s of virtual time\n", print(all.worlds),
                 print(all.failed), print(all.virtual_ms / 1'000));
+    if (all.tried == 0) return all.failed == 0 ? 0 : 2;
     std::printf("availability: %.3f %% of %llu virtual seconds in which a replica lived, it took a "
                 "local write; "
                 "apart from %llu with a full disk\n",

@@ -1,0 +1,167 @@
+#pragma once
+#include "tests/sim/area_model.hpp"
+#include "tests/sim/area_scenario.hpp"
+#include "tests/sim/checkers.hpp"
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft::sim {
+
+// A cluster of full members, the offices, and partial ones, the gateways, drawn from a seed. They write, take
+// areas and release them while things go wrong. Then all is healed, and each member must have what the plain
+// model says of the areas that it holds.
+//
+// A look at an area opens it. So the checkers look at one area now and then, and at all only in the end.
+class area_world {
+public:
+    explicit area_world(world_options options);
+    ~area_world();
+    area_world(const area_world&) = delete;
+    area_world& operator=(const area_world&) = delete;
+
+    [[nodiscard]] std::string describe() const;
+    void run(); // ends at the first problem
+
+    [[nodiscard]] bool converged() const { return problems_.empty(); }
+    [[nodiscard]] const problems& found() const { return problems_; }
+    [[nodiscard]] std::uint64_t trace_hash() const { return cluster_.trace_hash(); }
+    [[nodiscard]] std::string summary() const;
+    [[nodiscard]] std::int64_t virtual_ms() const { return cluster_.now_ms(); }
+
+private:
+    enum class tenure : std::uint8_t { none, held, releasing };
+    // What the world knows of one area at one member.
+    struct holding {
+        tenure is = tenure::none;
+        bool ever = false;     // the member has asked for the area, now or earlier
+        bool durable = false;  // the member holds the area after any crash, too
+        bool erased = false;   // the member has confirmed a release
+        bool here = false;     // this process was seen to read the area
+        std::size_t since = 0; // how many writes there were when the member took the area
+        write_set seen;        // this process has them
+        write_set kept;        // the member has them after any crash, too
+        write_set wanted;      // every office had them when the member took the area
+    };
+    struct member_state {
+        host* machine = nullptr;
+        bool full = false;
+        bool gone = false;               // for good
+        bool disk_full = false;          // now
+        std::uint64_t life = 0;          // how many processes have ended
+        std::int64_t full_until_ms = -1; // so long it may believe that its disk is full
+        std::vector<holding> areas;
+    };
+    // A write that must be there in the end, unless `disks` of the disks that may have it are lost.
+    struct area_promise {
+        std::size_t write = 0;
+        std::size_t by = 0;
+        std::size_t disks = 1;
+        std::size_t losses_before = 0;
+    };
+    // A member has lost its disk, or has begun to release one area.
+    struct copy_loss {
+        std::size_t member = 0;
+        std::optional<std::size_t> released;
+    };
+    struct joint_change {
+        std::size_t origin = 0;
+        std::uint64_t life = 0;
+        std::vector<std::size_t> parts; // writes
+        bool may_be_half = false; // a part may have left the origin before that lost the change
+    };
+    // A subscription at a receiver of a change in several areas.
+    struct area_watch {
+        std::size_t member = 0;
+        std::shared_ptr<replica> area;
+        subscription_id id{};
+    };
+
+    // area_world.cpp: the cluster, and what people do.
+    void build();
+    [[nodiscard]] std::vector<std::string> draw_peers(std::size_t index, random_generator& random);
+    void stock_up();
+    void perform(const area_step& step);
+    void write(std::size_t index, std::size_t areas, random_generator& random);
+    [[nodiscard]] std::optional<area_write> draw_write(std::size_t index, std::size_t area,
+                                                       bool joint, random_generator& random);
+    void expect_refusal(std::size_t index, const std::vector<area_write>& parts, const error& why);
+    void await(std::size_t index, const commit& made, std::vector<std::size_t> parts,
+               ack_level level);
+    void hold(std::size_t index, std::size_t area);
+    void begin_holding(std::size_t index, std::size_t area);
+    void release(std::size_t index, std::size_t area, std::int64_t timeout_ms);
+    void end_holding(std::size_t index, std::size_t area);
+
+    // area_world_faults.cpp
+    void perform_fault(area_step_kind kind, std::size_t index, random_generator& random);
+    void start(std::size_t index);
+    void plan_start(std::size_t index, std::int64_t ms);
+    void take_down(std::size_t index, bool power_lost, std::int64_t for_ms);
+    void stop(std::size_t index);
+    void end_process(std::size_t index, bool clean);
+    void tend(); // a failed disk kills its process
+    void on_news(std::size_t index);
+    void lose_disk(std::size_t index, random_generator& random);
+    void put_back(std::size_t index, std::int64_t after);
+    void forget_disk(std::size_t index);
+    void partition(std::int64_t for_ms, random_generator& random);
+    void disturb(std::int64_t for_ms);
+    void heal();
+
+    // area_world_checks.cpp
+    std::optional<area_content> look(std::size_t index, std::size_t area);
+    void check_gate(std::size_t index, std::size_t area, replica& opened, const write_set& has);
+    void check_not_held(std::size_t index, std::size_t area);
+    void check_holdings(std::size_t index);
+    void check_own_joints(std::size_t index);
+    void check_erased(std::size_t index, std::size_t area);
+    void check_frame(const std::string& from, const std::string& to, byte_view body);
+    void watch(const joint_change& change, random_generator& random);
+    void end_watches(std::size_t index);
+    [[nodiscard]] std::string unsettled(std::size_t area);
+    void settle();
+    void check_promises();
+    [[nodiscard]] bool is_void(const area_promise& given) const;
+    void check_rights();
+    void check_quiet();
+    void check_last_writes();
+    void check_restarts();
+    void check_events();
+
+    [[nodiscard]] host& at(std::size_t index) const { return *members_[index].machine; }
+    [[nodiscard]] holding& held(std::size_t index, std::size_t area) {
+        return members_[index].areas[area];
+    }
+    [[nodiscard]] std::vector<std::size_t> holders(std::size_t area) const;
+    [[nodiscard]] std::string place(std::size_t index, std::size_t area) const;
+    void after_ms(std::int64_t ms, std::function<void()> then);
+    void run_ms(std::int64_t ms);
+    void note(const std::string& what) const;
+    void problem(std::string what);
+
+    world_options options_;
+    area_scenario drawn_;
+    random_generator random_;
+    area_model model_;
+    std::vector<member_state> members_;
+    std::vector<area_promise> promises_;
+    std::vector<copy_loss> losses_;
+    std::vector<joint_change> joints_;
+    std::set<std::size_t> rights_in_doubt_; // areas
+    // Rights on their way to a member, by the write that gave them.
+    std::map<std::size_t, std::size_t> gifts_;
+    std::map<std::string, std::uint64_t> counts_; // of what happened, for the summary
+    problems problems_;
+    std::int64_t calm_from_ms_ = 0; // all faults so far are over by then, and links are whole again
+    std::uint64_t area_frames_ = 0;
+    bool trouble_at_news_ = false;
+    bool healed_ = false;
+    simulation cluster_;
+    std::vector<std::shared_ptr<area_watch>> watches_;
+};
+
+} // namespace weft::sim

@@ -1,0 +1,227 @@
+#include "tests/sim/area_world.hpp"
+
+#include <algorithm>
+
+// What goes wrong in a world with areas, and what the checkers may still expect after it.
+namespace weft::sim {
+namespace {
+
+// So long after a fault links may still be down, or be taken for whole while they are not.
+constexpr std::int64_t links_mend_ms = 45'000;
+constexpr std::int64_t space_found_ms = 6'000;
+
+} // namespace
+
+void area_world::perform_fault(area_step_kind kind, std::size_t index, random_generator& random) {
+    std::int64_t for_ms = random.between(0, random.chance(0.15) ? 50'000 : 3'000);
+    host& one = at(index);
+    member_state& m = members_[index];
+    auto same_process = [&m, life = m.life] { return m.life == life; };
+    disturb(for_ms);
+    switch (kind) {
+        case area_step_kind::kill: return take_down(index, false, for_ms);
+        case area_step_kind::power_cut: return take_down(index, true, for_ms);
+        case area_step_kind::blackout:
+            for (std::size_t i = 0; i < members_.size(); ++i)
+                take_down(i, true, random.between(0, for_ms));
+            return;
+        case area_step_kind::stop: stop(index); return plan_start(index, for_ms);
+        case area_step_kind::io_error:
+            if (!one.disk_fault())
+                one.set_disk_fault(sim_fault{random.below(20), errc::io_failed, true});
+            return;
+        case area_step_kind::disk_full:
+            if (one.disk_fault()) return;
+            one.set_disk_fault(sim_fault{0, errc::disk_full, true, sim_operations::growth});
+            m.disk_full = true;
+            return after_ms(for_ms, [this, &one, &m, same_process] {
+                if (!same_process() || !std::exchange(m.disk_full, false)) return;
+                one.set_disk_fault(std::nullopt);
+                m.full_until_ms = cluster_.now_ms() + space_found_ms;
+            });
+        case area_step_kind::pause:
+            if (one.disk_fault() || cluster_.now_ms() <= m.full_until_ms) return;
+            one.pause();
+            return after_ms(for_ms, [&one, same_process] {
+                if (same_process() && one.paused()) one.resume();
+            });
+        case area_step_kind::partition: return partition(for_ms, random);
+        case area_step_kind::cut: {
+            const std::string& other = at(random.below(members_.size())).name();
+            if (random.chance(0.6)) return cluster_.network().cut(one.name(), other);
+            if (random.chance(0.5)) return cluster_.network().silence(one.name(), other);
+            return cluster_.network().close_late(one.name(), other, for_ms % 3'000);
+        }
+        case area_step_kind::trouble_at_news: trouble_at_news_ = true; return;
+        case area_step_kind::lose_disk: return lose_disk(index, random);
+        case area_step_kind::put_back: return put_back(index, for_ms);
+        default: return;
+    }
+}
+
+void area_world::disturb(std::int64_t for_ms) {
+    calm_from_ms_ = std::max(calm_from_ms_, cluster_.now_ms() + for_ms + links_mend_ms);
+}
+
+void area_world::partition(std::int64_t for_ms, random_generator& random) {
+    auto how = random.chance(0.4) ? sim_partition::stall : sim_partition::lose;
+    std::vector<bool> inside;
+    for (std::size_t i = 0; i < members_.size(); ++i) inside.push_back(random.chance(0.5));
+    for (std::size_t a = 0; a < members_.size(); ++a) {
+        for (std::size_t b = 0; b < members_.size(); ++b) {
+            if (inside[a] == inside[b]) continue;
+            cluster_.network().partition(at(a).name(), at(b).name(), how);
+            after_ms(for_ms, [this, a, b] { cluster_.network().heal(at(a).name(), at(b).name()); });
+        }
+    }
+}
+
+// Processes.
+
+void area_world::start(std::size_t index) {
+    host& one = at(index);
+    if (one.up() || members_[index].gone) return;
+    note(one.name() + " starts");
+    auto started = one.start();
+    if (!started) return problem(one.name() + " does not start: " + to_string(started.error()));
+    check_holdings(index);
+    check_own_joints(index);
+}
+
+void area_world::plan_start(std::size_t index, std::int64_t ms) {
+    disturb(ms);
+    after_ms(ms, [this, index] { start(index); });
+}
+
+void area_world::take_down(std::size_t index, bool power_lost, std::int64_t for_ms) {
+    if (!at(index).up()) return;
+    note(at(index).name() + (power_lost ? " loses power" : " is killed"));
+    ++members_[index].life;
+    end_watches(index);
+    at(index).kill(power_lost);
+    end_process(index, false);
+    plan_start(index, for_ms);
+}
+
+void area_world::stop(std::size_t index) {
+    host& one = at(index);
+    bool faulty = one.disk_fault() || cluster_.now_ms() <= members_[index].full_until_ms;
+    ++members_[index].life;
+    end_watches(index);
+    auto stopped = one.stop();
+    if (!stopped && !faulty) problem(one.name() + " does not stop: " + to_string(stopped.error()));
+    end_process(index, stopped.has_value());
+}
+
+// What the process had only in its memory may be gone.
+void area_world::end_process(std::size_t index, bool clean) {
+    member_state& m = members_[index];
+    at(index).set_disk_fault(std::nullopt);
+    m.disk_full = false;
+    m.full_until_ms = -1;
+    for (std::size_t area = 0; area < model_.areas(); ++area) {
+        holding& h = m.areas[area];
+        if (clean) h.kept |= h.seen;
+        h.durable = h.durable || (clean && h.is != tenure::none);
+        h.seen = h.kept;
+        h.here = false;
+        for (std::size_t i = drawn_.full; i < members_.size() && m.full; ++i)
+            held(i, area).wanted &= h.kept;
+    }
+    if (clean || at(index).options().sync == sync_policy::commit) return;
+    for (joint_change& change :
+         joints_) { // own changes leave such a member before they are durable
+        if (change.origin != index || change.life + 1 != m.life) continue;
+        std::size_t part = change.parts[0];
+        change.may_be_half = change.may_be_half || !m.areas[model_.at(part).area].kept[part];
+    }
+}
+
+void area_world::tend() {
+    for (std::size_t i = 0; i < members_.size(); ++i) {
+        if (at(i).up() && at(i).failed())
+            take_down(i, random_.chance(0.5), random_.between(0, 3'000));
+    }
+}
+
+// Somebody was just told that something is safe. That is the worst moment for the power to fail.
+void area_world::on_news(std::size_t index) {
+    if (!trouble_at_news_ || healed_ || !random_.chance(0.3)) return;
+    trouble_at_news_ = false;
+    after_ms(0, [this, index, everywhere = random_.chance(0.7)] {
+        for (std::size_t i = 0; i < members_.size() && !healed_; ++i) {
+            if (everywhere || i == index) take_down(i, true, random_.between(0, 2'000));
+        }
+    });
+}
+
+// Disks.
+
+void area_world::forget_disk(std::size_t index) {
+    member_state& m = members_[index];
+    losses_.push_back({index, std::nullopt});
+    for (std::size_t area = 0; area < model_.areas(); ++area) {
+        rights_in_doubt_.insert(area);
+        holding& h = m.areas[area];
+        h.seen = h.kept = h.wanted = {};
+        h.since = model_.size();
+        if (!m.full && area > 0) {
+            h.is = tenure::none;
+            h.durable = false;
+        }
+        for (std::size_t i = drawn_.full; i < members_.size() && m.full; ++i)
+            held(i, area).wanted = {};
+    }
+    // The member may have been the only one with a part, as the origin or as a holder after a release.
+    for (joint_change& change : joints_) {
+        change.may_be_half = change.may_be_half || change.origin == index || m.full;
+    }
+}
+
+// The member is gone for good, or begins anew with an empty disk.
+void area_world::lose_disk(std::size_t index, random_generator& random) {
+    host& one = at(index);
+    member_state& m = members_[index];
+    take_down(index, true, random.between(0, 3'000));
+    forget_disk(index);
+    m.gone = options_.one_disk_lost && (!m.full || drawn_.full > 1) && random.chance(0.7);
+    note(one.name() + (m.gone ? " is gone for good" : " gets an empty disk"));
+    one.replace_directory(std::make_unique<sim_directory>(fresh_facts(random.next()), one.name()));
+    if (drawn_.plan) {
+        one.options().join.clear();
+        for (std::size_t i = 0; i < members_.size(); ++i) {
+            if (i != index) one.options().join.push_back("sim:" + at(i).name());
+        }
+    }
+    // What was promised to survive the loss of one disk does so though others lose power with it.
+    for (std::size_t other = 0; other < members_.size(); ++other) {
+        if (random.chance(0.3)) take_down(other, true, random.between(0, 3'000));
+    }
+}
+
+void area_world::put_back(std::size_t index, std::int64_t after) {
+    std::shared_ptr<sim_directory> old = at(index).directory().copy(fresh_facts(random_.next()));
+    after_ms(after, [this, index, old] {
+        if (healed_) return;
+        note(at(index).name() + " is put back to an older copy");
+        take_down(index, true, random_.between(0, 1'000));
+        forget_disk(index);
+        at(index).replace_directory(old->copy(old->facts()));
+    });
+}
+
+void area_world::heal() {
+    note("all is healed");
+    healed_ = true;
+    cluster_.network().heal_all();
+    for (std::size_t i = 0; i < members_.size(); ++i) {
+        host& one = at(i);
+        if (one.paused()) one.resume();
+        if (one.disk_fault() && !members_[i].disk_full) take_down(i, random_.chance(0.5), 0);
+        one.set_disk_fault(std::nullopt);
+        members_[i].disk_full = false;
+        start(i);
+    }
+}
+
+} // namespace weft::sim
