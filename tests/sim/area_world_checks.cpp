@@ -1,3 +1,4 @@
+#include "replica/driver.hpp"
 #include "tests/sim/area_world.hpp"
 #include "transport/words.hpp"
 
@@ -163,9 +164,13 @@ void area_world::watch(const joint_change& change, random_generator& random) {
     std::size_t watched = parts[random.below(parts.size())];
     auto opened = at(index)->open_area(model_.name(model_.at(watched).area));
     if (!opened) return;
-    auto told = [this, index, parts, calm = calm_from_ms_,
-                 transfers = at(index).count("transfer.done")](const change_event&) {
-        if (calm != calm_from_ms_ || transfers != at(index).count("transfer.done")) return;
+    // It changes with each state transfer, and a transfer may bring one part alone.
+    auto base = [area = opened->get()] {
+        return area->engine().with_core([](core& c) { return c.data.history.base(); });
+    };
+    auto told = [this, index, parts, watched, calm = calm_from_ms_, base,
+                 first_base = base()](const change_event&) {
+        if (calm != calm_from_ms_ || base() != first_base) return;
         write_set there;
         write_set missing;
         for (std::size_t part : parts) {
@@ -174,7 +179,7 @@ void area_world::watch(const joint_change& change, random_generator& random) {
             auto has = look(index, model_.at(part).area);
             if (has) (has->writes[part] ? there : missing).set(part);
         }
-        if (there.none() || missing.none()) return;
+        if (!there[watched] || missing.none()) return;
         problem(at(index).name() + " shows half of a change: " + tell_writes(there) + " without " +
                 tell_writes(missing));
     };
