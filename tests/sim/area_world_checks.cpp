@@ -52,7 +52,9 @@ void area_world::check_gate(std::size_t index, std::size_t area, replica& opened
                             const write_set& has) {
     holding& h = held(index, area);
     auto missing = opened.counter("never written").read();
-    if (!missing && (missing.error().code != errc::not_here_yet || h.here || members_[index].full))
+    // An office waits, too, when it hears of an area of which it has nothing yet.
+    bool may_wait = !h.here || members_[index].full;
+    if (!missing && (missing.error().code != errc::not_here_yet || !may_wait))
         return problem(place(index, area) + " cannot be read: " + to_string(missing.error()));
     h.here = missing.has_value();
     write_set lacks = h.wanted & ~has;
