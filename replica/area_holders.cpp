@@ -23,9 +23,8 @@ void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expect
 }
 
 void area_holders::leave(bool leaves) {
-    leaves_ = leaves;
+    if (std::exchange(leaves_, leaves) != leaves) turn_.again();
     name_self();
-    turn_.again();
 }
 
 // If the member takes the area again meanwhile, it names itself again.
