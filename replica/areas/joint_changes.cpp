@@ -11,8 +11,6 @@ namespace {
 
 // In the member's own directory of the store: frames `change_parts`, each behind its length.
 constexpr std::string_view parts_name = "parts.weft";
-constexpr std::size_t parts_entry_bytes_max =
-    limits::change_areas_max * (limits::name_bytes_max + 32);
 
 void write_entry(byte_writer& out, std::uint64_t number, const std::vector<part_place>& parts) {
     out.text(as_text(encode_area_frame(change_parts{number, parts})));
@@ -41,7 +39,7 @@ void joint_changes::load() {
     auto content = read_whole(*files_, parts_name);
     if (!content) return;
     for (byte_reader in(*content); in.good() && !in.at_end(); ++entries_in_file_) {
-        auto entry = decode_area_frame(as_bytes(in.text(parts_entry_bytes_max)));
+        auto entry = decode_area_frame(in.raw(in.varint()));
         const auto* one = entry ? std::get_if<change_parts>(&*entry) : nullptr;
         if (one != nullptr) add(one->number, one->parts);
     }
