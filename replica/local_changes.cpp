@@ -229,13 +229,18 @@ result<void> local_changes::apply(operation&& op) {
         }
         return fail(why.code, where() + why.detail);
     };
+    auto not_yet = [this](const std::string& what) {
+        if (options_.area.empty()) return fail(errc::outdated, what + awaits_text);
+        return fail(errc::not_here_yet, what + ": the state of area '" + options_.area +
+                                            "' has not come. Try again once it is here");
+    };
     auto nothing_found = [&]() -> result<void> {
         if (!first_state_.awaits()) return {};
         std::string what = "nothing under '" + joined_path(op.path) + "'";
         if (op.what == action::remove_element)
             what = "no " + to_string(op.argument) + " in " + to_string(op.type) + " '" +
                    joined_path(op.path) + "'";
-        return fail(errc::outdated, what + " yet" + awaits_text);
+        return not_yet(what + " yet");
     };
     const object* there = history_.objects().find_record(op.path, op.type);
     switch (op.what) {
@@ -246,8 +251,7 @@ result<void> local_changes::apply(operation&& op) {
                 // are spent. A program that opens a new counter may sell from it before any peer answered.
                 if (first_state_.awaits() && op.extra->spec.spends(op.amount) &&
                     (op.extra->spec.creator != ids_.id() || first_state_.is_on_its_way()))
-                    return fail(errc::outdated,
-                                where() + "nothing is taken from it yet" + awaits_text);
+                    return not_yet(where() + "nothing is taken from it yet");
                 auto holder = [this](replica_id id) {
                     auto known = history_.origins().find(id);
                     if (known == history_.origins().end()) return to_string(id);
@@ -277,7 +281,7 @@ result<void> local_changes::apply(operation&& op) {
             }
             // A peer has a state that is on its way here, and the counter may be in it.
             if (there == nullptr && first_state_.is_on_its_way())
-                return fail(errc::outdated, where() + "not created yet" + awaits_text);
+                return not_yet(where() + "not created yet");
             // Made already, by an earlier life, another thread or another replica: a second creation would
             // mint its rights again.
             if (there != nullptr) {
