@@ -223,6 +223,7 @@ void handshake::give_way(session& s, const hello_message& hello, session& stays)
         stays.peer = s.peer;
         sessions_.note_durable(stays);
         p.session = stays.id;
+        membership_.note_news(); // areas count the member by its name from now on
     }
     hangups_.drop(s.id, {errc::closed, "a second link with " + hello.name + " is not needed"},
                   false);
@@ -341,6 +342,7 @@ void handshake::leave_out(session& s) {
                  dialed->url + " leads to this replica itself: it counts as no other member");
     if (dialed->configured) durability_.of_members().remove_member(dialed->counted_as);
     *dialed = {};
+    membership_.note_news();
 }
 
 // The URL of one member led to another one. That link serves as well as any other with that member, if there
