@@ -35,6 +35,7 @@ void write_fields(byte_writer& out, const change_parts& what) {
         out.u64(static_cast<std::uint64_t>(one.last.replica));
         out.varint(one.last.counter);
     }
+    if (what.unsure) out.u8(1);
 }
 
 std::string read_area_name(byte_reader& in, bool may_be_common = false) {
@@ -61,6 +62,7 @@ change_parts read_change_parts(byte_reader& in) {
     if (count > limits::change_areas_max) in.reject("a change of too many parts");
     for (; count > 0 && in.good(); --count)
         out.parts.push_back({read_area_name(in, true), {replica_id{in.u64()}, in.varint()}});
+    out.unsure = !in.at_end() && in.u8() == 1;
     return out;
 }
 

@@ -59,6 +59,9 @@ struct area_withdrawal {
 struct change_parts {
     std::uint64_t number = 0;
     std::vector<part_place> parts;
+    // The sender is a partial member, and the reader may hold parts that it does not know of. A full member
+    // answers with the parts that the sender holds.
+    bool unsure = false;
     bool operator==(const change_parts&) const = default;
 };
 

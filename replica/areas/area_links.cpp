@@ -163,7 +163,11 @@ void area_set::on_frame(session_id over, const area_message& said) {
     if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
-    if (auto* parts = std::get_if<change_parts>(&*frame)) joints_.on_told(*parts, now());
+    if (auto* parts = std::get_if<change_parts>(&*frame)) {
+        joints_.on_told(*parts, now());
+        if (parts->unsure && !partial_ && !from->full && joints_.knows_all(parts->number))
+            tell_parts(over, parts->number);
+    }
     if (auto* gone = std::get_if<area_withdrawal>(&*frame)) {
         from->holds.erase(gone->area);
         from->told.erase(gone->area);
@@ -426,6 +430,15 @@ void area_set::sends(driver& engine, session_id to, const runs_message& runs) {
     }
 }
 
+bool area_set::ask_for_parts(std::uint64_t number) {
+    bool asked = false;
+    for (const auto& [id, peer] : offers_.links()) {
+        if (peer.full) channels_->send(id, change_parts{number, {}, true});
+        asked = asked || peer.full;
+    }
+    return asked;
+}
+
 void area_set::tell_parts(session_id to, std::uint64_t number) {
     const area_offers::peer& peer = *offers_.find(to);
     if (!peer.named_all) {
@@ -433,7 +446,7 @@ void area_set::tell_parts(session_id to, std::uint64_t number) {
         if (later.size() < limits::joint_changes_kept) later.push_back(number);
         return;
     }
-    change_parts out{number, joints_.parts_of(number)};
+    change_parts out{number, joints_.parts_of(number), partial_ && !joints_.knows_all(number)};
     std::erase_if(out.parts, [&](const part_place& one) { return !peer.has(one.area); });
     channels_->send(to, out);
 }

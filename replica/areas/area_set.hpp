@@ -111,6 +111,8 @@ public:
     [[nodiscard]] result<std::shared_ptr<driver>> open_engine(const std::string& name);
     // Opens the area's channels before those of other areas.
     void link_now(const std::string& name);
+    // Asks the linked full members which parts of that change this member holds. False if there is none.
+    bool ask_for_parts(std::uint64_t number);
     void report_seldom(const std::string& what, const std::string& text);
 
 private:

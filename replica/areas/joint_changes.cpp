@@ -11,9 +11,11 @@ namespace {
 
 // In the member's own directory of the store: frames `change_parts`, each behind its length.
 constexpr std::string_view parts_name = "parts.weft";
+constexpr std::int64_t parts_question_ms = 250; // a full member may not know of the change yet
 
-void write_entry(byte_writer& out, std::uint64_t number, const std::vector<part_place>& parts) {
-    out.text(as_text(encode_area_frame(change_parts{number, parts})));
+void write_entry(byte_writer& out, std::uint64_t number, const std::vector<part_place>& parts,
+                 bool all) {
+    out.text(as_text(encode_area_frame(change_parts{number, parts, !all})));
 }
 
 // Runs `use` while the cores of all these drivers are locked, and nobody reads them.
@@ -41,12 +43,12 @@ void joint_changes::load() {
     for (byte_reader in(*content); in.good() && !in.at_end(); ++entries_in_file_) {
         auto entry = decode_area_frame(in.raw(in.varint()));
         const auto* one = entry ? std::get_if<change_parts>(&*entry) : nullptr;
-        if (one != nullptr) add(one->number, one->parts);
+        if (one != nullptr) add(one->number, one->parts, !one->unsure);
     }
 }
 
-// True if one of the parts was not known.
-bool joint_changes::add(std::uint64_t number, const std::vector<part_place>& parts) {
+// True if any of that was not known.
+bool joint_changes::add(std::uint64_t number, const std::vector<part_place>& parts, bool all) {
     auto [entry, is_new] = known_.try_emplace(number);
     std::vector<part_place>& known = entry->second.parts;
     std::size_t before = known.size();
@@ -54,7 +56,8 @@ bool joint_changes::add(std::uint64_t number, const std::vector<part_place>& par
         bool is_there = std::find(known.begin(), known.end(), one) != known.end();
         if (!is_there && known.size() < limits::change_areas_max) known.push_back(one);
     }
-    bool news = known.size() > before;
+    bool news = known.size() > before || (all && !entry->second.all);
+    if (all) entry->second.all = entry->second.all_held = true;
     if (is_new) oldest_first_.push_back(number);
     if (oldest_first_.size() > limits::joint_changes_kept) {
         known_.erase(oldest_first_.front());
@@ -64,26 +67,29 @@ bool joint_changes::add(std::uint64_t number, const std::vector<part_place>& par
 }
 
 // If the store cannot be written, it tells its listener.
-void joint_changes::remember(std::uint64_t number, const std::vector<part_place>& parts) {
-    if (!add(number, parts)) return;
+void joint_changes::remember(std::uint64_t number, const std::vector<part_place>& parts, bool all) {
+    if (!add(number, parts, all)) return;
     auto opened = files_->open(parts_name);
     if (!opened || ++entries_in_file_ > 2 * limits::joint_changes_kept) return write_all();
     byte_writer out;
-    write_entry(out, number, parts);
+    write_entry(out, number, parts, all);
     (void)(*opened)->append(out.view());
 }
 
 void joint_changes::write_all() {
     byte_writer out;
-    for (std::uint64_t number : oldest_first_) write_entry(out, number, known_.at(number).parts);
+    for (std::uint64_t number : oldest_first_)
+        write_entry(out, number, known_.at(number).parts, knows_all(number));
     entries_in_file_ = known_.size();
     (void)write_whole(*files_, parts_name, out.view());
 }
 
 void joint_changes::forget(const std::string& area) {
     before_record();
-    for (auto& [number, change] : known_)
-        std::erase_if(change.parts, [&](const part_place& one) { return one.area == area; });
+    for (auto& [number, change] : known_) {
+        auto is_there = [&](const part_place& one) { return one.area == area; };
+        if (std::erase_if(change.parts, is_there) > 0) change.all = false;
+    }
     for (auto& [number, change] : waiting_) change.ready.erase(area);
     if (!known_.empty()) write_all(); // also entries that are known no more may name it
 }
@@ -91,6 +97,11 @@ void joint_changes::forget(const std::string& area) {
 std::vector<part_place> joint_changes::parts_of(std::uint64_t number) const {
     auto found = known_.find(number);
     return found == known_.end() ? std::vector<part_place>() : found->second.parts;
+}
+
+bool joint_changes::knows_all(std::uint64_t number) const {
+    auto found = known_.find(number);
+    return found != known_.end() && found->second.all;
 }
 
 // ---- own changes
@@ -110,7 +121,7 @@ void joint_changes::before_record() {
         hold.unlock();
         std::set<std::string> areas;
         for (const change_parts& change : all) {
-            remember(change.number, change.parts);
+            remember(change.number, change.parts, true);
             for (const part_place& one : change.parts) {
                 areas.insert(one.area);
                 if (!one.area.empty()) continue;
@@ -150,8 +161,11 @@ void joint_changes::confirm(const version_vector& common_durable) {
 void joint_changes::on_told(const change_parts& said, instant now) {
     std::vector<part_place> held = said.parts;
     std::erase_if(held, [this](const part_place& one) { return !areas_.holds(one.area); });
-    remember(said.number, held);
-    known_.at(said.number).told = now;
+    remember(said.number, held, !said.unsure && !areas_.is_partial());
+    known_change& known = known_.at(said.number);
+    known.told = now;
+    known.all_held = known.all_held || !said.unsure;
+    if (areas_.is_partial() && !known.all_held) (void)areas_.ask_for_parts(said.number);
 }
 
 void joint_changes::on_ready(const std::string& area, const part_ready& ready, instant now) {
@@ -170,7 +184,7 @@ void joint_changes::tend(instant now) {
         bool told = known != known_.end() && known->second.told != instant{};
         instant since =
             told ? std::min(change.since, std::max(known->second.told, last_whole_)) : change.since;
-        bool whole = is_whole(number, change);
+        bool whole = is_whole(number, change, now);
         if (!whole && now.ms_since(since) < limits::parts_wait_ms) {
             ++at;
             continue;
@@ -192,12 +206,17 @@ void joint_changes::tend(instant now) {
     }
 }
 
-// A full member holds all parts. A partial one holds those that its peer told it of.
-bool joint_changes::is_whole(std::uint64_t number, const waiting_change& change) {
+// A full member holds all parts. A partial one holds those that its peers told it of.
+bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, instant now) {
     if (change.ready.size() >= change.parts) return true;
     if (!known_.contains(number)) return false;
     std::vector<part_place> parts = parts_of(number);
     bool whole = areas_.is_partial() || parts.size() >= change.parts;
+    if (areas_.is_partial() && !known_.at(number).all_held && parts.size() < change.parts) {
+        if (now >= change.next_question && areas_.ask_for_parts(number))
+            change.next_question = now.after_ms(parts_question_ms);
+        whole = now >= change.next_question; // no full member is linked
+    }
     for (const part_place& one : parts)
         whole = (change.ready.contains(one.area) || !is_awaited(one)) && whole;
     return whole;
@@ -221,7 +240,7 @@ void joint_changes::apply(std::uint64_t number, const waiting_change& change) {
         parts.push_back({area, last});
         if (auto engine = areas_.engine_of(area)) engines.push_back(std::move(engine));
     }
-    remember(number, parts);
+    remember(number, parts, parts.size() >= change.parts);
     with_all_cores(engines, [&] {
         for (const auto& engine : engines) engine->unlocked_core().links.receiver.take_part(number);
     });

@@ -20,7 +20,8 @@ class area_set;
 //              its own. So that record is synced before the common part is appended, and counts only once
 //              that part is durable
 //   sending    a run says only the change's number and how many parts it has. Its sender tells each peer
-//              which of the other parts lie in areas that the peer holds
+//              which of the other parts lie in areas that the peer holds. A partial member that passes a
+//              change on may not know them all. Then a partial receiver asks the full members
 //   receiving  a part waits in its core (part_gate) until those other parts can be applied, or are there
 //              already. Then all are applied under the locks of all their areas. No part waits longer than
 //              limits::parts_wait_ms, nor for an area that is stopped or being released
@@ -42,6 +43,8 @@ public:
 
     // The parts of that change that are known here.
     [[nodiscard]] std::vector<part_place> parts_of(std::uint64_t number) const;
+    // Whether these are all its parts, also those in areas that are not held here.
+    [[nodiscard]] bool knows_all(std::uint64_t number) const;
     void on_told(const change_parts& said, instant now);
     void on_ready(const std::string& area, const part_ready& ready, instant now);
     // Applies the changes whose parts are ready, or have waited long enough.
@@ -54,19 +57,22 @@ public:
 private:
     struct known_change {
         std::vector<part_place> parts;
-        instant told; // when a peer last told of it
+        instant told;          // when a peer last told of it
+        bool all = false;      // as in `knows_all`
+        bool all_held = false; // no other part lies in an area that is held here
     };
     struct waiting_change {
         std::uint32_t parts = 0;
         std::map<std::string, dot> ready; // by area
         instant since;
+        instant next_question;
     };
 
     void load();
-    bool add(std::uint64_t number, const std::vector<part_place>& parts);
-    void remember(std::uint64_t number, const std::vector<part_place>& parts);
+    bool add(std::uint64_t number, const std::vector<part_place>& parts, bool all);
+    void remember(std::uint64_t number, const std::vector<part_place>& parts, bool all);
     void write_all();
-    [[nodiscard]] bool is_whole(std::uint64_t number, const waiting_change& change);
+    [[nodiscard]] bool is_whole(std::uint64_t number, waiting_change& change, instant now);
     [[nodiscard]] bool is_awaited(const part_place& part);
     void apply(std::uint64_t number, const waiting_change& change);
 
