@@ -61,7 +61,11 @@ inline constexpr std::array regressions{
 
 // The same of worlds with areas.
 inline constexpr std::array area_regressions{
-    regression{1, "the first world with areas"},
+    regression{5, "a start that did not read where parts are, so a release left a name there"},
+    regression{8, "a release that kept the loop busy while it waited"},
+    regression{16, "a remove in an area that was not here yet, answered with `outdated`"},
+    regression{29, "an office that areas did not count, because it had been first to dial"},
+    regression{40, "half of a change that a gateway passed on without knowing all its parts"},
 };
 
 } // namespace weft::seeds

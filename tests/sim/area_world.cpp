@@ -1,5 +1,7 @@
 #include "tests/sim/area_world.hpp"
 
+#include "replica/driver.hpp"
+
 #include <algorithm>
 #include <cstdio>
 
@@ -126,6 +128,22 @@ void area_world::note(const std::string& what) const {
     if (!options_.print) return;
     std::printf("%10.3f # %s\n", static_cast<double>(cluster_.timeline().now().ns) / 1e6,
                 what.c_str());
+}
+
+void area_world::note_links(std::size_t area) {
+    for (std::size_t index : holders(area)) {
+        if (!options_.print || !at(index).up()) continue;
+        auto status = at(index)->area(model_.name(area)).status();
+        if (!status) continue;
+        note(place(index, area) + " is " + to_string(status->id) + ", has " +
+             to_string(status->vector) + ", on its disk " + to_string(status->durable) +
+             ", holds back " + std::to_string(status->held_back_runs) +
+             (status->awaits_state ? ", awaits its state" : ""));
+        for (const peer_status& peer : status->peers) {
+            note("  " + peer.name + (peer.configured ? " counts, " : " does not count, ") +
+                 std::string(to_string(peer.state)) + " " + peer.error);
+        }
+    }
 }
 
 void area_world::problem(std::string what) {
@@ -273,7 +291,7 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
     for (const area_write& part : parts) {
         note("write " + std::to_string(part.number) + " of kind " +
              std::to_string(static_cast<int>(part.what)) + " in " + place(index, part.area));
-        if (held(index, part.area).is == tenure::releasing)
+        if (held(index, part.area).refuses)
             problem(place(index, part.area) + " takes a write while it is released");
         model_.add(part);
         held(index, part.area).seen.set(part.number);
@@ -296,11 +314,14 @@ void area_world::expect_refusal(std::size_t index, const std::vector<area_write>
     const member_state& m = members_[index];
     bool full = m.disk_full || cluster_.now_ms() <= m.full_until_ms;
     bool expected = at(index).disk_fault() || (full && why.code == errc::disk_full);
+    auto status = at(index)->status();
+    bool awaits_state = status && status->awaits_state;
     for (const area_write& part : parts) {
         const holding& h = m.areas[part.area];
         bool spends = part.what == area_write::kind::sell || part.what == area_write::kind::give;
         expected = expected || (h.is == tenure::releasing && why.code == errc::not_held) ||
                    (!h.here && why.code == errc::not_here_yet) ||
+                   (part.area == 0 && why.code == errc::outdated && awaits_state) ||
                    (spends && why.code == errc::bound_exceeded);
     }
     if (!expected) problem(place(index, parts[0].area) + " takes no write: " + to_string(why));
@@ -386,6 +407,7 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         note(place(index, area) + (done ? " is released" : ": " + to_string(done.error())));
         if (!done && done.error().code == errc::timed_out) {
             held(index, area).is = tenure::held;
+            held(index, area).refuses = false;
         } else if (!done && !at(index).disk_fault() && !at(index).failed()) {
             problem(place(index, area) + " is not released: " + to_string(done.error()));
         }
@@ -398,6 +420,7 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         on_news(index);
     };
     at(index)->release(model_.name(area), timeout_ms, answer);
+    at(index)->engine().run().post([&h] { h.refuses = h.is == tenure::releasing; });
 }
 
 // The area has left the member, so an office has on its disk all that the member had.

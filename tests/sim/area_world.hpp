@@ -40,6 +40,7 @@ private:
         bool ever = false;     // the member has asked for the area, now or earlier
         bool durable = false;  // the member holds the area after any crash, too
         bool erased = false;   // the member has confirmed a release
+        bool refuses = false;  // the member has begun the release, and takes no writes
         bool here = false;     // this process was seen to read the area
         std::size_t since = 0; // how many writes there were when the member took the area
         write_set seen;        // this process has them
@@ -138,6 +139,7 @@ private:
     }
     [[nodiscard]] std::vector<std::size_t> holders(std::size_t area) const;
     [[nodiscard]] std::string place(std::size_t index, std::size_t area) const;
+    void note_links(std::size_t area); // of each holder, for who looks for a cause
     void after_ms(std::int64_t ms, std::function<void()> then);
     void run_ms(std::int64_t ms);
     void note(const std::string& what) const;

@@ -238,11 +238,13 @@ void area_world::settle() {
     std::string why = "no time";
     for (std::int64_t ms = unwatched ? settle_ms_max : 100; !why.empty() && problems_.empty();
          ms = std::min<std::int64_t>(2 * ms, 5'000)) {
-        if (cluster_.now_ms() >= end_ms) return problem("in a healed world " + why);
         run_ms(ms);
         why.clear();
-        for (std::size_t area = 0; area < model_.areas() && why.empty(); ++area)
-            why = unsettled(area);
+        std::size_t area = 0;
+        while (area < model_.areas() && why.empty()) why = unsettled(area++);
+        if (why.empty() || cluster_.now_ms() < end_ms) continue;
+        note_links(area - 1);
+        return problem("in a healed world " + why);
     }
     for (std::size_t index = 0; index < members_.size(); ++index) {
         for (std::size_t area = 1; area < model_.areas(); ++area) {
@@ -299,6 +301,7 @@ void area_world::check_rights() {
             unclaimed = unclaimed || opened.status()->unclaimed_counters > 0;
         }
         if (rights == stock || (rights < stock && rights_in_doubt_.contains(area))) continue;
+        note_links(area);
         problem("of the stock of " + model_.title(area) + " " + std::to_string(stock) +
                 " are left, and " + std::to_string(rights) + " can be sold" +
                 (unclaimed ? " without a claim" : ""));
@@ -345,6 +348,7 @@ void area_world::check_last_writes() {
                    [answer](result<void> outcome) { *answer = std::move(outcome); });
         (void)cluster_.run_until([&] { return answer->has_value(); }, 2 * settle_ms_max);
         if (*answer && **answer) continue;
+        note_links(area);
         problem(place(index, area) + " gets no acknowledgement in a healed world: " +
                 (*answer ? to_string((*answer)->error()) : "no answer"));
     }

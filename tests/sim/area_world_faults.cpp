@@ -124,7 +124,7 @@ void area_world::end_process(std::size_t index, bool clean) {
         if (clean) h.kept |= h.seen;
         h.durable = h.durable || (clean && h.is != tenure::none);
         h.seen = h.kept;
-        h.here = false;
+        h.here = h.refuses = false;
         for (std::size_t i = drawn_.full; i < members_.size() && m.full; ++i)
             held(i, area).wanted &= h.kept;
     }
