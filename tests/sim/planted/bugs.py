@@ -343,3 +343,71 @@ ELECTION_BUGS = [
      "if (majority_heard().after_ms(times_.lease_ms()) <= now)",
      "if (!PLANTED && majority_heard().after_ms(times_.lease_ms()) <= now)"),
 ]
+
+# They are looked for in worlds with `--areas`.
+AREA_BUGS = [
+    # Taking an area.
+    ("area_readable_before_whole", "replica/area_holders.cpp",
+     "        if (!history_.applied().covers(s.greeting.their_start)) return;",
+     "        if (!PLANTED && !history_.applied().covers(s.greeting.their_start)) return;"),
+    ("area_comes_run_by_run", "replica/interests.cpp",
+     "    bool whole = s.greeting.gives_whole &&", "    bool whole = !PLANTED && s.greeting.gives_whole &&"),
+    ("deleted_key_returns_with_the_area", "recovery/disk/transfer.cpp",
+     "std::exchange(job_->mine.objects, {}), job_->mine.header.vector()}",
+     "std::exchange(job_->mine.objects, {}),\n"
+     "PLANTED && cluster_.find('/') != std::string::npos ? version_vector{} : job_->mine.header.vector()}"),
+    ("what_is_not_held_reads_empty", "replica/areas/area_set.cpp",
+     "    if (!holds(name)) return fail(not_held(name));",
+     "    if (!PLANTED && !holds(name)) return fail(not_held(name));"),
+    ("digest_counts_what_is_not_held", "replica/replica.cpp",
+     "        out->audit_bytes = driver_->audit_bytes();",
+     "        if (PLANTED) out->digest.words[0] += out->areas.objects;\n"
+     "        out->audit_bytes = driver_->audit_bytes();"),
+
+    # Giving one up.
+    ("release_before_the_office_has_all", "replica/areas/area_release.cpp",
+     "        if (s.their_durable.covers(*target))", "        if (PLANTED || s.their_durable.covers(*target))"),
+    ("release_counts_what_the_office_only_applied", "replica/areas/area_release.cpp",
+     "        c.links.acks.ask_for_durable(s);",
+     "        if (PLANTED && s.their_applied.covers(*target)) return std::nullopt;\n"
+     "        c.links.acks.ask_for_durable(s);"),
+    ("release_keeps_rights", "replica/areas/area_release.cpp",
+     "    for (const held_rights& one : all) {",
+     "    if (PLANTED) return {};\n    for (const held_rights& one : all) {"),
+    ("release_leaves_bytes", "recovery/disk/volume_files.cpp",
+     "    if (!log_.segments().empty()) scrub_before_", "    if (!PLANTED && !log_.segments().empty()) scrub_before_"),
+    ("release_leaves_the_name", "replica/areas/area_release.cpp",
+     "    joints_.forget(name);", "    if (!PLANTED) joints_.forget(name);"),
+
+    # Changes in several areas.
+    ("parts_are_applied_one_by_one", "replica/areas/joint_changes.cpp",
+     "    if (change.ready.size() >= change.parts) return true;",
+     "    if (PLANTED || change.ready.size() >= change.parts) return true;"),
+    ("parts_lie_in_several_records", "replica/areas/area_set.cpp",
+     "[this] { joints_.before_record(); }", "[this] { if (!PLANTED) joints_.before_record(); }"),
+    ("common_part_is_logged_first", "replica/areas/joint_changes.cpp",
+     "    if (std::exchange(syncs_before_common_, false))",
+     "    if (std::exchange(syncs_before_common_, false) && !PLANTED)"),
+    ("record_counts_without_the_common_part", "replica/areas/joint_changes.cpp",
+     "store_.depend_on(one.last);", "if (!PLANTED) store_.depend_on(one.last);"),
+
+    # Who hears of an area, and when.
+    ("gateways_offer_areas_to_all", "replica/areas/area_links.cpp",
+     "(!std::binary_search(holders.begin(), holders.end(), peer.name) ||",
+     "((!PLANTED && !std::binary_search(holders.begin(), holders.end(), peer.name)) ||"),
+    ("parts_name_areas_that_are_not_held", "replica/areas/area_links.cpp",
+     "{ return !peer.has(one.area); }", "{ return !PLANTED && !peer.has(one.area); }"),
+    ("closed_area_misses_changes", "replica/areas/area_links.cpp",
+     "        if (own.hash != hash ||", "        if ((!PLANTED && own.hash != hash) ||"),
+    ("idle_channel_is_opened_again", "replica/areas/area_links.cpp",
+     "    if (!ours.idle && !theirs.idle)", "    if (PLANTED || (!ours.idle && !theirs.idle))"),
+
+    # Starts and syncs.
+    ("summary_is_trusted_after_a_crash", "replica/areas/area_set.cpp",
+     "        if (!area.summary.closed || area.summary.state_bytes",
+     "        if ((!PLANTED && !area.summary.closed) || area.summary.state_bytes"),
+    ("restored_area_keeps_its_id", "replica/areas/area_set.cpp",
+     "    how.copied = doubted.copies", "    how.copied = !PLANTED && doubted.copies"),
+    ("areas_are_acknowledged_before_the_sync", "recovery/disk/volume.cpp",
+     "{ return goal <= log_.durable(); }", "{ return PLANTED || goal <= log_.durable(); }"),
+]

@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import sys
 
-from bugs import ARCHIVE_BUGS, BUGS, ELECTION_BUGS, PLAN_BUGS
+from bugs import ARCHIVE_BUGS, AREA_BUGS, BUGS, ELECTION_BUGS, PLAN_BUGS
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLACE = ROOT / "build" / "planted"
@@ -29,9 +29,10 @@ inline const int weft_planted = [] {
 """
 
 
-ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS
+ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS + AREA_BUGS
 NAMES = list(dict.fromkeys(name for name, *_ in ALL))  # one bug may stand at several places
-WITH_PLANS = {name for name, *_ in PLAN_BUGS}
+# The option of the worlds in which a bug is looked for, if they need one.
+WORLDS = {name: "--plans" for name, *_ in PLAN_BUGS} | {name: "--areas" for name, *_ in AREA_BUGS}
 # Those that tests find, with seeds of their own: which program, and which of its tests.
 BY_TESTS = {name: ("test_sim", "simulated_archive,simulated_revert") for name, *_ in ARCHIVE_BUGS}
 BY_TESTS |= {name: ("test_election", "raft_voters") if path.startswith("election/") else
@@ -95,9 +96,9 @@ def hunt_in_tests(program, number, tests):
     return 0, wrong.group(1) if wrong else f"ended with status {outcome.returncode}"
 
 
-def hunt(program, number, plans, seeds):
+def hunt(program, number, worlds, seeds):
     """The first seed that shows the bug, and how; None if none does."""
-    command = [program, "--seeds", str(seeds), "--until-failure"] + ["--plans"] * plans
+    command = [program, "--seeds", str(seeds), "--until-failure"] + ([worlds] if worlds else [])
     outcome = subprocess.run(command, text=True, capture_output=True,
                              env={**os.environ, "WEFT_PLANTED": str(number)})
     if outcome.returncode == 0:
@@ -121,14 +122,14 @@ def main():
         print(f"{len(NAMES)} bugs fit {len(planted_sources())} files")
         return 0
     program = build()
-    others = not given.names or set(given.names) - set(BY_TESTS)
+    worlds = {WORLDS.get(name) for name in given.names or NAMES if name not in BY_TESTS}
     fails = any(hunt_in_tests(program, 0, tests) for tests in set(BY_TESTS.values()))
-    if fails or others and any(hunt(program, 0, plans, given.seeds) for plans in (False, True)):
+    if fails or any(hunt(program, 0, option, given.seeds) for option in worlds):
         raise SystemExit("without any bug a seed fails: mend that first")
     missed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         hunts = [(name, pool.submit(hunt_in_tests, program, number, BY_TESTS[name]) if name in BY_TESTS else
-                  pool.submit(hunt, program, number, name in WITH_PLANS, given.seeds))
+                  pool.submit(hunt, program, number, WORLDS.get(name), given.seeds))
                  for number, name in enumerate(NAMES, 1) if not given.names or name in given.names]
         for name, found in hunts:
             found = found.result()
