@@ -93,7 +93,9 @@ result<void> settle_hold(area_store& store, replica_options& options, const std:
     bool was_partial = own->open(partial_name).has_value();
     if (options.hold == std::vector<std::string>{std::string(all_areas)}) {
         options.hold.clear();
-        return was_partial ? own->remove(partial_name) : result<void>();
+        if (!was_partial) return {};
+        if (auto removed = own->remove(partial_name); !removed) return removed;
+        return write_whole(*own, promoted_name, {});
     }
     if (was_partial) options.hold.emplace_back();
     if (options.is_partial() && !options.archive.url.empty())
@@ -102,14 +104,11 @@ result<void> settle_hold(area_store& store, replica_options& options, const std:
         return fail(only_full_members(options.name, "make backups"));
     if (was_partial || !options.is_partial()) return {};
     for (const std::string& name : store.names()) {
-        if (name.empty() ||
-            std::find(options.hold.begin(), options.hold.end(), name) != options.hold.end())
-            continue;
-        return fail(
-            errc::invalid_argument,
-            place + " is the directory of a full member, and holds area '" + name +
-                "', which --hold does not name. Others may rely on it: start it without --hold, or "
-                "start the partial member in an empty directory");
+        if (name.empty()) continue;
+        return fail(errc::invalid_argument,
+                    place + " is the directory of a full member, and holds areas such as '" + name +
+                        "'. Others rely on it for all areas: start it without --hold, or start the "
+                        "partial member in an empty directory");
     }
     return note_partial(store);
 }

@@ -30,7 +30,7 @@ open_engine(replica_home home, replica_options options, engine_place place);
 // Opens the volume of a member. The directory remembers that its member is partial, so `options.hold` may
 // change: afterwards it is empty only for a full member. `common` and `copied` are as in volume_options.
 //
-//   invalid_argument   a full member has areas that `hold` does not name
+//   invalid_argument   `hold` names areas, and this is a full member that has some
 [[nodiscard]] result<std::shared_ptr<area_set>> open_areas(const replica_home& home,
                                                            replica_options& options,
                                                            const version_vector& common,

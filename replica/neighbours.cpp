@@ -306,9 +306,19 @@ void neighbours::trust_again() {
 
 void neighbours::leave_links() {
     std::vector<session_id> needless;
-    for (const peer_entry& p : peers_) {
+    auto is_listed_partial = [this](const std::string& name) {
+        const listed_member* one = membership_.listed().find(name);
+        return one != nullptr && one->what.partial;
+    };
+    for (peer_entry& p : peers_) {
         if (!p.listed || p.plan.should_link || !p.session || turn_.now < p.plan.leave_at) continue;
-        if (sessions_.at(*p.session).dialed) needless.push_back(*p.session);
+        const session& s = sessions_.at(*p.session);
+        // A member that has become a full one needs a link that lasts, to tell the list.
+        bool is_promoted =
+            ((s.greeting.features & feature_full) != 0 && is_listed_partial(p.name)) ||
+            (!options_.is_partial() && is_listed_partial(options_.name));
+        if (is_promoted) p.plan.leave_at = turn_.now.after_ms(leave_ms);
+        if (s.dialed && !is_promoted) needless.push_back(*p.session);
     }
     for (session_id id : needless)
         hangups_.drop(id, {errc::closed, "the plan has no such link"}, false);

@@ -104,6 +104,16 @@ void receiver::on_brought(const brought_runs& brought) {
     brought_runs::answer& out = *brought.said;
     auto refuse = [&](errc code, std::string why) { out.refused = error{code, std::move(why)}; };
     if (from.cluster != options_.cluster) {
+        std::string own = options_.cluster;
+        if (own.ends_with("/" + options_.area)) own.resize(own.size() - options_.area.size() - 1);
+        if (from.cluster.starts_with(own + "/")) {
+            std::string area = from.cluster.substr(own.size() + 1);
+            return refuse(errc::wrong_cluster, "the bundle is of area '" + area +
+                                                   "': apply it there, with --area " + area);
+        }
+        if (from.cluster == own)
+            return refuse(errc::wrong_cluster,
+                          "the bundle is of the common area: apply it without --area");
         return refuse(errc::wrong_cluster, "the bundle is of cluster '" + from.cluster +
                                                "', here is '" + options_.cluster + "'");
     }

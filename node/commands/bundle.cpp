@@ -4,6 +4,7 @@
 #include "base/path_text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
+#include "node/commands/other_areas.hpp"
 #include "node/http/position_text.hpp"
 #include "node/terminal.hpp"
 
@@ -89,6 +90,7 @@ int run(const bundle_command& given) {
                  : std::to_string(size) + " bytes; another node takes them with: weft apply " +
                        word_for_shell(given.file) + area_option(given.area)));
     }
+    if (given.area.empty()) warn_of_other_areas(*node, "bundle");
     return done;
 }
 

@@ -2,6 +2,7 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
+#include "node/commands/other_areas.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
@@ -38,6 +39,7 @@ int run(const export_command& given) {
         if (progress.due()) progress.show(std::to_string(written) + " objects");
     }
     flush_output();
+    if (given.area.empty() && given.prefix.empty()) warn_of_other_areas(*node, "export");
     return left_out == 0 ? done : data_problem;
 }
 

@@ -118,6 +118,7 @@ void area_set::follow_member() {
         offers_.add_link(id, std::move(one.name), one.full);
         for (const std::string& name : open_) find(name)->open->linked = false;
         offer(id, all, true);
+        if (one.full) (void)store_->directory("")->remove(promoted_name); // if it is there
     }
 
     bool awaited = std::exchange(followed_.told_awaits, followed_.last.awaits);

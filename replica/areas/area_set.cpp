@@ -224,12 +224,10 @@ error area_set::not_held(const std::string& name) const {
                 " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
 }
 
-// A partial member that has no way to any other member waits for nothing.
+// A member that was partial cannot tell which areas there are until it has met another full member.
 bool area_set::expects_state(const held_area& area) const {
-    if (!partial_) return area.expected || followed_.last.awaits;
-    const replica_options& options = member_->options();
-    return !options.peers.empty() || !options.join.empty() || !options.listen.empty() ||
-           !circle_->near.empty();
+    if (partial_ || area.expected || followed_.last.awaits) return true;
+    return circle_->full.size() > 1 && store_->directory("")->open(promoted_name).has_value();
 }
 
 result<void> area_set::hold(const std::string& name) {

@@ -27,6 +27,10 @@ struct area_summary {
     bool operator==(const area_summary&) const = default;
 };
 
+// In the member's own directory. It is empty, and says that the member was partial, and has met no other full
+// member since.
+inline constexpr std::string_view promoted_name = "promoted.weft";
+
 // Nothing if the file is not there, or is of a later release.
 [[nodiscard]] std::optional<area_summary> read_summary(disk& files);
 [[nodiscard]] result<void> write_summary(disk& files, const area_summary& what);

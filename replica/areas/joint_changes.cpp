@@ -202,6 +202,7 @@ void joint_changes::tend(instant now) {
         }
         auto done = waiting_.extract(at);
         apply(done.key(), done.mapped());
+        if (!areas_.engine_of("")) return; // a callback has closed the member
         at = waiting_.upper_bound(done.key());
     }
 }
@@ -209,6 +210,9 @@ void joint_changes::tend(instant now) {
 // A full member holds all parts. A partial one holds those that its peers told it of.
 bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, instant now) {
     if (change.ready.size() >= change.parts) return true;
+    // Until the common area has its first state, no other area is linked.
+    if (areas_.engine_of("")->with_core([](core& c) { return c.data.first_state.awaits(); }))
+        return true;
     if (!known_.contains(number)) return false;
     std::vector<part_place> parts = parts_of(number);
     bool whole = areas_.is_partial() || parts.size() >= change.parts;

@@ -131,8 +131,9 @@ class Alone(Case):
         bundle = self.place / "bundle"
         self.assertIn("--area site:42", self.node.do("bundle", bundle, *HERE))
         for wrong in ((), THERE):
-            self.refused(far.weft("apply", bundle, *wrong), DATA)
+            self.refused(far.weft("apply", bundle, *wrong), DATA, "--area site:42")
         far.do("apply", bundle, *HERE)
+        self.assertIn("common area alone", self.node.weft("bundle", self.place / "common").err)
         self.assertIn("door", far.do("conflicts list", *HERE))
         self.assertEqual(far.do("conflicts list", "--json"), "")
         self.assertEqual(areas(far)[SITE]["conflicts_waiting"], 1)

@@ -139,11 +139,14 @@ BOOST_AUTO_TEST_CASE(what_is_held_outlives_the_process) {
         BOOST_TEST(count_in(*gw, "b") == 5);
         BOOST_TEST(code_of(gw->open_area("c")) == errc::not_held);
     }
+    hub.reset();
     auto gw = gateway("gw", {"*"});
+    BOOST_TEST(code_of(gw->area("c").counter("n").read()) == errc::not_here_yet);
+    hub = open("hub", {socket("hub")});
     wait_until([&] { return count_in(*gw, "c") == 1; });
 
     hub.reset();
-    auto refused = open_replica((path / "hub").string(), {.name = "hub", .hold = {"a"}});
+    auto refused = open_replica((path / "hub").string(), {.name = "hub", .hold = {"a", "b", "c"}});
     BOOST_TEST(code_of(refused) == errc::invalid_argument);
     hub = open("hub");
     BOOST_TEST(names_of_areas(office()) == (area_names{"a", "b", "c"}));
@@ -210,6 +213,21 @@ BOOST_AUTO_TEST_CASE(nobody_reads_half_of_a_change_in_several_areas) {
     });
     BOOST_TEST(failed == 0);
     BOOST_TEST(!was_half);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_member_waits_for_no_part_before_its_first_state) {
+    BOOST_REQUIRE(office().transact({"a"}, [](transaction& t) {
+        (void)t.counter("n").increment();
+        (void)t.area("a").counter("n").increment();
+    }));
+    std::atomic<int> missed = 0;
+    auto gw = open_replica(
+        (path / "gw").string(), {.name = "gw", .peers = {socket("hub")}, .hold = {"a"}},
+        [&](const log_event& e) { missed += e.what == "change.part_missing" ? 1 : 0; });
+    BOOST_REQUIRE((*gw)->wait_until_here("a"));
+    BOOST_TEST(count_in(**gw, "a") + count_in(**gw, "") == 2);
+    BOOST_REQUIRE((*gw)->close());
+    BOOST_TEST(missed == 0);
 }
 
 BOOST_AUTO_TEST_CASE(a_transaction_names_its_areas_first) {
