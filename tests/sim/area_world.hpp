@@ -128,6 +128,8 @@ private:
     void check_promises();
     [[nodiscard]] bool is_void(const area_promise& given) const;
     void check_rights();
+    [[nodiscard]] std::int64_t unspendable(std::size_t area);
+    [[nodiscard]] bool claim_rights(std::size_t area);
     void check_quiet();
     void check_last_writes();
     void check_restarts();
@@ -160,6 +162,7 @@ private:
     problems problems_;
     std::int64_t calm_from_ms_ = 0; // all faults so far are over by then, and links are whole again
     std::uint64_t area_frames_ = 0;
+    bool tail_lost_ = false; // peers may have changes that their origin has lost
     bool trouble_at_news_ = false;
     bool healed_ = false;
     simulation cluster_;

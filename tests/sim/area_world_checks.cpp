@@ -1,3 +1,4 @@
+#include "replica/areas/area_frame.hpp"
 #include "replica/driver.hpp"
 #include "tests/sim/area_world.hpp"
 #include "transport/words.hpp"
@@ -13,6 +14,20 @@ constexpr std::int64_t settle_ms_max = 90'000;
 template <class T>
 errc error_of(const result<T>& outcome) {
     return outcome ? errc{} : outcome.error().code;
+}
+
+// Empty for the frames inside of channels, which are too many to tell.
+std::string tell_area_frame(byte_view content) {
+    area_frame frame = decode_area_frame(content).value_or(area_frame{});
+    if (auto* opens = std::get_if<channel_open>(&frame)) return "opens " + opens->of.area;
+    if (auto* gone = std::get_if<area_withdrawal>(&frame)) return "withdraws " + gone->area;
+    if (auto* closes = std::get_if<channel_close>(&frame))
+        return "closes " + closes->of.area + (closes->idle ? ", which is idle" : "");
+    std::string out;
+    if (auto* offer = std::get_if<area_offer>(&frame)) {
+        for (const area_standing& one : offer->areas) out += "offers " + one.area + " ";
+    }
+    return out;
 }
 
 } // namespace
@@ -139,7 +154,11 @@ void area_world::check_erased(std::size_t index, std::size_t area) {
 }
 
 void area_world::check_frame(const std::string& from, const std::string& to, byte_view body) {
-    if (!body.empty() && body.front() == area_mark) ++area_frames_;
+    if (!body.empty() && body.front() == area_mark) {
+        ++area_frames_;
+        if (std::string what = options_.print ? tell_area_frame(body.subspan(1)) : ""; !what.empty())
+            note(from + " to " + to + ": " + what);
+    }
     for (std::size_t i = drawn_.full; i < members_.size(); ++i) {
         if (at(i).name() != to) continue;
         for (std::size_t area = 1; area < model_.areas(); ++area) {
@@ -287,24 +306,49 @@ void area_world::check_promises() {
     }
 }
 
-// Each right can be spent by one member only. Unless a disk was lost, each can be spent by somebody.
+// How much of the stock nobody has the right to sell.
+std::int64_t area_world::unspendable(std::size_t area) {
+    std::int64_t rights = 0;
+    std::int64_t stock = 0;
+    for (std::size_t index : holders(area)) {
+        auto counter = at(index)->area(model_.name(area)).bounded_counter("stock");
+        stock = counter.read().value_or(0);
+        rights += static_cast<std::int64_t>(counter.rights().value_or(0));
+    }
+    return stock - rights;
+}
+
+// False if a claim waits in vain for a holder: members need not be linked with all others.
+bool area_world::claim_rights(std::size_t area) {
+    for (std::size_t index : holders(area)) {
+        auto answer = std::make_shared<std::optional<result<void>>>();
+        at(index)->area(model_.name(area)).claim_rights(
+            {}, [answer](result<void> done) { *answer = std::move(done); });
+        (void)cluster_.run_until([&] { return answer->has_value(); }, 2 * settle_ms_max);
+        if (*answer && **answer) continue;
+        std::string why = *answer ? to_string((*answer)->error()) : "no answer";
+        note(place(index, area) + " cannot claim its rights: " + why);
+        if (!*answer || (*answer)->error().code != errc::timed_out)
+            problem(place(index, area) + " cannot claim its rights: " + why);
+        ++counts_["claims in vain"];
+        return false;
+    }
+    ++counts_["claimed"];
+    settle();
+    return true;
+}
+
+// Each right can be spent by one member only. Unless a disk was lost, each can be spent by somebody. A member
+// that has lost the end of its log must claim its rights first.
 void area_world::check_rights() {
-    for (std::size_t area = 0; area < model_.areas(); ++area) {
-        std::int64_t rights = 0;
-        std::int64_t stock = 0;
-        bool unclaimed = false;
-        for (std::size_t index : holders(area)) {
-            replica opened = at(index)->area(model_.name(area));
-            stock = opened.bounded_counter("stock").read().value_or(0);
-            rights +=
-                static_cast<std::int64_t>(opened.bounded_counter("stock").rights().value_or(0));
-            unclaimed = unclaimed || opened.status()->unclaimed_counters > 0;
-        }
-        if (rights == stock || (rights < stock && rights_in_doubt_.contains(area))) continue;
+    for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
+        bool may_lack = rights_in_doubt_.contains(area);
+        if (!may_lack && tail_lost_ && unspendable(area) > 0) may_lack = !claim_rights(area);
+        std::int64_t lacking = unspendable(area);
+        if (lacking == 0 || (lacking > 0 && may_lack)) continue;
         note_links(area);
-        problem("of the stock of " + model_.title(area) + " " + std::to_string(stock) +
-                " are left, and " + std::to_string(rights) + " can be sold" +
-                (unclaimed ? " without a claim" : ""));
+        problem(lacking > 0 ? "rights to " + std::to_string(lacking) + " are lost in " + model_.title(area)
+                            : "two members have the same rights in " + model_.title(area));
     }
 }
 

@@ -129,6 +129,7 @@ void area_world::end_process(std::size_t index, bool clean) {
             held(i, area).wanted &= h.kept;
     }
     if (clean || at(index).options().sync == sync_policy::commit) return;
+    tail_lost_ = true;
     for (joint_change& change :
          joints_) { // own changes leave such a member before they are durable
         if (change.origin != index || change.life + 1 != m.life) continue;
