@@ -185,6 +185,7 @@ void joint_changes::tend(instant now) {
         instant since =
             told ? std::min(change.since, std::max(known->second.told, last_whole_)) : change.since;
         bool whole = is_whole(number, change, now);
+        if (!areas_.engine_of("")) return; // the disk failed while an area was opened
         if (!whole && now.ms_since(since) < limits::parts_wait_ms) {
             ++at;
             continue;
@@ -229,7 +230,7 @@ bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, insta
 bool joint_changes::is_awaited(const part_place& part) {
     if (!areas_.holds(part.area)) return false;
     auto engine = areas_.open_engine(part.area);
-    if (!engine || (*engine)->ties().releasing) return false;
+    if (!engine || !*engine || (*engine)->ties().releasing) return false;
     bool lacks = (*engine)->with_core(
         [&](core& c) { return !c.applied().covers(part.last) && !why_stopped(c); });
     if (lacks && !part.area.empty()) areas_.link_now(part.area);
