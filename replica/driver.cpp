@@ -84,7 +84,11 @@ result<void> driver::start() {
                    .happened = event_happened,
                    .perform = [this](effect& waited) { perform(waited); },
                    .tried = [this](bool runs) { on_tried(runs); },
-                   .failed = [this](const error& why) { fatal(why); }});
+                   .failed = [this](const error& why) { fatal(why); },
+                   .before_runs = [this]() -> result<void> {
+                       if (!area().empty()) return {};
+                       return ties().all->joints().before_common_runs();
+                   }});
     for (const auto* urls : {&options_.peers, &options_.join}) {
         for (const std::string& url : *urls) {
             if (auto known = parts_.transports.check(url); !known) return fail(known.error());
@@ -306,7 +310,7 @@ void driver::adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer) {
 void driver::perform(persist_identity& what) { writes_.store(what); }
 
 void driver::perform(append_log& what) {
-    if (area().empty()) ties().all->joints().before_common_runs();
+    if (area().empty()) ties().all->joints().before_record();
     writes_.append(what);
 }
 

@@ -76,10 +76,16 @@ void write_order::write_pending() {
     store_identity();
     if (!unlogged_.empty()) {
         if (identity_first_) return; // what needs an identity must not be in the log before it
-        on_written(log_.append(unlogged_));
+        on_written(append_unlogged());
     } else if (!unpersisted_ && !storing_) {
         on_written({});
     }
+}
+
+result<void> write_order::append_unlogged() {
+    if (auto may = listener_.before_runs ? listener_.before_runs() : result<void>(); !may)
+        return may;
+    return log_.append(unlogged_);
 }
 
 result<void> write_order::write_all_now() {
@@ -91,7 +97,7 @@ result<void> write_order::write_all_now() {
         perform_behind_identity();
     }
     if (unlogged_.empty()) return {};
-    auto done = log_.append(unlogged_);
+    auto done = append_unlogged();
     if (done) {
         unlogged_.clear();
         listener_.tried(true);

@@ -34,6 +34,8 @@ public:
         // The disk took what waited, or has no space. With `runs`, some came into the log.
         std::function<void(bool runs)> tried;
         std::function<void(const error&)> failed; // the log can no longer be trusted
+        // Asked before runs are appended, if it is set. Its error counts as one of the log.
+        std::function<result<void>()> before_runs = {};
     };
 
     write_order(run_log& log, identity_store& identities, loop& run, time_source& time)
@@ -77,6 +79,7 @@ private:
     void on_identity_stored(const result<void>& stored);
     void perform_behind_identity();
     void write_pending();
+    [[nodiscard]] result<void> append_unlogged();
     void on_written(const result<void>& done);
     void sync_now();
 

@@ -145,10 +145,12 @@ void joint_changes::before_record() {
     }
 }
 
-// Without space the record waits in memory. So does the common part, for it finds none either.
-void joint_changes::before_common_runs() {
-    before_record();
-    if (std::exchange(syncs_before_common_, false)) (void)store_.sync_now();
+// Without space the record waits in memory. The common part waits, too, though its file may have room.
+result<void> joint_changes::before_common_runs() {
+    if (!syncs_before_common_) return {};
+    auto synced = store_.sync_now();
+    syncs_before_common_ = !synced;
+    return synced;
 }
 
 void joint_changes::confirm(const version_vector& common_durable) {

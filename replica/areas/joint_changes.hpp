@@ -35,8 +35,8 @@ public:
     void made(std::uint64_t number, std::vector<part_place> parts);
     // Has the areas append all parts that were made.
     void before_record();
-    // The common area is about to append runs.
-    void before_common_runs();
+    // The common area is about to append runs. After an error it must not.
+    [[nodiscard]] result<void> before_common_runs();
     // Whether the store waits for the common area's log.
     [[nodiscard]] bool depends() const { return !depends_on_.empty(); }
     void confirm(const version_vector& common_durable);

@@ -386,8 +386,7 @@ AREA_BUGS = [
     ("parts_lie_in_several_records", "replica/areas/area_set.cpp",
      "[this] { joints_.before_record(); }", "[this] { if (!PLANTED) joints_.before_record(); }"),
     ("common_part_is_logged_first", "replica/areas/joint_changes.cpp",
-     "    if (std::exchange(syncs_before_common_, false))",
-     "    if (std::exchange(syncs_before_common_, false) && !PLANTED)"),
+     "    if (!syncs_before_common_) return {};", "    if (PLANTED || !syncs_before_common_) return {};"),
     ("record_counts_without_the_common_part", "replica/areas/joint_changes.cpp",
      "store_.depend_on(one.last);", "if (!PLANTED) store_.depend_on(one.last);"),
 
