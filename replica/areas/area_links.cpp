@@ -448,7 +448,10 @@ void area_set::tell_parts(session_id to, std::uint64_t number) {
         return;
     }
     change_parts out{number, joints_.parts_of(number), partial_ && !joints_.knows_all(number)};
+    std::size_t known = out.parts.size();
     std::erase_if(out.parts, [&](const part_place& one) { return !peer.has(one.area); });
+    // A partial member hears late, or never, which areas another one has taken.
+    if (partial_ && !peer.full && out.parts.size() < known) out.unsure = true;
     channels_->send(to, out);
 }
 
