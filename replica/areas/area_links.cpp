@@ -156,11 +156,9 @@ void area_set::on_frame(session_id over, const area_message& said) {
         });
     }
     auto channels = channels_;
-    if (auto* data = std::get_if<channel_data>(&*frame)) {
-        if (held_area* area = find(data->area); area != nullptr && area->open)
-            area->open->used = now();
+    // That is no use of the area: a peer also talks when a third member closes it.
+    if (auto* data = std::get_if<channel_data>(&*frame))
         return channels->take(over, std::move(*data));
-    }
     if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);

@@ -67,7 +67,8 @@ bool is_in_use(const core& decisions) {
     return serves || decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
            data.durability.has_callers() || data.snapshots.under_way() ||
-           data.transfer.incoming() || data.history.held().runs() > 0 || links.claims.under_way();
+           data.transfer.incoming() || data.history.held().runs() > 0 || links.claims.under_way() ||
+           links.digests.due() != instant::never();
 }
 
 } // namespace weft
