@@ -107,6 +107,7 @@ void area_set::follow_member() {
         untold_parts_.erase(id);
         channels->remove_link(id);
     }
+    if (member_ != nullptr && !gone.empty()) stop_expecting();
     if (member_ == nullptr) return;
     std::vector<held_area*> all;
     for (auto& [id, one] : links) {
@@ -127,6 +128,23 @@ void area_set::follow_member() {
     circle_ = std::move(circle);
     hold.unlock();
     for (const std::string& name : std::set(open_)) {
+        if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
+    }
+}
+
+// A member that offered an area may be lost for good. If it returns, it offers the area again.
+void area_set::stop_expecting() {
+    std::vector<std::string> given_up;
+    for (auto& [name, area] : held_) {
+        auto brings = [this, &which = name](const auto& e) {
+            return channels_->has(e.first, which) || offers_.is_coming(e.first, which);
+        };
+        if (!area.expected || std::ranges::any_of(offers_.links(), brings)) continue;
+        std::lock_guard hold(mutex_);
+        area.expected = false;
+        given_up.push_back(name);
+    }
+    for (const std::string& name : given_up) {
         if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
     }
 }
@@ -208,7 +226,8 @@ void area_set::on_offer(session_id from, const area_offer& said) {
         }
         if (!peer.full && peer.holds.size() < limits::areas_max) peer.holds.insert(name);
         held_area* area = find(name);
-        if (area == nullptr && hash != 0) {
+        bool has_nothing = area == nullptr || (!partial_ && !area->open && area->summary.hash == 0);
+        if (has_nothing && hash != 0) {
             auto added = add(name);
             if (!added) report_seldom("area.refused", added.error().detail);
             if (!added) continue;

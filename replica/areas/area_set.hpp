@@ -143,6 +143,7 @@ private:
     // area_links.cpp
     [[nodiscard]] area_channels::listener channel_listener();
     void follow_member();
+    void stop_expecting();
     void tell_circle(held_area& area);
     void offer(session_id to, const std::vector<held_area*>& areas, bool last);
     void on_offer(session_id from, const area_offer& said);
