@@ -432,6 +432,7 @@ void area_world::end_holding(std::size_t index, std::size_t area) {
     for (std::size_t write = 0; write < model_.size(); ++write) {
         if (h.seen[write]) promises_.push_back({write, index, 1, began});
     }
+    losses_.push_back({index, area}); // for writes that came between the call and its start
     h = {};
     h.ever = true;
 }

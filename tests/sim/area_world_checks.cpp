@@ -156,7 +156,8 @@ void area_world::check_erased(std::size_t index, std::size_t area) {
 void area_world::check_frame(const std::string& from, const std::string& to, byte_view body) {
     if (!body.empty() && body.front() == area_mark) {
         ++area_frames_;
-        if (std::string what = options_.print ? tell_area_frame(body.subspan(1)) : ""; !what.empty())
+        if (std::string what = options_.print ? tell_area_frame(body.subspan(1)) : "";
+            !what.empty())
             note(from + " to " + to + ": " + what);
     }
     for (std::size_t i = drawn_.full; i < members_.size(); ++i) {
@@ -322,8 +323,9 @@ std::int64_t area_world::unspendable(std::size_t area) {
 bool area_world::claim_rights(std::size_t area) {
     for (std::size_t index : holders(area)) {
         auto answer = std::make_shared<std::optional<result<void>>>();
-        at(index)->area(model_.name(area)).claim_rights(
-            {}, [answer](result<void> done) { *answer = std::move(done); });
+        at(index)->area(model_.name(area)).claim_rights({}, [answer](result<void> done) {
+            *answer = std::move(done);
+        });
         (void)cluster_.run_until([&] { return answer->has_value(); }, 2 * settle_ms_max);
         if (*answer && **answer) continue;
         std::string why = *answer ? to_string((*answer)->error()) : "no answer";
@@ -347,8 +349,9 @@ void area_world::check_rights() {
         std::int64_t lacking = unspendable(area);
         if (lacking == 0 || (lacking > 0 && may_lack)) continue;
         note_links(area);
-        problem(lacking > 0 ? "rights to " + std::to_string(lacking) + " are lost in " + model_.title(area)
-                            : "two members have the same rights in " + model_.title(area));
+        problem(lacking > 0
+                    ? "rights to " + std::to_string(lacking) + " are lost in " + model_.title(area)
+                    : "two members have the same rights in " + model_.title(area));
     }
 }
 
@@ -363,8 +366,11 @@ void area_world::check_quiet() {
     }
     for (std::size_t index = 0; index < members_.size(); ++index) {
         if (members_[index].gone) continue;
-        if (std::uint64_t open = at(index)->status()->areas.open; open > 0)
-            problem(at(index).name() + " keeps " + std::to_string(open) + " idle areas open");
+        auto listed = at(index)->areas();
+        for (const area_status& area : *listed) {
+            if (area.open)
+                problem(at(index).name() + " keeps " + area.name + " open, which is idle");
+        }
     }
 }
 

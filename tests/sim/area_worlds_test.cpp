@@ -107,6 +107,8 @@ BOOST_AUTO_TEST_CASE(changes_of_all_living_members_reach_the_office_after_a_disk
 BOOST_AUTO_TEST_CASE(seeds_that_found_something_stay_good) {
     for (const auto& one : seeds::area_regressions)
         run_area_world({.seed = one.seed, .areas = true});
+    for (const auto& one : seeds::lost_disk_regressions)
+        run_area_world({.seed = one.seed, .areas = true, .one_disk_lost = true});
 }
 
 BOOST_AUTO_TEST_CASE(one_seed_gives_one_world) {
