@@ -67,6 +67,7 @@ inline constexpr std::array area_regressions{
     regression{29, "an office that areas did not count, because it had been first to dial"},
     regression{40, "half of a change that a gateway passed on without knowing all its parts"},
     regression{314, "holders of an idle area that kept each other from closing it"},
+    regression{510, "a snapshot that was written into the directory of a released area"},
     regression{513, "a disk that failed while the area of a part was opened"},
     regression{859, "half of a change whose origin did not know that a gateway held both areas"},
     regression{1913, "a common part that was logged while the other part found no space"},

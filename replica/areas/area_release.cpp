@@ -54,6 +54,10 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     c.links.hangups.drop_those(
         [](const session& s) { return s.open && (s.greeting.features & feature_full) == 0; },
         {errc::closed, "this member gives the area up"}, false);
+    // A snapshot goes on after its core has closed, and would make files in the erased directory.
+    const auto& incoming = c.data.transfer.incoming();
+    if (c.data.snapshots.under_way() || (incoming && incoming->at != transfer_phase::receiving))
+        return "a snapshot of it is being written";
     if (c.data.history.seen().empty()) return std::nullopt;
     if (auto why = why_stopped(c)) return why->detail;
     auto taker = std::find_if(c.links.sessions.begin(), c.links.sessions.end(),
