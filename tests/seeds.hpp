@@ -70,6 +70,7 @@ inline constexpr std::array area_regressions{
     regression{510, "a snapshot that was written into the directory of a released area"},
     regression{513, "a disk that failed while the area of a part was opened"},
     regression{859, "half of a change whose origin did not know that a gateway held both areas"},
+    regression{1548, "a broken state transfer that kept its area open for ever"},
     regression{1913, "a common part that was logged while the other part found no space"},
 };
 

@@ -64,10 +64,14 @@ bool is_in_use(const core& decisions) {
     bool serves = std::any_of(links.sessions.begin(), links.sessions.end(), [](const auto& e) {
         return !e.second.caught_up && !e.second.blocked;
     });
+    // Of a transfer without a link, the bytes are in a file.
+    const auto& incoming = data.transfer.incoming();
+    bool has_link = incoming && incoming->from && links.sessions.all().contains(*incoming->from);
+    bool takes_state = has_link || (incoming && incoming->at != transfer_phase::receiving);
     return serves || decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
-           data.durability.has_callers() || data.snapshots.under_way() ||
-           data.transfer.incoming() || data.history.held().runs() > 0 || links.claims.under_way() ||
+           data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
+           data.history.held().runs() > 0 || links.claims.under_way() ||
            links.digests.due() != instant::never();
 }
 

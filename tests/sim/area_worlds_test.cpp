@@ -8,8 +8,9 @@ namespace {
 void run_area_world(const world_options& options) {
     area_world world(options);
     world.run();
-    for (const std::string& wrong : world.found())
-        BOOST_ERROR(wrong << "; replay: ./dev sim " << command_line(options));
+    std::string wrong;
+    for (const std::string& one : world.found()) wrong += one + "; ";
+    BOOST_TEST(world.converged(), wrong << "replay: ./dev sim " << command_line(options));
 }
 
 // Runs the seeds 1 to `all`. Under sanitizers it runs `few` of them, and others with each commit.
