@@ -66,7 +66,8 @@ bool is_in_use(const core& decisions) {
     });
     // Of a transfer without a link, the bytes are in a file.
     const auto& incoming = data.transfer.incoming();
-    bool has_link = incoming && incoming->from && links.sessions.all().contains(*incoming->from);
+    auto brings = [&](const auto& e) { return e.first == incoming->from; };
+    bool has_link = incoming && std::any_of(links.sessions.begin(), links.sessions.end(), brings);
     bool takes_state = has_link || (incoming && incoming->at != transfer_phase::receiving);
     return serves || decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
