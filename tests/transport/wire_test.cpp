@@ -566,7 +566,7 @@ BOOST_AUTO_TEST_CASE(a_segment_table_is_checked_before_anything_trusts_it) {
     check_refused({}, "body of 0 bytes");
     check_refused(bytes(8), "body of 8 bytes");
     check_refused(bytes(23), "body of 23 bytes");
-    check_refused(body_of(0xFFFFFFFE, {3}, message), "4294967295 segments");
+    check_refused(body_of(0xFFFFFFFD, {3}, message), "4294967294 segments");
     check_refused(body_of(limits::message_segments_max, std::vector<std::uint32_t>(65), message),
                   "65 segments, limit 64");
     check_refused(body_of(0, {2}, message), "does not add up");
