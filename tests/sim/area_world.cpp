@@ -403,7 +403,10 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         if (to == index && model_.at(write).area == area && !h.seen[write])
             rights_in_doubt_.insert(area);
     }
-    auto answer = [this, index, area, life = members_[index].life](const result<void>& done) {
+    auto before = at(index)->area(model_.name(area)).status();
+    version_vector had = before ? before->vector : version_vector();
+    auto answer = [this, index, area, had, calm = calm_from_ms_,
+                   life = members_[index].life](const result<void>& done) {
         if (members_[index].life != life) return;
         note(place(index, area) + (done ? " is released" : ": " + to_string(done.error())));
         if (!done && done.error().code == errc::timed_out) {
@@ -418,6 +421,7 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         held(index, area).erased = true;
         std::erase(at(index).options().hold, model_.name(area));
         check_erased(index, area);
+        if (calm == calm_from_ms_) check_handed_over(index, area, had);
         on_news(index);
     };
     at(index)->release(model_.name(area), timeout_ms, answer);

@@ -119,6 +119,7 @@ private:
     void check_not_held(std::size_t index, std::size_t area);
     void check_holdings(std::size_t index);
     void check_own_joints(std::size_t index);
+    void check_handed_over(std::size_t index, std::size_t area, const version_vector& had);
     void check_erased(std::size_t index, std::size_t area);
     void check_frame(const std::string& from, const std::string& to, byte_view body);
     void watch(const joint_change& change, random_generator& random);
@@ -160,6 +161,7 @@ private:
     std::map<std::size_t, std::size_t> gifts_;
     std::map<std::string, std::uint64_t> counts_; // of what happened, for the summary
     problems problems_;
+    // Each fault changes this.
     std::int64_t calm_from_ms_ = 0; // all faults so far are over by then, and links are whole again
     std::uint64_t area_frames_ = 0;
     bool tail_lost_ = false; // peers may have changes that their origin has lost

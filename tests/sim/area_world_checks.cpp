@@ -145,6 +145,16 @@ void area_world::check_own_joints(std::size_t index) {
     }
 }
 
+// When a release ends, an office has on its disk what the member had.
+void area_world::check_handed_over(std::size_t index, std::size_t area, const version_vector& had) {
+    for (std::size_t office = 0; office < drawn_.full; ++office) {
+        if (!at(office).active()) return;
+        auto status = at(office)->area(model_.name(area)).status();
+        if (!status || status->durable.covers(had)) return;
+    }
+    problem(place(index, area) + " is released before an office has it on its disk");
+}
+
 void area_world::check_erased(std::size_t index, std::size_t area) {
     const sim_directory& disk = at(index).directory();
     for (const std::string& file : disk.names()) {

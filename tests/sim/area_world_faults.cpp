@@ -60,7 +60,7 @@ void area_world::perform_fault(area_step_kind kind, std::size_t index, random_ge
 }
 
 void area_world::disturb(std::int64_t for_ms) {
-    calm_from_ms_ = std::max(calm_from_ms_, cluster_.now_ms() + for_ms + links_mend_ms);
+    calm_from_ms_ = std::max(calm_from_ms_ + 1, cluster_.now_ms() + for_ms + links_mend_ms);
 }
 
 void area_world::partition(std::int64_t for_ms, random_generator& random) {
