@@ -296,7 +296,7 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
         model_.add(part);
         held(index, part.area).seen.set(part.number);
         numbers.push_back(part.number);
-        if (part.what == area_write::kind::give) gifts_[part.number] = part.key;
+        if (part.what == area_write::kind::give) note_gift(part);
     }
     if (parts.size() > 1) {
         joints_.push_back({index, members_[index].life, numbers});
@@ -306,6 +306,18 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
     constexpr std::array levels{ack_level::disk(), ack_level::disk(), ack_level::replicated(2),
                                 ack_level::majority()};
     if (random.chance(0.6)) await(index, *made, numbers, levels[random.below(levels.size())]);
+}
+
+// A giver may still know the id that the taker had before a release. Nobody spends the rights of that id.
+void area_world::note_gift(const area_write& gift) {
+    std::size_t to = gift.key;
+    gifts_[gift.number] = to;
+    auto is_release = [&](const copy_loss& one) {
+        return one.member == to && one.released == gift.area;
+    };
+    if (std::none_of(losses_.begin(), losses_.end(), is_release)) return;
+    if (!at(to).active() || at(to)->area(model_.name(gift.area)).id() != gift.to)
+        rights_in_doubt_.insert(gift.area);
 }
 
 void area_world::expect_refusal(std::size_t index, const std::vector<area_write>& parts,

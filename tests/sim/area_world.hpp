@@ -89,6 +89,7 @@ private:
     void write(std::size_t index, std::size_t areas, random_generator& random);
     [[nodiscard]] std::optional<area_write> draw_write(std::size_t index, std::size_t area,
                                                        bool joint, random_generator& random);
+    void note_gift(const area_write& gift);
     void expect_refusal(std::size_t index, const std::vector<area_write>& parts, const error& why);
     void await(std::size_t index, const commit& made, std::vector<std::size_t> parts,
                ack_level level);
@@ -99,6 +100,7 @@ private:
 
     // area_world_faults.cpp
     void perform_fault(area_step_kind kind, std::size_t index, random_generator& random);
+    void write_in_haste(std::size_t index, random_generator& random);
     void start(std::size_t index);
     void plan_start(std::size_t index, std::int64_t ms);
     void take_down(std::size_t index, bool power_lost, std::int64_t for_ms);

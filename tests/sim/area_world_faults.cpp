@@ -20,7 +20,9 @@ void area_world::perform_fault(area_step_kind kind, std::size_t index, random_ge
     disturb(for_ms);
     switch (kind) {
         case area_step_kind::kill: return take_down(index, false, for_ms);
-        case area_step_kind::power_cut: return take_down(index, true, for_ms);
+        case area_step_kind::power_cut:
+            if (random.chance(0.3)) write_in_haste(index, random);
+            return take_down(index, true, for_ms);
         case area_step_kind::blackout:
             for (std::size_t i = 0; i < members_.size(); ++i)
                 take_down(i, true, random.between(0, for_ms));
@@ -56,6 +58,15 @@ void area_world::perform_fault(area_step_kind kind, std::size_t index, random_ge
         case area_step_kind::lose_disk: return lose_disk(index, random);
         case area_step_kind::put_back: return put_back(index, for_ms);
         default: return;
+    }
+}
+
+// The writes come between the tasks that the earlier ones have caused, as those of other threads do.
+void area_world::write_in_haste(std::size_t index, random_generator& random) {
+    for (std::int64_t left = random.between(2, 6); left > 0 && at(index).active(); --left) {
+        write(index, 1 + random.below(2), random);
+        sim_timeline& all = cluster_.timeline();
+        all.run_until({all.now().ns + random.between(0, left == 1 ? 30'000 : 4'000)});
     }
 }
 
