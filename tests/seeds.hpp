@@ -66,6 +66,7 @@ inline constexpr std::array area_regressions{
     regression{16, "a remove in an area that was not here yet, answered with `outdated`"},
     regression{29, "an office that areas did not count, because it had been first to dial"},
     regression{40, "half of a change that a gateway passed on without knowing all its parts"},
+    regression{207, "two changes with common parts in one record, and one part that outlived it"},
     regression{314, "holders of an idle area that kept each other from closing it"},
     regression{510, "a snapshot that was written into the directory of a released area"},
     regression{513, "a disk that failed while the area of a part was opened"},

@@ -77,6 +77,10 @@ public:
         return log_.sync_now();
     }
 
+    void end_record_now() override {
+        if (link_->open && end_record()) work_soon();
+    }
+
     void depend_on(dot operation) override {
         if (!usable()) return;
         log_.depend_on(operation);

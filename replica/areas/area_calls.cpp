@@ -217,6 +217,8 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         return out;
     };
 
+    bool needs_own_record = areas.front().empty();
+    bool record_is_taken = false;
     // The locks are taken in the order of the names.
     std::function<result<commit>(std::size_t)> lock_from = [&](std::size_t at) -> result<commit> {
         if (at == parts.size()) return commit_all();
@@ -224,6 +226,10 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         driver& engine = part.of->engine();
         return engine.with_core([&](core& c) -> result<commit> {
             if (auto takes = engine.takes_writes(); !takes) return fail(takes.error());
+            if (at == 0 && needs_own_record && engine.ties().all->joints().record_is_taken()) {
+                record_is_taken = true;
+                return fail(errc::outdated, "an earlier change has taken the record");
+            }
             c.data.history.seal(); // a part is a run of its own
             if (auto begun = c.begin_change(engine.wall_ms()); !begun) return fail(begun.error());
             struct roll_back {
@@ -241,7 +247,14 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
             return lock_from(at + 1);
         });
     };
-    return lock_from(0);
+    for (;;) {
+        auto made = lock_from(0);
+        if (!std::exchange(record_is_taken, false)) return made;
+        auto ended = on_loop_of<bool>(
+            *member(), [](area_set& set) -> result<bool> { return set.joints().end_record(); });
+        if (!ended) return fail(ended.error());
+        needs_own_record = *ended;
+    }
 }
 
 } // namespace weft

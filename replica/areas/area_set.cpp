@@ -40,7 +40,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
     pace_.next = member->run().make_timer([this] { tend(); });
-    store_->tell({.before_record = [this] { joints_.before_record(); },
+    store_->tell({.before_record = [this] { joints_.before_record_ends(); },
                   .disk_full =
                       [this](bool full) {
                           disk_.full = full;

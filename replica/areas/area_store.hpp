@@ -16,7 +16,7 @@ namespace weft {
 //   order      writes to all directories reach the disk in the order in which they were made. After a crash
 //              the store holds the writes up to the end of some record, and no later one
 //   records    writes gather in memory. A task of the loop makes one record of all that have gathered, and so
-//              does each sync. No other call ends a record
+//              do each sync and `end_record_now`. No other call ends a record
 //   sync       in a directory, `sync` and `sync_directory` return at once: the order already gives what their
 //              callers need. The forms that call back do so when everything written before is durable
 //   full disk  no write is refused for lack of space. Records wait in memory, syncs wait for them, and
@@ -28,8 +28,8 @@ public:
     struct listener {
         // Called before a record is ended. What this function writes is still part of that record.
         std::function<void()> before_record;
-        std::function<void(bool full)> disk_full;  // at each change
-        std::function<void(const error&)> failed;  // once; every later write and sync fails
+        std::function<void(bool full)> disk_full; // at each change
+        std::function<void(const error&)> failed; // once; every later write and sync fails
     };
     virtual void tell(listener whom) = 0;
 
@@ -38,7 +38,8 @@ public:
     // A directory exists while it has files. It and its files may outlive the store: then all their calls
     // answer `closed`, and they may be destroyed on any thread.
     [[nodiscard]] virtual std::unique_ptr<disk> directory(const std::string& name) = 0;
-    [[nodiscard]] virtual std::uint64_t size_bytes(const std::string& name) const = 0; // of its files
+    [[nodiscard]] virtual std::uint64_t
+    size_bytes(const std::string& name) const = 0;              // of its files
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0; // on the real disk; from any thread
 
     // Removes the files of a directory, all in one record. Their bytes leave the real disk some time later.
@@ -53,6 +54,8 @@ public:
     // Ends the record and blocks until it is on the real disk, whatever it depends on. disk_full: it still
     // waits in memory.
     [[nodiscard]] virtual result<void> sync_now() = 0;
+    // Ends the record, and waits for nothing.
+    virtual void end_record_now() = 0;
 
     // The record that is gathering counts only if the common area holds this operation: a start cuts the
     // store before the record otherwise. Until `confirm` covers the operation, the store takes neither this

@@ -108,6 +108,7 @@ bool joint_changes::knows_all(std::uint64_t number) const {
 
 void joint_changes::made(std::uint64_t number, std::vector<part_place> parts) {
     std::lock_guard hold(mutex_);
+    if (parts.front().area.empty()) record_is_taken_ = true;
     made_.push_back({number, std::move(parts)});
     has_made_ = true;
 }
@@ -127,7 +128,7 @@ void joint_changes::before_record() {
                 if (!one.area.empty()) continue;
                 store_.depend_on(one.last);
                 depends_on_.advance(one.last.replica, one.last.counter);
-                syncs_before_common_ = true;
+                syncs_before_common_ = record_depends_ = true;
             }
         }
         for (const std::string& name : areas) {
@@ -143,6 +144,19 @@ void joint_changes::before_record() {
             });
         }
     }
+}
+
+void joint_changes::before_record_ends() {
+    before_record();
+    if (std::exchange(record_depends_, false)) record_is_taken_ = false;
+    ++records_ended_;
+}
+
+// An area that is inside its effects would append its part only after the record has ended.
+bool joint_changes::end_record() {
+    std::uint64_t before = records_ended_;
+    if (!areas_.performs()) store_.end_record_now();
+    return records_ended_ != before;
 }
 
 // Without space the record waits in memory. The common part waits, too, though its file may have room.

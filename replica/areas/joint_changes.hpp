@@ -18,7 +18,8 @@ class area_set;
 //
 //   writing    the parts of an own change go into one record of the area_store. The common area has a log of
 //              its own. So that record is synced before the common part is appended, and counts only once
-//              that part is durable
+//              that part is durable. A record has at most one such change: of two, a crash could leave the
+//              first common part without the record
 //   sending    a run says only the change's number and how many parts it has. Its sender tells each peer
 //              which of the other parts lie in areas that the peer holds. A partial member that passes a
 //              change on may not know them all. Then a partial receiver asks the full members
@@ -26,7 +27,7 @@ class area_set;
 //              already. Then all are applied under the locks of all their areas. No part waits longer than
 //              limits::parts_wait_ms, nor for an area that is stopped or being released
 //
-// Loop thread only, but for `made`.
+// Loop thread only, but for `made` and `record_is_taken`.
 class joint_changes {
 public:
     joint_changes(area_set& areas, area_store& store);
@@ -35,6 +36,13 @@ public:
     void made(std::uint64_t number, std::vector<part_place> parts);
     // Has the areas append all parts that were made.
     void before_record();
+    // The same, for the store: it ends the record next.
+    void before_record_ends();
+    // Whether a change with a common part must wait for the next record. From any thread, under the lock of
+    // the common area.
+    [[nodiscard]] bool record_is_taken() const { return record_is_taken_; }
+    // False if the record cannot end now.
+    [[nodiscard]] bool end_record();
     // The common area is about to append runs. After an error it must not.
     [[nodiscard]] result<void> before_common_runs();
     // Whether the store waits for the common area's log.
@@ -83,6 +91,9 @@ private:
     std::mutex mutex_; // of `made_`
     std::vector<change_parts> made_;
     std::atomic<bool> has_made_{false};
+    std::atomic<bool> record_is_taken_{false};
+    bool record_depends_ = false; // the change that took the record is in it
+    std::uint64_t records_ended_ = 0;
     bool syncs_before_common_ = false;
     version_vector depends_on_;
 
