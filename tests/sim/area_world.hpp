@@ -166,7 +166,8 @@ private:
     // Each fault changes this.
     std::int64_t calm_from_ms_ = 0; // all faults so far are over by then, and links are whole again
     std::uint64_t area_frames_ = 0;
-    bool tail_lost_ = false; // peers may have changes that their origin has lost
+    bool tail_lost_ = false;            // peers may have changes that their origin has lost
+    std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
     simulation cluster_;

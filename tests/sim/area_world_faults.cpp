@@ -194,17 +194,15 @@ void area_world::forget_disk(std::size_t index) {
 void area_world::lose_disk(std::size_t index, random_generator& random) {
     host& one = at(index);
     member_state& m = members_[index];
+    // Two empty members that join each other found another cluster. So all join one that keeps its disk.
+    if (drawn_.plan && !keeper_) keeper_ = (index + 1) % members_.size();
+    if (keeper_ == index) return;
     take_down(index, true, random.between(0, 3'000));
     forget_disk(index);
     m.gone = options_.one_disk_lost && (!m.full || drawn_.full > 1) && random.chance(0.7);
     note(one.name() + (m.gone ? " is gone for good" : " gets an empty disk"));
     one.replace_directory(std::make_unique<sim_directory>(fresh_facts(random.next()), one.name()));
-    if (drawn_.plan) {
-        one.options().join.clear();
-        for (std::size_t i = 0; i < members_.size(); ++i) {
-            if (i != index) one.options().join.push_back("sim:" + at(i).name());
-        }
-    }
+    if (keeper_) one.options().join = {"sim:" + at(*keeper_).name()};
     // What was promised to survive the loss of one disk does so though others lose power with it.
     for (std::size_t other = 0; other < members_.size(); ++other) {
         if (random.chance(0.3)) take_down(other, true, random.between(0, 3'000));
