@@ -2,12 +2,17 @@
 
 #include "base/limits.hpp"
 
+#include <utility>
+
 namespace weft {
 
 bool held_back::add(const run_header& header, waiting one) {
     auto& waiting_here = by_origin_[header.origin];
     if (auto known = waiting_here.find(header.first); known != waiting_here.end()) {
-        known->second.from = one.from; // which sent it, and will not again
+        std::vector<session_id>& earlier = known->second.earlier;
+        if (earlier.size() == limits::peers_max) earlier.erase(earlier.begin());
+        earlier.push_back(std::exchange(known->second.from, one.from));
+        std::erase(earlier, one.from);
         return true;
     }
     if (runs_ >= limits::held_back_runs_max || bytes_ + one.run.view.size() > bytes_max_) {
@@ -62,8 +67,10 @@ void held_back::drop_covered(replica_id origin, std::uint64_t applied) {
 
 void held_back::drop_orphans(const std::function<bool(session_id)>& is_gone, instant since_before) {
     std::vector<std::pair<replica_id, std::uint64_t>> orphans;
-    for (const auto& [origin, runs] : by_origin_) {
-        for (const auto& [first, run] : runs) {
+    for (auto& [origin, runs] : by_origin_) {
+        for (auto& [first, run] : runs) {
+            for (; is_gone(run.from) && !run.earlier.empty(); run.earlier.pop_back())
+                run.from = run.earlier.back();
             if (run.since <= since_before && is_gone(run.from)) orphans.emplace_back(origin, first);
         }
     }

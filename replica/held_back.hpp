@@ -18,6 +18,8 @@ public:
         session_id from{};
         instant since;
         dot missing; // a cause that was not there when it was last looked at
+        // Links that brought it before `from`, oldest first. None of them sends it again.
+        std::vector<session_id> earlier = {};
     };
 
     // False if it would not fit; true also if that run waits here already, which then counts as come from
@@ -32,7 +34,7 @@ public:
     // Drops what `applied` covers by now.
     void drop_covered(replica_id origin, std::uint64_t applied);
 
-    // Drops what came over links that `is_gone` says are gone, and is as old as that: who still has it
+    // Drops what came only over links that `is_gone` says are gone, and is as old as that: who still has it
     // sends it again, and perhaps nobody has its causes any more.
     void drop_orphans(const std::function<bool(session_id)>& is_gone, instant since_before);
 

@@ -78,6 +78,7 @@ inline constexpr std::array area_regressions{
 // And of those in which one disk is lost.
 inline constexpr std::array lost_disk_regressions{
     regression{361, "an office that waited for ever for an area which a lost member had offered"},
+    regression{659, "a run held back, dropped with its second link though the first was there"},
 };
 
 } // namespace weft::seeds
