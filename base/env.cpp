@@ -17,4 +17,12 @@ void file::sync_and_note(std::function<void()> synced, std::function<void(result
     });
 }
 
+result<bytes> read_file(disk& files, std::string_view name) {
+    auto opened = files.open(name);
+    if (!opened) return fail(opened.error());
+    auto size = (*opened)->size();
+    if (!size) return fail(size.error());
+    return (*opened)->read(0, static_cast<std::size_t>(*size));
+}
+
 } // namespace weft

@@ -139,6 +139,9 @@ public:
     virtual void lend(const std::shared_ptr<idle_thread>& /*waiting*/, bool /*next*/) {}
 };
 
+// All of a file.
+[[nodiscard]] result<bytes> read_file(disk& files, std::string_view name);
+
 class timer { // calls its function once per `set`, on the loop; destroying it cancels
 public:
     virtual ~timer() = default;

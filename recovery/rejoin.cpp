@@ -274,8 +274,7 @@ private:
                     return !one.what.partial && one.what.name != c.name();
                 });
             for (const auto& [id, s] : c.links.sessions) {
-                if (s.open &&
-                    (s.greeting.features & (only_full ? feature_full : feature_areas)) != 0)
+                if (s.open && (only_full ? s.is_full() : s.knows_areas()))
                     return std::pair(id, s.name);
             }
             return std::nullopt;

@@ -103,7 +103,7 @@ void area_holders::look_for_first_state() {
     if (!first_state_.awaits()) return;
     bool asked = false;
     for (const auto& [id, s] : sessions_) {
-        bool gives = !options_.is_partial() || (s.greeting.features & feature_full) != 0;
+        bool gives = !options_.is_partial() || s.is_full();
         if (!s.open || !gives) continue;
         if (!history_.applied().covers(s.greeting.their_start)) return;
         asked = true;

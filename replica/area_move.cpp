@@ -245,19 +245,13 @@ private:
 
 } // namespace
 
-// No key begins with a byte that UTF-8 does not have, so this lists nothing.
-result<void> check_state_is_here(const replica& area) {
-    auto none = area.keys("\xff");
-    return none ? result<void>() : fail(none.error());
-}
-
 result<moved_batch> move_to_area(replica& from, const area_move& what) {
     if (what.to == from.area_name())
         return fail(errc::invalid_argument, "the keys are in that area already: name another");
     auto target = from.open_area(what.to);
     if (!target) return fail(target.error());
     for (const replica* area : {&from, target->get()}) {
-        if (auto here = check_state_is_here(*area); !here) return fail(here.error());
+        if (auto here = area->check_whole(); !here) return fail(here.error());
     }
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
         batch_mover mover(what, keys_max);

@@ -51,7 +51,4 @@ struct moved_batch {
 //   errors   not_held, not_here_yet: of either area. Else as `transact`
 [[nodiscard]] result<moved_batch> move_to_area(replica& from, const area_move& what);
 
-// not_here_yet until the state of the area has come. Does not wait.
-[[nodiscard]] result<void> check_state_is_here(const replica& area);
-
 } // namespace weft

@@ -290,8 +290,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.states = {hello.url.empty() && sessions_.is_named_peer(s) ? entry.url : hello.url,
                          hello.region};
     if (hello.observer) s.greeting.states.observer = true;
-    if ((hello.features & (feature_areas | feature_full)) == feature_areas)
-        s.greeting.states.partial = true;
+    if (s.is_partial()) s.greeting.states.partial = true;
     s.greeting.rights = hello.rights;
     s.greeting.claims = hello.claims;
     if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {

@@ -21,10 +21,6 @@ std::int64_t beat_ms(std::size_t links) {
                               : std::int64_t{limits::heartbeat_ms};
 }
 
-bool is_partial(const session& s) {
-    return (s.greeting.features & (feature_areas | feature_full)) == feature_areas;
-}
-
 version_vector said_in_answer(const session& s, const version_vector& applied, bool sparing) {
     if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
     auto grown = applied.above(s.acks.reported_applied);
@@ -48,7 +44,7 @@ heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks&
 // How many links the pace of this one is chosen for. The link of a partial member is often slow or dear, so
 // it is paced like one of very many.
 std::size_t heartbeats::load_of(const session& s) const {
-    return options_.is_partial() || is_partial(s) ? many_links + 1 : sessions_.size();
+    return options_.is_partial() || s.is_partial() ? many_links + 1 : sessions_.size();
 }
 
 void heartbeats::send(session& s, std::uint64_t pong) {
@@ -58,7 +54,7 @@ void heartbeats::send(session& s, std::uint64_t pong) {
     beat.clocks = {turn_.wall_ms, clocks_.last(), 0, 0, {}};
     if (pong != 0)
         beat.applied =
-            said_in_answer(s, history_.applied(), options_.is_partial() || is_partial(s));
+            said_in_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
     if (pong == 0) {
         s.beats.pinged = turn_.now;
         beat.clocks = clocks_.report();

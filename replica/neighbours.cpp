@@ -314,9 +314,8 @@ void neighbours::leave_links() {
         if (!p.listed || p.plan.should_link || !p.session || turn_.now < p.plan.leave_at) continue;
         const session& s = sessions_.at(*p.session);
         // A member that has become a full one needs a link that lasts, to tell the list.
-        bool is_promoted =
-            ((s.greeting.features & feature_full) != 0 && is_listed_partial(p.name)) ||
-            (!options_.is_partial() && is_listed_partial(options_.name));
+        bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
+                           (!options_.is_partial() && is_listed_partial(options_.name));
         if (is_promoted) p.plan.leave_at = turn_.now.after_ms(leave_ms);
         if (s.dialed && !is_promoted) needless.push_back(*p.session);
     }

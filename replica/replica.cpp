@@ -239,6 +239,13 @@ result<void> replica::together(const std::function<result<void>(store_access&)>&
     return {};
 }
 
+result<commit> replica::last_commit() const {
+    return driver_->with_open_core([&](core& c) -> result<commit> {
+        dot last = c.data.history.last_operation();
+        return commit_of(last, last.counter == 0 ? 0 : last.counter + 1, {});
+    });
+}
+
 result<void> replica::check(ack_level level) const {
     return driver_->with_open_core([&](core& c) { return c.check(level); });
 }
@@ -287,7 +294,6 @@ result<void> replica::read_locked(std::string_view key,
     return fail(not_here_yet(*driver_));
 }
 
-// For who reads all objects.
 result<void> replica::check_whole() const {
     if (!driver_->ties().awaits || driver_->closed()) return {};
     return fail(not_here_yet(*driver_));

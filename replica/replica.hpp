@@ -109,7 +109,8 @@ public:
 
     // The same over several areas: `t` is of this area, and t.area(name) gives each of `areas`. The change is
     // all or nothing at each member that holds several of them. A change that writes the common area and
-    // another one needs members that all read it: incompatible names those that do not.
+    // another one needs members that all read it: incompatible names those that do not. A call at or with
+    // the common area may first wait for the loop, which writes such a change before the next one.
     //
     //   r.transact({"site:7", "site:42"}, [](weft::transaction& t) {
     //       t.area("site:7").counter("pumps").decrement();
@@ -133,7 +134,8 @@ public:
 
     // An area of this member, as a replica of its own: docs/areas.md. The empty name is the common area.
     // Calls about objects, changes, conflicts, snapshots, bundles and `verify` are about that area. Calls
-    // about members, peers' links, tokens, the primary and `close` are about the member. The result, and each
+    // about members, peers' links, tokens, the primary and `close` are about the member; but on_area and
+    // on_primary_change are refused there. The result, and each
     // handle and subscription from it, keeps the area in memory. The common area's result must not outlive
     // this replica. Not inside a transaction: see `transact`.
     //
@@ -146,6 +148,8 @@ public:
     [[nodiscard]] result<std::shared_ptr<replica>> open_area(std::string_view name) const;
     [[nodiscard]] const std::string&
     area_name() const; // of this replica; empty for the common area
+    // not_here_yet while this is an area whose state has not come; for who reads all of its objects.
+    [[nodiscard]] result<void> check_whole() const;
     // The areas that this member holds, by name, without the common one. Opens none.
     [[nodiscard]] result<std::vector<area_status>> areas() const;
 
@@ -168,6 +172,10 @@ public:
     result<void> release(std::string_view area, std::int64_t timeout_ms = 30'000);
     // Calls back when an area's state has come, when it is released, and when it stops.
     [[nodiscard]] result<subscription_id> on_area(area_callback whom);
+
+    // Stands for all changes that this replica has made under its id: a wait for it is a wait for them. Its
+    // `id` is the newest operation, and it has no stamp.
+    [[nodiscard]] result<commit> last_commit() const;
 
     // Whether that acknowledgement can ever be had here; invalid_argument if it wants more members than are
     // configured. `commit::wait` answers the same, when the change is made already.
@@ -417,7 +425,6 @@ private:
                     std::function<void(result<std::vector<peer_verification>>)> done);
     void when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                        std::function<void(result<void>)> done);
-    [[nodiscard]] result<void> check_whole() const;
     // Unless `waited_for` nobody waits for the commit: threads then do not share the count of who refers to
     // the driver.
     result<commit> transact_erased(const std::function<result<void>(transaction&)>& change,

@@ -177,6 +177,12 @@ struct session {
 
     // For people: the peer's URL until its name is known.
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
+    // By its Hello. A peer whose release knows no areas is neither.
+    [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }
+    [[nodiscard]] bool is_full() const {
+        return knows_areas() && (greeting.features & feature_full) != 0;
+    }
+    [[nodiscard]] bool is_partial() const { return knows_areas() && !is_full(); }
     // What the vectors of this session take.
     [[nodiscard]] std::size_t vector_bytes() const;
     // Whether runs of `origin` are wanted on this link.

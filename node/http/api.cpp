@@ -9,7 +9,6 @@
 #include "node/http/routes.hpp"
 #include "node/http/status_json.hpp"
 #include "node/listen_places.hpp"
-#include "replica/area_move.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -446,7 +445,7 @@ http_response api::object_at(const http_request& request) const {
     if (out) return ok(*out);
     std::string what(request.parameter("type"));
     if (request.area) {
-        if (auto here = check_state_is_here(*request.area); !here) return refusal(here.error());
+        if (auto here = request.area->check_whole(); !here) return refusal(here.error());
     }
     auto status = area_of(request).status();
     return refusal({errc::not_found,

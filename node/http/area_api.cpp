@@ -41,7 +41,7 @@ result<void> api::enter_area(http_request& request, bool whole) const {
     auto opened = node_.open_area(name);
     if (!opened) return fail(opened.error());
     request.area = std::move(*opened);
-    return whole ? check_state_is_here(*request.area) : result<void>();
+    return whole ? request.area->check_whole() : result<void>();
 }
 
 result<subscription_id> api::on_end_of(std::string area, std::function<void(error why)> tell) {

@@ -3,7 +3,6 @@
 #include "json/values.hpp"
 #include "node/http/api.hpp"
 #include "node/http/conflict_json.hpp"
-#include "replica/area_move.hpp"
 
 #include <algorithm>
 
@@ -85,7 +84,7 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
     });
     if (!read) return refusal(read.error());
     if (out.empty() && request.area) {
-        if (auto here = check_state_is_here(*request.area); !here) return refusal(here.error());
+        if (auto here = request.area->check_whole(); !here) return refusal(here.error());
     }
     if (out.empty() && request.path.size() > 2 && !after)
         return refusal({errc::not_found, "no conflict under the key '" + request.path[2] +

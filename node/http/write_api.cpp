@@ -6,7 +6,6 @@
 #include "node/http/object_pages.hpp"
 #include "node/http/routes.hpp"
 #include "node/import/import.hpp"
-#include "replica/driver.hpp"
 
 #include <algorithm>
 #include <map>
@@ -34,23 +33,6 @@ result<std::vector<std::string>> take_areas(json::array& operations, const std::
         parts->erase("area");
     }
     return out;
-}
-
-// Calls `done` once the newest change that this member made in the area is acknowledged.
-void when_all_is_safe(replica& area, ack_level level, std::int64_t timeout_ms,
-                      const std::function<void(result<void>)>& done) {
-    // An empty change is acknowledged at once, but it says where the next one would begin.
-    auto empty = area.transact([](transaction&) {});
-    if (!empty) return done(fail(empty.error()));
-    dot next = empty->id();
-    if (next.counter <= 1) return done({});
-    core::committed last{{next.replica, next.counter - 1}, next.counter, {}};
-    driver& engine = area.engine();
-    auto waits = engine.with_open_core([&](core& c) -> result<void> {
-        c.wait(last, level, engine.now().after_ms(timeout_ms), engine.outward(done));
-        return {};
-    });
-    if (!waits) done(waits);
 }
 
 } // namespace
@@ -223,10 +205,9 @@ void api::acknowledge(const http_request& request, const std::optional<commit>& 
     if (changed && !request.area) last_ = made;
     if (changed) return answer_when_safe(*made, wanted, std::move(then), reply);
     if (!request.area && !wrote_jointly_) return acknowledge(wanted, std::move(then), reply);
-    when_all_is_safe(area_of(request), wanted.level, wanted.timeout_ms,
-                     [then = std::move(then), reply](const result<void>& done) {
-                         reply(done ? then : refusal(done.error()));
-                     });
+    auto earlier = area_of(request).last_commit();
+    if (!earlier) return reply(refusal(earlier.error()));
+    answer_when_safe(*earlier, wanted, std::move(then), reply);
 }
 
 void api::answer_when_safe(const commit& change, awaited wanted, http_response then,

@@ -2,6 +2,7 @@
 
 #include "base/codec.hpp"
 #include "base/limits.hpp"
+#include "recovery/archive/repository_format.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
@@ -15,32 +16,11 @@ constexpr std::uint32_t area_backups_version = 1;
 constexpr std::size_t reason_bytes_max = 4'096;
 
 // Capitals are escaped, too: some file systems do not tell them from small letters.
-std::string escaped_area(std::string_view area) {
-    std::string out;
-    for (char c : area) {
-        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_') {
-            out += c;
-        } else {
-            out += '%' + to_hex(as_bytes({&c, 1}));
-        }
-    }
-    return out;
-}
+std::string escaped_area(std::string_view area) { return as_name(area, capitals::escaped); }
 
 std::optional<std::string> unescaped_area(std::string_view name) {
-    std::string out;
-    for (std::size_t i = 0; i < name.size(); ++i) {
-        if (name[i] != '%') {
-            out += name[i];
-            continue;
-        }
-        auto code = parse_hex("00000000000000" + std::string(name.substr(i + 1, 2)));
-        if (!code) return std::nullopt;
-        out += static_cast<char>(*code);
-        i += 2;
-    }
-    if (out.empty() || escaped_area(out) != name) return std::nullopt;
-    return out;
+    auto out = from_name(name);
+    return out && !out->empty() && escaped_area(*out) == name ? out : std::nullopt;
 }
 
 class prefixed_store final : public object_store {

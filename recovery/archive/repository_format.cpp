@@ -60,10 +60,17 @@ bool is_plain(char c) {
            c == '_';
 }
 
-std::string as_name(std::string_view text) {
+std::array<std::uint64_t, 2> hash_of_part(byte_view content) {
+    XXH128_hash_t hash = XXH3_128bits(content.data(), content.size());
+    return {hash.low64, hash.high64};
+}
+
+} // namespace
+
+std::string as_name(std::string_view text, capitals how) {
     std::string out;
     for (char c : text) {
-        if (is_plain(c)) {
+        if (is_plain(c) && (how == capitals::kept || c < 'A' || c > 'Z')) {
             out += c;
         } else {
             out += '%' + to_hex(as_bytes({&c, 1}));
@@ -87,13 +94,6 @@ std::optional<std::string> from_name(std::string_view name) {
     }
     return out;
 }
-
-std::array<std::uint64_t, 2> hash_of_part(byte_view content) {
-    XXH128_hash_t hash = XXH3_128bits(content.data(), content.size());
-    return {hash.low64, hash.high64};
-}
-
-} // namespace
 
 bytes encode(const repository_about& about) {
     byte_writer out;

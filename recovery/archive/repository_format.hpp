@@ -145,4 +145,9 @@ struct backup_manifest {
 // A name that a person gives to a backup, or invalid_argument.
 [[nodiscard]] result<void> check_backup_name(std::string_view name);
 
+// Any text as one part of an object's name: bytes other than letters, digits, `-` and `_` become %XX.
+enum class capitals : std::uint8_t { kept, escaped };
+[[nodiscard]] std::string as_name(std::string_view text, capitals how = capitals::kept);
+[[nodiscard]] std::optional<std::string> from_name(std::string_view name);
+
 } // namespace weft

@@ -26,12 +26,4 @@ std::optional<std::uint64_t> parse_hex(std::string_view digits) {
     return static_cast<std::uint64_t>(*same_digits);
 }
 
-result<bytes> read_file(disk& files, std::string_view name) {
-    auto opened = files.open(name);
-    if (!opened) return fail(opened.error());
-    auto size = (*opened)->size();
-    if (!size) return fail(size.error());
-    return (*opened)->read(0, static_cast<std::size_t>(*size));
-}
-
 } // namespace weft

@@ -18,7 +18,4 @@ namespace weft {
 // Reads the 16 hexadecimal digits that to_hex writes of a number.
 [[nodiscard]] std::optional<std::uint64_t> parse_hex(std::string_view digits);
 
-// The whole content of a file.
-[[nodiscard]] result<bytes> read_file(disk& files, std::string_view name);
-
 } // namespace weft

@@ -16,10 +16,6 @@ constexpr std::int64_t linking_ms_max = 3'000;
 // Of an area that was not closed cleanly and cannot be opened. It is no hash of an area.
 constexpr std::uint64_t unknown_hash = 1;
 
-bool says_full(const session& s) {
-    return (s.greeting.features & feature_areas) != 0 && (s.greeting.features & feature_full) != 0;
-}
-
 // A peer that never answered may be a full member, so acknowledgements count it.
 member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
     member_circle out;
@@ -87,9 +83,8 @@ void area_set::follow_member() {
     member_->with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
             if (!s.open) continue;
-            followed_.is_full[s.name] = says_full(s);
-            if ((s.greeting.features & feature_areas) != 0)
-                links[id] = {s.name, s.url, says_full(s)};
+            followed_.is_full[s.name] = s.is_full();
+            if (s.knows_areas()) links[id] = {s.name, s.url, s.is_full()};
         }
         std::erase_if(followed_.is_full,
                       [&](const auto& e) { return !c.links.peers.named(e.first); });

@@ -11,9 +11,7 @@ namespace {
 
 constexpr std::string_view scrub_prefix = "scrub-";
 
-bool is_full_holder(const session& s) {
-    return s.caught_up && !s.blocked && (s.greeting.features & feature_full) != 0;
-}
+bool is_full_holder(const session& s) { return s.caught_up && !s.blocked && s.is_full(); }
 
 // Gives all rights on bounded counters that this replica may spend to another replica.
 result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
@@ -51,9 +49,8 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
 // here of this member and of other partial ones. Only changes of full members may be newer here.
 std::optional<std::string> release_waits_for(core& c, std::optional<version_vector>& target,
                                              std::uint64_t wall_ms) {
-    c.links.hangups.drop_those(
-        [](const session& s) { return s.open && (s.greeting.features & feature_full) == 0; },
-        {errc::closed, "this member gives the area up"}, false);
+    c.links.hangups.drop_those([](const session& s) { return s.open && !s.is_full(); },
+                               {errc::closed, "this member gives the area up"}, false);
     // A snapshot goes on after its core has closed, and would make files in the erased directory.
     const auto& incoming = c.data.transfer.incoming();
     if (c.data.snapshots.under_way() || (incoming && incoming->at != transfer_phase::receiving))

@@ -20,14 +20,6 @@ auto numbers_of(Summary& what) {
 
 } // namespace
 
-result<bytes> read_whole(disk& files, std::string_view name) {
-    auto opened = files.open(name);
-    if (!opened) return fail(opened.error());
-    auto size = (*opened)->size();
-    if (!size) return fail(size.error());
-    return (*opened)->read(0, static_cast<std::size_t>(*size));
-}
-
 result<void> write_whole(disk& files, std::string_view name, byte_view content) {
     (void)files.remove(name); // if it is there
     auto made = files.create(name);
@@ -36,7 +28,7 @@ result<void> write_whole(disk& files, std::string_view name, byte_view content) 
 }
 
 std::optional<area_summary> read_summary(disk& files) {
-    auto content = read_whole(files, summary_name);
+    auto content = read_file(files, summary_name);
     if (!content) return std::nullopt;
     byte_reader in(*content);
     if (in.u8() != summary_version) return std::nullopt;

@@ -38,7 +38,7 @@ joint_changes::joint_changes(area_set& areas, area_store& store)
 // ---- where parts are
 
 void joint_changes::load() {
-    auto content = read_whole(*files_, parts_name);
+    auto content = read_file(*files_, parts_name);
     if (!content) return;
     for (byte_reader in(*content); in.good() && !in.at_end(); ++entries_in_file_) {
         auto entry = decode_area_frame(in.raw(in.varint()));

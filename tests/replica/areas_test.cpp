@@ -230,6 +230,21 @@ BOOST_AUTO_TEST_CASE(a_new_member_waits_for_no_part_before_its_first_state) {
     BOOST_TEST(missed == 0);
 }
 
+BOOST_AUTO_TEST_CASE(the_last_commit_stands_for_earlier_changes) {
+    auto gw = gateway("gw", {"a"});
+    BOOST_REQUIRE(gw->wait_until_here("a"));
+    BOOST_CHECK(gw->area("a").check_whole());
+    BOOST_CHECK(office().area("a").last_commit()->wait(ack_level::replicated(9))); // there are none
+    BOOST_REQUIRE(gw->pause_peer("hub"));
+    wait_until([&] { return gw->status()->peers.front().state == peer_state::paused; });
+    BOOST_REQUIRE(gw->area("a").counter("n").increment());
+    commit all = gw->area("a").last_commit().value();
+    BOOST_TEST(code_of(all.wait(ack_level::replicated(2), 10)) == errc::timed_out);
+    BOOST_REQUIRE(gw->resume_peer("hub"));
+    BOOST_REQUIRE(all.wait(ack_level::replicated(2)));
+    BOOST_TEST(count_in(office(), "a") == 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_transaction_names_its_areas_first) {
     auto other = office().area("b").counter("n");
     auto unnamed =
