@@ -26,12 +26,6 @@ error of_the_member() {
             "this is about the member: subscribe at the replica, not at one of its areas"};
 }
 
-error not_here_yet(const driver& engine) {
-    return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
-                                    engine.options().name +
-                                    "' yet. Try again once it is here: 'weft areas' says when"};
-}
-
 // Tells `done` when the change is acknowledged. `also` is called with the core, under the same lock.
 template <class Also>
 void ask(driver& engine, const core::committed& change, ack_level level, std::int64_t timeout_ms,
@@ -280,23 +274,6 @@ result<void> replica::read_object(std::string_view key,
         return {};
     }
     return read(look);
-}
-
-result<void> replica::read_locked(std::string_view key,
-                                  const std::function<void(const state_view&)>& look) const {
-    bool is_missing = false;
-    auto done = read([&](const state_view& now) {
-        is_missing =
-            now.awaits_state && !driver_->area().empty() && now.objects.types_at({&key, 1}).empty();
-        if (!is_missing) look(now);
-    });
-    if (!is_missing) return done;
-    return fail(not_here_yet(*driver_));
-}
-
-result<void> replica::check_whole() const {
-    if (!driver_->ties().awaits || driver_->closed()) return {};
-    return fail(not_here_yet(*driver_));
 }
 
 result<void> replica::read(const std::function<void(const keyspace&)>& look) const {

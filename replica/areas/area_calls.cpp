@@ -24,6 +24,12 @@ result<Outcome> on_loop_of(driver& member, Work work) {
     });
 }
 
+error not_here_yet(const driver& engine) {
+    return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
+                                    engine.options().name +
+                                    "' yet. Try again once it is here: 'weft areas' says when"};
+}
+
 // One area of a transaction.
 struct change_part {
     std::shared_ptr<replica> of;
@@ -50,6 +56,23 @@ std::shared_ptr<driver> replica::member() const {
 }
 
 const std::string& replica::area_name() const { return driver_->area(); }
+
+result<void> replica::read_locked(std::string_view key,
+                                  const std::function<void(const state_view&)>& look) const {
+    bool is_missing = false;
+    auto done = read([&](const state_view& now) {
+        is_missing =
+            now.awaits_state && !driver_->area().empty() && now.objects.types_at({&key, 1}).empty();
+        if (!is_missing) look(now);
+    });
+    if (!is_missing) return done;
+    return fail(not_here_yet(*driver_));
+}
+
+result<void> replica::check_whole() const {
+    if (!driver_->ties().awaits || driver_->closed()) return {};
+    return fail(not_here_yet(*driver_));
+}
 
 // Two locks that are taken in any order could wait for each other for ever. And a write to another area
 // would not be part of the transaction.
