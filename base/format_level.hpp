@@ -9,14 +9,15 @@ namespace weft {
 //   level 1   what 0.1 development snapshots read before levels were told
 //   level 2   values that are unsigned integers or JSON; snapshot format 2
 //   level 3   texts and lists
-//   level 4   run format 3: changes with parts in several areas
+//   level 4   run format 3: changes with parts in several areas, increments of registers, remove_wins_map,
+//             expiry
 //
 // A replica writes something of a level only when every known member reads that level.
 inline constexpr std::uint32_t format_level = 4;
 // Members of a lower level know nothing of areas, and hold the common one alone.
 inline constexpr std::uint32_t areas_level = 4;
-// The highest level of any value or type. A member that reads this level reads every state, and every run of
-// format 2. Release 0.1.0 does.
+// A member that reads this level reads every run of format 2, and every state that such runs make. Release
+// 0.1.0 does.
 inline constexpr std::uint32_t types_level = 3;
 // The level from which on a member reads run format 3.
 inline constexpr std::uint32_t run_format_3_level = 4;

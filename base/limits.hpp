@@ -127,6 +127,12 @@ inline constexpr std::size_t strategy_says_bytes_max = 1'024; // its reason for 
 inline constexpr std::size_t rules_max = 1'000;
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
+// An object that has expired is only hidden for so long. An extension that arrives meanwhile counts.
+inline constexpr std::int64_t expired_kept_ms = 3'600'000;
+inline constexpr std::int64_t expiry_look_ms = 5'000; // between looks for objects to remove
+inline constexpr std::int64_t leftovers_look_ms =
+    1'000; // between looks for increments that a write took
+
 // The audit trail. It drops whole segments when they are too old or the trail is too large.
 inline constexpr std::size_t audit_value_bytes_max = 256; // of a larger value only a hash is kept
 inline constexpr std::size_t audit_siblings_max = 64; // kept with an entry; the others are counted

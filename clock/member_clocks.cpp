@@ -21,7 +21,7 @@ void member_clocks::hear(const std::string& member, const clock_report& said, st
                          instant now) {
     if (said.wall_ms == 0 || said.wall_ms >= wall_ms_end || said.agreed_ms >= wall_ms_end) return;
     linked_[member] = {from_to(wall_ms, said.wall_ms), from_to(wall_ms, said.newest.ms()),
-                       from_to(wall_ms, said.agreed_ms), said.clocks};
+                       from_to(wall_ms, said.agreed_ms), said.clocks, said.wall_ms};
     agree();
     // A member that the peer does not name any more is not ahead any more. If it is, a peer that knows better
     // will say so.
@@ -79,6 +79,11 @@ std::uint64_t member_clocks::time_ms(std::uint64_t wall_ms) const {
 
 std::uint64_t member_clocks::behind_ms() const {
     return agreed_ > drift_ms && !in_doubt_ ? static_cast<std::uint64_t>(agreed_) : 0;
+}
+
+bool member_clocks::confirms(const std::string& member, std::uint64_t wall_ms) const {
+    auto found = linked_.find(member);
+    return found != linked_.end() && std::abs(from_to(wall_ms, found->second.said_ms)) <= drift_ms;
 }
 
 std::vector<clock_difference> member_clocks::differing() const {

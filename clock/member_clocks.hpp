@@ -64,6 +64,12 @@ public:
     // By how much the wall clock of this replica is behind the time; 0 within the bound.
     [[nodiscard]] std::uint64_t behind_ms() const;
 
+    // The median minus the wall clock of this replica, however small that is.
+    [[nodiscard]] std::int64_t median_offset_ms() const { return agreed_; }
+    // Whether the time that a linked member said last is within the bound of `wall_ms`. A wall clock that was
+    // set since then is not confirmed.
+    [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const;
+
     // In doubt: the members with a link here whose clocks differ from the one of this replica by more than
     // the bound.
     [[nodiscard]] std::vector<clock_difference> differing() const;
@@ -83,6 +89,7 @@ private:
         std::int64_t newest = 0;
         std::int64_t agreed = 0;
         std::uint32_t clocks = 0;
+        std::uint64_t said_ms = 0; // its wall clock itself
     };
     struct hearsay {
         std::uint64_t ahead_ms = 0;

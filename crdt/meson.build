@@ -2,6 +2,7 @@ crdt_sources = files(
   'bounded_counter.cpp',
   'compact_json.cpp',
   'counter.cpp',
+  'document.cpp',
   'dot_store.cpp',
   'grow.cpp',
   'json_array.cpp',
@@ -18,6 +19,7 @@ crdt_sources = files(
   'sequence/sequence_store.cpp',
   'sequence/sequence_target.cpp',
   'sequence/text_difference.cpp',
+  'summed_register.cpp',
   'text.cpp',
   'value.cpp',
 )

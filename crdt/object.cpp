@@ -28,6 +28,8 @@ constexpr std::array kind_names = {
     kind_name{type_kind::text, "text"},
     kind_name{type_kind::list, "list"},
     kind_name{type_kind::list_objects, "objects of a list"},
+    kind_name{type_kind::expiry, "expiry"},
+    kind_name{type_kind::remove_wins_map, "remove_wins_map"},
 };
 
 std::string_view name_of(element_kind kind) {
@@ -42,9 +44,7 @@ object::data_type empty_store(bool partial = false) {
     return object::data_type(std::in_place_type<Store>);
 }
 
-constexpr std::uint16_t bit_of(type_kind kind) {
-    return static_cast<std::uint16_t>(1U << static_cast<unsigned>(kind));
-}
+constexpr std::uint32_t bit_of(type_kind kind) { return 1U << static_cast<unsigned>(kind); }
 
 } // namespace
 
@@ -72,7 +72,7 @@ std::string to_string(type_id type) {
 std::optional<type_id> parse_type(std::string_view name) {
     std::string_view kind = name.substr(0, name.find('<'));
     for (const auto& [known, known_name] : kind_names) {
-        if (known_name != kind) continue;
+        if (known_name != kind || known == type_kind::expiry) continue;
         type_id out{known, element_kind::any};
         if (kind.size() == name.size()) return out;
         if (!is_set(known) || !name.ends_with('>')) return std::nullopt;
@@ -96,7 +96,7 @@ void encode(byte_writer& out, type_id type) {
 type_id decode_type(byte_reader& in) {
     unsigned packed = in.u8();
     type_id type{static_cast<type_kind>(packed >> 3U), static_cast<element_kind>(packed & 7U)};
-    bool known = type.kind >= type_kind::lww_register && type.kind <= type_kind::list_objects;
+    bool known = type.kind >= type_kind::lww_register && type.kind <= type_kind::remove_wins_map;
     if (!known || type.element < element_kind::boolean) in.reject("unknown type");
     if (known && !is_set(type.kind) && type.element != element_kind::any) {
         in.reject("element kind of a type without elements");
@@ -119,13 +119,13 @@ map_store::map_store() = default;
 map_store::map_store(const map_store&) = default;
 map_store::map_store(map_store&& other) noexcept
     : children_(std::move(other.children_)), live_(std::exchange(other.live_, 0)),
-      kinds_(std::exchange(other.kinds_, std::uint16_t{0})),
-      partial_(std::exchange(other.partial_, false)), of_list_(other.of_list_) {}
+      kinds_(std::exchange(other.kinds_, 0U)), partial_(std::exchange(other.partial_, false)),
+      of_list_(other.of_list_) {}
 map_store& map_store::operator=(const map_store&) = default;
 map_store& map_store::operator=(map_store&& other) noexcept {
     children_ = std::move(other.children_);
     live_ = std::exchange(other.live_, 0);
-    kinds_ = std::exchange(other.kinds_, std::uint16_t{0});
+    kinds_ = std::exchange(other.kinds_, 0U);
     partial_ = std::exchange(other.partial_, false);
     of_list_ = other.of_list_;
     return *this;
@@ -152,7 +152,13 @@ bool map_store::release(std::size_t& left) {
 }
 
 const object* map_store::find(const child_ref& child) const {
-    return std::as_const(children_).find(child);
+    const object* found = std::as_const(children_).find(child);
+    bool is_hidden = found != nullptr && std::holds_alternative<hidden_object>(found->data());
+    return is_hidden ? nullptr : found;
+}
+const creation_store* map_store::find_creations() const {
+    const object* found = find({creations_field, {type_kind::remove_wins_map}});
+    return found == nullptr || found->empty() ? nullptr : &found->as<creation_store>();
 }
 object* map_store::find(const child_ref& child) { return children_.find(child); }
 object& map_store::find_or_insert(const child_ref& child, bool* alone,
@@ -181,9 +187,39 @@ bool map_store::settle(const child_ref& child, const object& there, bool was_liv
     return lives != was_live;
 }
 
+void map_store::change_children(const std::function<void(const child_key&, object&)>& change) {
+    children_.erase_if([&](auto& child) {
+        live_ -= child.value.live() ? 1 : 0;
+        change(child.key, child.value);
+        live_ += child.value.live() ? 1 : 0;
+        return child.value.empty() && !partial_;
+    });
+}
+
+void map_store::hide(const child_ref& child, bool hidden) {
+    object& there = *children_.find(child);
+    if (std::holds_alternative<hidden_object>(there.data()) == hidden) return;
+    live_ -= there.live() ? 1 : 0;
+    object other = hidden ? object(hidden_object(std::move(there)))
+                          : std::move(there.as<hidden_object>().inner());
+    there = std::move(other);
+    live_ += there.live() ? 1 : 0;
+}
+
+// Each side first loses what lived by creations that the other side has removed.
+void map_store::join_documents(const map_store& other, const any_seen& my_seen,
+                               const any_seen& their_seen) {
+    std::optional<map_store> theirs;
+    if (!partial_ && loses_creations(other, *this, my_seen))
+        end_creations(theirs.emplace(other), *this, my_seen);
+    if (!other.partial_) end_creations(*this, other, their_seen);
+    join_children(theirs ? *theirs : other, my_seen, their_seen);
+}
+
 bool map_store::lives_beside(const child_ref& child) const {
     auto lives = [](const object* there) { return there != nullptr && there->live(); };
-    unsigned others = kinds_ & ~unsigned{bit_of(child.type.kind)};
+    unsigned others = kinds_ & ~(bit_of(child.type.kind) | bit_of(type_kind::expiry) |
+                                 bit_of(type_kind::remove_wins_map));
     constexpr unsigned sets = bit_of(type_kind::add_wins_set) | bit_of(type_kind::remove_wins_set) |
                               bit_of(type_kind::grow_set);
     if ((kinds_ & sets) == 0) {
@@ -304,6 +340,8 @@ object object::of_type(type_kind kind, bool partial) {
         case type_kind::list_objects: return {map_store::of_list(partial)};
         case type_kind::text:
         case type_kind::list: return empty_store<sequence_store>();
+        case type_kind::expiry: return empty_store<expiry_store>();
+        case type_kind::remove_wins_map: return empty_store<creation_store>();
     }
     return {};
 }
@@ -381,8 +419,12 @@ causal<object> object::removal() const {
         out.store = object(items->removed());
     } else {
         out.store = object(std::visit(
-            [](const auto& store) {
-                return data_type(std::in_place_type<std::decay_t<decltype(store)>>);
+            []<class Store>(const Store&) {
+                if constexpr (std::default_initializable<Store>) {
+                    return data_type(std::in_place_type<Store>);
+                } else {
+                    return data_type();
+                }
             },
             data_));
     }
@@ -401,6 +443,8 @@ object object::decode_from(byte_reader& in, type_kind kind, std::size_t depth) {
             if constexpr (std::same_as<store_type, map_store>) {
                 return data_type(
                     map_store::decode_from(in, depth, kind == type_kind::list_objects));
+            } else if constexpr (std::same_as<store_type, hidden_object>) {
+                return {}; // no type is that
             } else {
                 return data_type(store_type::decode_from(in));
             }
@@ -409,6 +453,42 @@ object object::decode_from(byte_reader& in, type_kind kind, std::size_t depth) {
 }
 
 object::object(data_type data) : data_(std::move(data)) {}
+
+void object::change_sums(const std::function<void(summed_register&)>& change) {
+    if (summed() == nullptr) data_ = summed_register(std::move(as<register_store<value>>()));
+    auto& sums = as<summed_register>();
+    change(sums);
+    if (sums.rows().empty()) data_ = register_store<value>(sums.writes());
+}
+
+void object::join_sums(const object& other, const any_seen& my_seen, const any_seen& their_seen) {
+    change_sums([&](summed_register& mine) {
+        if (const summed_register* theirs = other.summed())
+            return mine.join(theirs->writes(), theirs->rows(), my_seen, their_seen);
+        mine.join(other.as<register_store<value>>(), {}, my_seen, their_seen);
+    });
+}
+
+type_id shown_type(type_id stored, const object& there) {
+    const auto* map = std::get_if<map_store>(&there.data());
+    bool is_document = map != nullptr && map->creations() != nullptr;
+    return is_document ? type_id{type_kind::remove_wins_map} : stored;
+}
+
+hidden_object::hidden_object(object&& inner) : inner_(std::make_unique<object>(std::move(inner))) {}
+hidden_object::hidden_object(const hidden_object& other)
+    : inner_(std::make_unique<object>(*other.inner_)) {}
+hidden_object::hidden_object(hidden_object&& other) noexcept = default;
+hidden_object& hidden_object::operator=(hidden_object other) noexcept {
+    std::swap(inner_, other.inner_);
+    return *this;
+}
+hidden_object::~hidden_object() = default;
+bool hidden_object::release(std::size_t& left) { return inner_->release(left); }
+void hidden_object::encode_to(byte_writer& out) const { inner_->encode_to(out); }
+bool hidden_object::operator==(const hidden_object& other) const {
+    return *inner_ == *other.inner_;
+}
 
 bool remove_wins_elements::any_present() const { return marks_.any_present(); }
 bool remove_wins_elements::release(std::size_t& left) { return marks_.release(left); }

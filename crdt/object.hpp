@@ -1,12 +1,17 @@
 #pragma once
 #include "crdt/bounded_counter.hpp"
 #include "crdt/counter.hpp"
+#include "crdt/document.hpp"
+#include "crdt/expiry.hpp"
 #include "crdt/flag.hpp"
 #include "crdt/register.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "crdt/sequence/sequence_store.hpp"
 #include "crdt/set.hpp"
+#include "crdt/summed_register.hpp"
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <variant>
@@ -29,7 +34,10 @@ enum class type_kind : std::uint8_t {
     text = 12, // format level 3, like `list`
     list = 13,
     list_objects =
-        14, // a map of the objects that stand in the list of that name; readers look there
+        14,      // a map of the objects that stand in the list of that name; readers look there
+    expiry = 15, // format level 4, like the next. It stands beside the objects of its key
+    // A `map` whose field `creations_field` is of this kind. See shown_type and stored_type.
+    remove_wins_map = 16,
 };
 
 // What the elements of a set are: one kind of value, or any. Of other types: any.
@@ -65,7 +73,7 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 }
 // The format level (base/format_level.hpp) from which on a release knows objects of that type.
 [[nodiscard]] constexpr std::uint32_t level_of(type_kind kind) {
-    return is_sequence(kind) || kind == type_kind::list_objects ? 3 : 1;
+    return kind >= type_kind::expiry ? 4 : kind >= type_kind::text ? 3 : 1;
 }
 [[nodiscard]] constexpr bool is_register(type_kind kind) {
     return kind == type_kind::lww_register || kind == type_kind::mv_register;
@@ -74,6 +82,10 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 // writes.
 [[nodiscard]] std::string to_string(type_id type);
 [[nodiscard]] std::optional<type_id> parse_type(std::string_view name);
+// The type under which an object of that type is found.
+[[nodiscard]] constexpr type_id stored_type(type_id shown) {
+    return shown.kind == type_kind::remove_wins_map ? type_id{type_kind::map} : shown;
+}
 // What a child of that name lies in.
 [[nodiscard]] inline type_id container_of(std::string_view child) {
     return {is_object_name(child) ? type_kind::list_objects : type_kind::map};
@@ -160,7 +172,8 @@ public:
     // For type_kind::list_objects: never live by itself.
     [[nodiscard]] static map_store of_list(bool partial = false);
 
-    [[nodiscard]] const object* find(const child_ref& child) const; // also without a live dot
+    // Also without a live dot, but no hidden one.
+    [[nodiscard]] const object* find(const child_ref& child) const;
     [[nodiscard]] object* find(const child_ref& child);
     // `alone`, if given, becomes true where a child is new and it is known, without another look, that none
     // of another type is under its name; else it stays as it is. `found` is what is known of that name.
@@ -170,12 +183,23 @@ public:
     // To be called after a child changed: drops an empty record and keeps `live_children` right. Says
     // whether the child came to life or ceased to live.
     bool settle(const child_ref& child, const object& there, bool was_live);
+    // Lets `change` change each child, and settles it.
+    void change_children(const std::function<void(const child_key&, object&)>& change);
+    void hide(const child_ref& child, bool hidden); // see object::unhidden
     // Whether an object of another type lives under that name, too. At once where a map never held others.
     [[nodiscard]] bool lives_beside(const child_ref& child) const;
 
     [[nodiscard]] const children_type& children() const { return children_; }
     [[nodiscard]] std::size_t live_children() const { return live_; }
-    [[nodiscard]] bool live() const { return live_ > 0 && !of_list_; }
+    [[nodiscard]] bool live() const { return live_ > 0 ? !of_list_ : creations() != nullptr; }
+    // False if no child of that kind was ever here.
+    [[nodiscard]] bool may_hold(type_kind kind) const {
+        return (kinds_ >> static_cast<unsigned>(kind) & 1U) != 0;
+    }
+    // Null unless this is a remove_wins_map.
+    [[nodiscard]] const creation_store* creations() const {
+        return may_hold(type_kind::remove_wins_map) ? find_creations() : nullptr;
+    }
     [[nodiscard]] bool empty() const;
     [[nodiscard]] bool is_partial() const { return partial_; }
 
@@ -191,9 +215,15 @@ public:
     bool operator==(const map_store& other) const;
 
 private:
+    [[nodiscard]] const creation_store* find_creations() const;
+    template <seen Mine, seen Theirs>
+    void join_children(const map_store& other, const Mine& my_seen, const Theirs& their_seen);
+    void join_documents(const map_store& other, const any_seen& my_seen,
+                        const any_seen& their_seen);
+
     children_type children_;
     std::size_t live_ = 0;
-    std::uint16_t kinds_ = 0; // bit k: a child of kind k was put here, at some time
+    std::uint32_t kinds_ = 0; // bit k: a child of kind k was put here, at some time
     bool partial_ = false;
     bool of_list_ = false;
 };
@@ -247,12 +277,36 @@ private:
     std::size_t present_ = 0;
 };
 
+// An object that has expired. It takes the object's place, so that readers pass over it.
+class hidden_object {
+public:
+    explicit hidden_object(object&& inner);
+    hidden_object(const hidden_object& other);
+    hidden_object(hidden_object&& other) noexcept;
+    hidden_object& operator=(hidden_object other) noexcept;
+    ~hidden_object();
+
+    [[nodiscard]] const object& inner() const { return *inner_; }
+    [[nodiscard]] object& inner() { return *inner_; }
+    [[nodiscard]] static bool live() { return false; }
+    [[nodiscard]] static bool empty() { return false; }
+    bool release(std::size_t& left);
+    template <class Visit>
+    void for_each_dot(Visit visit) const;
+    void encode_to(byte_writer& out) const;
+    bool operator==(const hidden_object& other) const;
+
+private:
+    std::unique_ptr<object> inner_;
+};
+
 // One object of any type.
 class object {
 public:
     using data_type =
         std::variant<register_store<value>, counter_store, bounded_store, flag_store,
-                     add_wins_store<value>, remove_wins_elements, map_store, sequence_store>;
+                     add_wins_store<value>, remove_wins_elements, map_store, sequence_store,
+                     summed_register, expiry_store, creation_store, hidden_object>;
     // See ordered_map. No store points into itself: they hold pointers to nodes, blocks and vectors.
     static constexpr bool trivially_relocatable = true;
 
@@ -263,6 +317,9 @@ public:
 
     template <class Store>
     [[nodiscard]] const Store& as() const {
+        if constexpr (std::same_as<Store, register_store<value>>) {
+            if (const summed_register* sums = summed()) return sums->shown();
+        }
         return std::get<Store>(data_);
     }
     template <class Store>
@@ -270,6 +327,22 @@ public:
         return std::get<Store>(data_);
     }
     [[nodiscard]] const data_type& data() const { return data_; }
+    // What readers see of a register, with increments added; null for other types.
+    [[nodiscard]] const register_store<value>* writes() const {
+        const summed_register* sums = summed();
+        return sums != nullptr ? &sums->shown() : std::get_if<register_store<value>>(&data_);
+    }
+    // Null unless this is a register that has increments, or leftovers of some.
+    [[nodiscard]] const summed_register* summed() const {
+        return std::get_if<summed_register>(&data_);
+    }
+    // Lets `change` change a register as a summed one. It stays one only while it has rows.
+    void change_sums(const std::function<void(summed_register&)>& change);
+    // The object itself, also if it is hidden. A hidden object is neither joined nor changed.
+    [[nodiscard]] const object& unhidden() const {
+        const auto* hidden = std::get_if<hidden_object>(&data_);
+        return hidden == nullptr ? *this : hidden->inner();
+    }
 
     // Asks memory for what a write of it is going to look at.
     [[gnu::always_inline]] void fetch() const {
@@ -286,9 +359,16 @@ public:
     // Both of one type.
     template <seen Mine, seen Theirs>
     void join(const object& other, const Mine& my_seen, const Theirs& their_seen) {
+        if (summed() != nullptr || other.summed() != nullptr) [[unlikely]]
+            return join_sums(other, any_seen(my_seen), any_seen(their_seen));
         std::visit(
-            [&](auto& mine) {
-                mine.join(std::get<std::decay_t<decltype(mine)>>(other.data_), my_seen, their_seen);
+            [&]<class Store>(Store& mine) {
+                if constexpr (std::same_as<Store, creation_store>) {
+                    mine.join(other.as<Store>(), any_seen(my_seen), any_seen(their_seen));
+                } else if constexpr (!std::same_as<Store, summed_register> &&
+                                     !std::same_as<Store, hidden_object>) {
+                    mine.join(std::get<Store>(other.data_), my_seen, their_seen);
+                }
             },
             data_);
     }
@@ -307,11 +387,29 @@ public:
     bool operator==(const object&) const; // what is blank counts as not there
 
 private:
+    void join_sums(const object& other, const any_seen& my_seen, const any_seen& their_seen);
+
     [[no_unique_address]] data_type data_; // its last bytes are free for others: see ordered_map
 };
 
+// The type that people are told: a map with creations is a remove_wins_map.
+[[nodiscard]] type_id shown_type(type_id stored, const object& there);
+
+template <class Visit>
+void hidden_object::for_each_dot(Visit visit) const {
+    inner_->for_each_dot(visit);
+}
+
 template <seen Mine, seen Theirs>
 void map_store::join(const map_store& other, const Mine& my_seen, const Theirs& their_seen) {
+    if (creations() == nullptr && other.creations() == nullptr)
+        return join_children(other, my_seen, their_seen);
+    join_documents(other, any_seen(my_seen), any_seen(their_seen));
+}
+
+template <seen Mine, seen Theirs>
+void map_store::join_children(const map_store& other, const Mine& my_seen,
+                              const Theirs& their_seen) {
     if (partial_ && !other.partial_) partial_ = false;
     if (!other.partial_) {
         // Every child that the other side does not name has been removed there, as far as it has

@@ -145,7 +145,7 @@ json::array elements_of_list(const map_store& around, const object& list,
 
 bool describe(json::object& out, const map_store& around, const object& there, type_id type,
               std::vector<std::string_view>& path, const conflict_index& conflicts) {
-    if (type != type_id{} || path.size() == 1) out["type"] = to_string(type);
+    if (type != type_id{} || path.size() == 1) out["type"] = to_string(shown_type(type, there));
     if (const auto* map = std::get_if<map_store>(&there.data())) {
         json::array fields;
         for (const auto& child : map->children()) {
@@ -195,7 +195,10 @@ public:
             if (!found) return unfit(at.place() + ": no type " + to_text(*name));
             type = *found;
         }
-        if (type.kind == type_kind::map) return write_fields(at, from);
+        if (type.kind == type_kind::remove_wins_map) {
+            if (auto made = at.as(type).put({}); !made) return made;
+        }
+        if (stored_type(type).kind == type_kind::map) return write_fields(at, from);
         untyped_handle target = at.as(type);
         if (const json::value* parts = from.if_contains("parts");
             parts != nullptr && type.kind == type_kind::text) {
@@ -402,6 +405,7 @@ std::optional<json::object> exported(const map_store& around, const object& ther
     json::object out{{"weft", export_format}, {"key", key}};
     std::vector<std::string_view> path{key};
     if (!describe(out, around, there, type, path, conflicts)) return std::nullopt;
+    add_expiry(out, around, key, type);
     return out;
 }
 
@@ -423,7 +427,11 @@ result<void> write_exported(transaction& to, const std::string& key, const json:
         return unfit("an exported object of format " + to_text(format) + ", and this weft reads " +
                      std::to_string(export_format) + ": use the one that wrote it, or a newer one");
     }
-    return writer(to, key).write(to.untyped(key), from);
+    const json::value* moment = from.if_contains("expires_at_ms");
+    if (moment != nullptr && !moment->is_int64())
+        return unfit("\"expires_at_ms\" is a whole number");
+    auto written = writer(to, key).write(to.untyped(key), from);
+    return written && moment != nullptr ? to.untyped(key).expire_at(moment->get_int64()) : written;
 }
 
 } // namespace weft

@@ -201,6 +201,12 @@ json::value json_of(const value& content) {
     return number;
 }
 
+void add_expiry(json::object& to, const map_store& keys, std::string_view key, type_id type) {
+    if (!keys.may_hold(type_kind::expiry) || type.kind == type_kind::bounded_counter) return;
+    std::int64_t moment_ms = expiry_index::moment_of(keys, key);
+    if (moment_ms != never_ms) to["expires_at_ms"] = moment_ms;
+}
+
 bool holds_objects(const object& there, type_id type) {
     bool out = false;
     if (type.kind != type_kind::list) return out;
@@ -297,6 +303,8 @@ std::optional<json::value> json_of(const map_store& around, const object& there,
             return out;
         }
         case type_kind::map:
+        case type_kind::expiry:
+        case type_kind::remove_wins_map:
         case type_kind::list_objects: break;
     }
     json::object out;
@@ -335,7 +343,9 @@ std::size_t text_bytes(const map_store& around, child_ref which, std::size_t mos
         case type_kind::grow_counter:
         case type_kind::bounded_counter:
         case type_kind::enable_wins_flag:
-        case type_kind::disable_wins_flag: break;
+        case type_kind::disable_wins_flag:
+        case type_kind::expiry:
+        case type_kind::remove_wins_map: break;
         case type_kind::add_wins_set:
         case type_kind::grow_set:
             for (const auto& e : there.as<add_wins_store<value>>()) {

@@ -62,4 +62,7 @@ struct listed_object {
 [[nodiscard]] std::string shown_items(const sequence& of);
 [[nodiscard]] std::optional<std::vector<item_range>> shown_items_of(std::string_view text);
 
+// Adds "expires_at_ms", if the object of that key and type expires.
+void add_expiry(boost::json::object& to, const map_store& keys, std::string_view key, type_id type);
+
 } // namespace weft

@@ -74,6 +74,8 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"put", {"value"}},
         {"delete", {}},
         {"expect", {"value"}},
+        {"expire", {"expires_at_ms"}},
+        {"persist", {}},
     };
     auto found = own_fields.find(what);
     if (found == own_fields.end()) {
@@ -81,7 +83,9 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         for (const auto& [name, unused] : own_fields) all.push_back(name);
         return bad(unknown_name("operation", what, all));
     }
-    std::vector<std::string_view> known = {"op", "key", "field", "type"};
+    std::vector<std::string_view> known = {"op", "key", "field", "type", "document"};
+    bool adds = what != "delete" && what != "expect" && what != "transfer" && what != "persist";
+    if (adds) known.emplace_back("expire_ms");
     known.insert(known.end(), found->second.begin(), found->second.end());
     if (auto good = check_fields(operation, known); !good)
         return bad("\"" + std::string(what) + "\": " + good.error().detail);
@@ -165,17 +169,48 @@ result<std::vector<untyped_field>> content_of(const untyped_handle& map, const j
     return out;
 }
 
-result<std::int64_t> increment(const untyped_handle& target, const json::object& operation) {
-    auto by = integer_at(operation, "by", 1);
-    if (!by) return fail(by.error());
+result<value> increment(const untyped_handle& target, const json::object& operation) {
+    const json::value* given = operation.if_contains("by");
     bool at_most = operation.contains("at_most");
     bool at_least = operation.contains("at_least");
     if (at_most && at_least) return bad("a counter has one bound: \"at_least\" or \"at_most\"");
-    if (!at_most && !at_least) return target.increment(*by);
+    bool is_bounded = at_most || at_least;
+    if (given != nullptr && given->is_double() && !is_bounded)
+        return target.add_number(given->get_double());
+    auto by = integer_at(operation, "by", 1);
+    if (!by) return fail(by.error());
+    if (!is_bounded) return target.add_number(*by);
     auto bound = integer_at(operation, at_most ? "at_most" : "at_least", 0);
     if (!bound) return fail(bound.error());
-    return target.increment(*by, counter_bound{*bound, at_most});
+    auto sum = target.increment(*by, counter_bound{*bound, at_most});
+    return sum ? result<value>(*sum) : fail(sum.error());
 }
+
+// What an operation says of the expiry of its key, if anything.
+result<void> write_expiry(const untyped_handle& key, std::string_view what,
+                          const json::object& operation) {
+    bool is_own = what == "expire" || what == "persist";
+    if (is_own && operation.contains("field"))
+        return bad("only a whole object expires, and no \"field\" of it");
+    if (what == "persist") return key.persist();
+    bool at = operation.contains("expires_at_ms");
+    if (is_own && at == operation.contains("expire_ms"))
+        return bad("\"expire\" needs \"expire_ms\" or \"expires_at_ms\", and not both");
+    if (!at && !operation.contains("expire_ms")) return {};
+    auto ms = integer_at(operation, at ? "expires_at_ms" : "expire_ms", 0);
+    if (!ms) return fail(ms.error());
+    if (*ms < 1)
+        return bad(std::string(at ? "\"expires_at_ms\"" : "\"expire_ms\"") + " is 1 or more");
+    return at ? key.expire_at(*ms) : key.expire_after(std::chrono::milliseconds(*ms));
+}
+
+// The keys of a transaction, where writes to fields need a remove_wins_map that is there.
+class documents final : public object_scope {
+public:
+    explicit documents(const object_scope& all) : object_scope(all) {
+        access_ = into_document(access_);
+    }
+};
 
 } // namespace
 
@@ -372,7 +407,7 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
     std::optional<json::value> found;
     auto looked = target.look([&](const state_view& now, std::span<const std::string_view> path) {
         std::vector<type_id> there = now.objects.types_at(path);
-        if (type) std::erase_if(there, [&](type_id t) { return t != *type; });
+        if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
         if (there.empty()) return;
         const map_store& around = *now.objects.around(path);
         read_bytes_ +=
@@ -400,25 +435,64 @@ result<json::value> json_writer::apply(const json::value& given) {
     if (auto known = check_names(*what, *operation); !known) return fail(known.error());
     auto key = text_at(*operation, "key");
     if (!key) return fail(key.error());
-    auto to = find_below(change_, *key, operation->if_contains("field"));
-    if (!to) return fail(to.error());
     auto asked = type_of(*operation);
     if (!asked) return fail(asked.error());
-    untyped_handle target = to->at.as(*asked);
-    if (to->is_value && *what != "set" && *what != "put" && *what != "delete")
+    const json::value* document = operation->if_contains("document");
+    if (document != nullptr && !document->is_bool()) return bad("\"document\" is true or false");
+    bool names_document = *asked && (*asked)->kind == type_kind::remove_wins_map;
+    bool of_field = operation->contains("field");
+    bool in_document =
+        (document != nullptr && document->get_bool()) || (names_document && of_field);
+    if (names_document && of_field) asked->reset(); // no field is of that type
+
+    result<json::value> out = json::value();
+    if (names_document && !of_field && (*what == "put" || *what == "set")) {
+        const json::value* content = operation->if_contains("value");
+        if (auto put = put_document(*key, content == nullptr ? json::value() : *content); !put)
+            return fail(put.error());
+    } else if (in_document) {
+        if (!of_field && *what != "delete" && *what != "expect" && *what != "expire" &&
+            *what != "persist")
+            return bad("a remove_wins_map holds fields: name one");
+        if (*what != "expire" && *what != "persist")
+            out = write(documents(change_), *what, *key, *asked, *operation);
+    } else if (*what != "expire" && *what != "persist") {
+        out = write(change_, *what, *key, *asked, *operation);
+    }
+    if (!out) return out;
+    if (auto set = write_expiry(change_.untyped(*key), *what, *operation); !set)
+        return fail(set.error());
+    return out;
+}
+
+result<void> json_writer::put_document(std::string_view key, const json::value& content) {
+    auto parsed = parse_json(to_text(content), verbatim::arrays);
+    if (!parsed || !parsed->is_object())
+        return bad("a remove_wins_map is given as an object, {\"field\": value}");
+    auto put = put_fields(key, parsed->get_object(), false, true);
+    return put ? result<void>() : fail(put.error());
+}
+
+result<json::value> json_writer::write(const object_scope& in, std::string_view what,
+                                       std::string_view key, std::optional<type_id> asked,
+                                       const json::object& operation) {
+    auto to = find_below(in, key, operation.if_contains("field"));
+    if (!to) return fail(to.error());
+    untyped_handle target = to->at.as(asked);
+    if (to->is_value && what != "set" && what != "put" && what != "delete")
         return bad("element " + std::to_string(*to->position) + " of " + target.place() +
                    " is a value: \"set\" replaces it, and \"delete\" deletes it");
 
     result<void> done;
-    if (*what == "incr") {
-        auto counted = increment(target, *operation);
+    if (what == "incr") {
+        auto counted = increment(target, operation);
         if (!counted) return fail(counted.error());
-        return json::value(*counted);
+        return json_of(*counted);
     }
-    if (*what == "set" || *what == "put") {
-        const json::value* given_value = operation->if_contains("value");
-        if (given_value == nullptr) return bad("\"" + std::string(*what) + "\" needs \"value\"");
-        if (*what == "put" && !operation->contains("field")) return bad("\"put\" needs \"field\"");
+    if (what == "set" || what == "put") {
+        const json::value* given_value = operation.if_contains("value");
+        if (given_value == nullptr) return bad("\"" + std::string(what) + "\" needs \"value\"");
+        if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
         auto content = value_of(*given_value);
         if (!content)
             return fail(
@@ -427,45 +501,46 @@ result<json::value> json_writer::apply(const json::value& given) {
             done = target.replace(*to->position, *content);
         } else {
             result<std::optional<std::vector<value>>> elements;
-            if (!*asked || (*asked)->kind == type_kind::list)
+            if (!asked || asked->kind == type_kind::list)
                 elements = elements_with_objects(target, *content);
             if (!elements) return fail(elements.error());
             done = *elements ? target.as(type_id{type_kind::list}).add(**elements)
                              : target.set(std::move(*content));
         }
-    } else if (*what == "insert") {
-        done = insert_values(target, *operation);
-    } else if (*what == "edit") {
-        done = merge_changes(target, *operation);
-    } else if (*what == "convert") {
-        auto kind = asked->value_or(type_id{type_kind::list}).kind;
+    } else if (what == "insert") {
+        done = insert_values(target, operation);
+    } else if (what == "edit") {
+        done = merge_changes(target, operation);
+    } else if (what == "convert") {
+        auto kind = asked.value_or(type_id{type_kind::list}).kind;
         if (!is_sequence(kind))
             return bad("\"convert\" makes lists or texts: name one of them as \"type\"");
         return convert(target, kind);
-    } else if (*what == "remove" && operation->contains("at")) {
-        done = erase_at(target, *operation);
-    } else if (*what == "add" || *what == "remove") {
-        const json::value* named = operation->if_contains("members");
+    } else if (what == "remove" && operation.contains("at")) {
+        done = erase_at(target, operation);
+    } else if (what == "add" || what == "remove") {
+        const json::value* named = operation.if_contains("members");
         if (named == nullptr || !named->is_array()) {
-            return bad("\"" + std::string(*what) + "\" needs \"members\", an array");
+            return bad("\"" + std::string(what) + "\" needs \"members\", an array");
         }
         auto members = members_of(target, named->get_array());
         if (!members) return fail(members.error());
-        done = *what == "add" ? target.add(*members) : target.remove_members(*members);
-    } else if (*what == "expect") {
-        done = expect(target, *asked, operation->if_contains("value"));
-    } else if (*what == "delete") {
+        done = what == "add" ? target.add(*members) : target.remove_members(*members);
+    } else if (what == "expect") {
+        done = expect(target, asked, operation.if_contains("value"));
+    } else if (what == "delete") {
         done = to->position ? to->list.erase(*to->position, 1) : target.remove();
     } else {
-        done = transfer(*operation);
+        done = transfer(operation);
     }
     if (!done) return fail(done.error());
     return json::value();
 }
 
 result<std::size_t> json_writer::put_fields(std::string_view key, const json::object& fields,
-                                            bool arrays_to_lists) {
+                                            bool arrays_to_lists, bool as_document) {
     untyped_handle map = change_.untyped(key);
+    if (as_document) map = map.as(type_id{type_kind::remove_wins_map});
     auto content = content_of(map, fields, arrays_to_lists);
     if (!content) return fail(content.error());
     auto replaced = leave_changes(map, *content);

@@ -30,7 +30,8 @@ class json_writer {
 public:
     explicit json_writer(transaction& change) : change_(change) {}
 
-    // One operation of POST /v1/ops; answers what it has to say: a counter's new value, else null.
+    // One operation of POST /v1/ops; answers what it has to say: the new value of what it incremented, else
+    // null.
     result<boost::json::value> apply(const boost::json::value& operation);
 
     // A map under `key` with what `fields` say: registers, nested maps, and for an array a set of scalars.
@@ -38,9 +39,14 @@ public:
     // that is there stays one. Fields and members that are there and not named stay. What is there as it is
     // named is not written again. Gives how many fields were of another kind, as leave_changes says.
     result<std::size_t> put_fields(std::string_view key, const boost::json::object& fields,
-                                   bool arrays_to_lists = false);
+                                   bool arrays_to_lists = false, bool as_document = false);
 
 private:
+    // `in` has the key.
+    result<boost::json::value> write(const object_scope& in, std::string_view what,
+                                     std::string_view key, std::optional<type_id> asked,
+                                     const boost::json::object& operation);
+    result<void> put_document(std::string_view key, const boost::json::value& content);
     result<void> transfer(const boost::json::object& operation);
     // Refuses unless `wanted` is read there; without it, unless nothing is.
     result<void> expect(const untyped_handle& target, std::optional<type_id> type,

@@ -44,6 +44,7 @@ void describe_primary(CLI::App& app, const chosen_command& chosen);
 void describe_health(CLI::App& app, const chosen_command& chosen);
 void describe_bundles(CLI::App& app, const chosen_command& chosen);
 void describe_texts(CLI::App& app, const chosen_command& chosen);
+void describe_expiry(CLI::App& app, const chosen_command& chosen);
 void describe_reload(CLI::App& app, const chosen_command& chosen);
 void describe_access(CLI::App& app, const chosen_command& chosen);
 void describe_dr(CLI::App& app, const chosen_command& chosen);
@@ -85,6 +86,12 @@ void below_key(CLI::App& to, std::vector<std::string>& fields);
 void as_objects(CLI::App& to, std::string& type);
 // --at and --count, instead of MEMBER.
 void at_position(CLI::App& to, std::optional<std::uint64_t>& at, std::uint64_t& count);
+// --expire.
+void expiring(CLI::App& to, std::int64_t& life_ms);
+// N, --at-least and --at-most of 'incr'.
+void amount_and_bound(CLI::App& incr, incr_command& given);
+// --type of 'import'.
+void type_of_records(CLI::App& lines, std::string& type);
 // --ack and --timeout of a write.
 void acknowledged(CLI::App& to, std::string& ack, double& timeout_s);
 // --string, and --json beside it for one value.

@@ -23,6 +23,7 @@ int run(const snapshot_command& given);
 int run(const status_command& given);
 int run(const set_command& given);
 int run(const incr_command& given);
+int run(const expire_command& given);
 int run(const transfer_command& given);
 int run(const add_command& given);
 int run(const remove_command& given);

@@ -57,6 +57,7 @@ public:
         describe_reload(app_, chosen);
         describe_bundles(app_, chosen);
         describe_texts(app_, chosen);
+        describe_expiry(app_, chosen);
         describe_import();
         describe_completion();
         group_commands();
@@ -430,25 +431,17 @@ void command_line::describe_writing() {
         below_key(set, given.to.fields);
         value_or_file(set, given.value, given.to);
         as_string_or_json(set, given.to);
+        expiring(set, given.to.expire_ms);
     }
     {
-        auto [incr, given] = add<incr_command>("incr", "add to a counter, and print its value",
-                                               "  weft incr visits\n  weft incr visits -5\n"
-                                               "  weft incr stock 100 --at-least 0");
+        auto [incr, given] =
+            add<incr_command>("incr", "add to a counter or a number, and print its value",
+                              "  weft incr visits\n  weft incr visits -5\n"
+                              "  weft incr stock 100 --at-least 0");
         writes(incr, given.to);
         below_key(incr, given.to.fields);
-        incr.add_option("N", given.by, "how much; 1 by default")
-            ->transform(whole(INT64_MIN, INT64_MAX));
-        auto* least =
-            incr.add_option(
-                    "--at-least", given.at_least,
-                    "a bounded counter, made if it is not there, that never goes below BOUND")
-                ->type_name("BOUND")
-                ->transform(whole(INT64_MIN, INT64_MAX));
-        incr.add_option("--at-most", given.at_most, "the same, but never above BOUND")
-            ->type_name("BOUND")
-            ->transform(whole(INT64_MIN, INT64_MAX))
-            ->excludes(least);
+        amount_and_bound(incr, given);
+        expiring(incr, given.to.expire_ms);
     }
     {
         auto [transfer, given] =
@@ -467,6 +460,7 @@ void command_line::describe_writing() {
         below_key(add_members, given.to.fields);
         members(add_members, given.members);
         as_string(add_members, given.to.as_string);
+        expiring(add_members, given.to.expire_ms);
     }
     {
         auto [remove, given] =
@@ -494,17 +488,20 @@ void command_line::describe_writing() {
             ->type_name("N")
             ->transform(whole(0, INT64_MAX));
         as_objects(insert, given.as);
+        expiring(insert, given.to.expire_ms);
     }
     {
-        auto [put, given] =
-            add<put_command>("put", "write one field of a map, or element of a list",
-                             "  weft put user:42 name Ada\n  weft put shopping 0 butter");
+        auto [put, given] = add<put_command>(
+            "put", "write one field of a map, or element of a list",
+            "  weft put user:42 name Ada\n  weft put shopping 0 butter\n"
+            "  weft put note:7 '{\"title\": \"Shopping\"}' --type remove_wins_map");
         writes(put, given.to);
         below_key(put, given.to.fields);
         put.add_option("FIELD", given.field, "the field's name, or the position in a list")
             ->required();
         value_or_file(put, given.value, given.to);
         as_string_or_json(put, given.to);
+        expiring(put, given.to.expire_ms);
     }
     {
         auto [erase, given] = add<delete_command>(
@@ -571,6 +568,8 @@ void command_line::describe_import() {
                     "what an array becomes: one value (value, the default), a set or a list")
         ->type_name("KIND")
         ->check(CLI::IsMember({"value", "set", "list"}).description(""));
+    type_of_records(lines, given.type);
+    expiring(lines, given.expire_ms);
     acknowledged(lines, given.ack, given.timeout_s);
     lines.add_flag("--progress", given.progress,
                    "show rate and time left, also if this is no terminal");
@@ -599,7 +598,7 @@ void command_line::group_commands() {
                    "repair", "completion"});
     group("Read", {"get", "keys", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
-                    "convert", "delete", "import"});
+                    "convert", "expire", "persist", "delete", "import"});
     group("Areas", {"areas", "hold", "release", "area"});
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",

@@ -76,9 +76,16 @@ struct write_options {
     std::string type;
     std::string ack;
     double timeout_s = 30;
-    bool as_string = false; // values are text, whatever they look like
-    bool as_json = false;   // they are JSON, and an array or object is one value
-    std::string file;       // that holds the value; "-" for standard input
+    bool as_string = false;     // values are text, whatever they look like
+    bool as_json = false;       // they are JSON, and an array or object is one value
+    std::string file;           // that holds the value; "-" for standard input
+    bool in_document = false;   // the key must be a remove_wins_map that is there
+    std::int64_t expire_ms = 0; // the object's life from now on; 0: its expiry stays as it is
+};
+
+struct expire_command {
+    write_options to;
+    std::int64_t after_ms = 0; // 0: never
 };
 
 struct set_command {
@@ -88,7 +95,7 @@ struct set_command {
 
 struct incr_command {
     write_options to;
-    std::int64_t by = 1;
+    std::string by = "1"; // a JSON number
     std::string at_least;
     std::string at_most;
 };
@@ -299,6 +306,8 @@ struct import_command {
     double timeout_s = 30;
     std::uint64_t batch_lines = 1'000;
     std::string arrays; // "set" or "value", which is the default
+    std::string type;   // of the records: "map", which is the default, or "remove_wins_map"
+    std::int64_t expire_ms = 0;
     bool progress = false;
     bool json = false;
 };
@@ -379,15 +388,17 @@ struct completion_command {
     std::string script;
 };
 
-using command = std::variant<
-    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
-    incr_command, transfer_command, add_command, remove_command, put_command, delete_command,
-    get_command, keys_command, export_command, watch_command, import_command, completion_command,
-    conflicts_command, audit_command, verify_command, claim_command, scenario_command,
-    topology_command, members_command, backup_command, backups_command, restore_command,
-    revert_command, primary_command, primary_run_command, health_command, stop_command, dr_command,
-    secret_command, token_command, reload_command, bundle_command, apply_command, insert_command,
-    convert_command, edit_command, hold_command, release_command, areas_command, area_move_command>;
+using command =
+    std::variant<serve_command, repair_command, link_command, snapshot_command, status_command,
+                 set_command, incr_command, expire_command, transfer_command, add_command,
+                 remove_command, put_command, delete_command, get_command, keys_command,
+                 export_command, watch_command, import_command, completion_command,
+                 conflicts_command, audit_command, verify_command, claim_command, scenario_command,
+                 topology_command, members_command, backup_command, backups_command,
+                 restore_command, revert_command, primary_command, primary_run_command,
+                 health_command, stop_command, dr_command, secret_command, token_command,
+                 reload_command, bundle_command, apply_command, insert_command, convert_command,
+                 edit_command, hold_command, release_command, areas_command, area_move_command>;
 
 // The command, or the exit status if help was asked for (0) or the usage is wrong (1); then all is
 // said.

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include <charconv>
+#include <cmath>
 #include <sstream>
 
 // Words that several commands share.
@@ -19,8 +20,26 @@ std::string check_type(const std::string& name) {
     if (parse_type(name)) return {};
     return "no type '" + name +
            "'; there are register, mv_register, counter, grow_counter, bounded_counter, flag, "
-           "disable_wins_flag, set, remove_wins_set, grow_set, map, text, list; sets may name what "
+           "disable_wins_flag, set, remove_wins_set, grow_set, map, remove_wins_map, text, list; "
+           "sets may name what "
            "they hold: 'set<string>'";
+}
+
+// Makes a JSON number of it. What has only digits must be an integer of 64 bits.
+CLI::Validator whole_or_fraction() {
+    auto read = [](std::string& text) -> std::string {
+        if (text.find_first_of(".eE,") == text.npos) return whole(INT64_MIN, INT64_MAX)(text);
+        const char* begin =
+            text.data() + (text.starts_with('+') && !text.starts_with("+-") ? 1 : 0);
+        const char* end = text.data() + text.size();
+        double number = 0;
+        auto done = std::from_chars(begin, end, number);
+        if (done.ec != std::errc() || done.ptr != end || !std::isfinite(number))
+            return "'" + text + "' is not a number such as 5, -2 or 0.25";
+        text = to_string(value(number));
+        return {};
+    };
+    return {read, ""};
 }
 
 } // namespace
@@ -42,6 +61,8 @@ void writes(CLI::App& to, write_options& how) {
     node_and_area(to, how.dir, how.area);
     to.add_option("KEY", how.key, "the object's key")->required();
     typed(to, how.type);
+    to.add_flag("--document", how.in_document,
+                "refuse unless KEY is a remove_wins_map that is there");
     acknowledged(to, how.ack, how.timeout_s);
 }
 
@@ -61,6 +82,29 @@ void below_key(CLI::App& to, std::vector<std::string>& fields) {
                   "lies below that")
         ->type_name("NAME")
         ->allow_extra_args(false);
+}
+
+void amount_and_bound(CLI::App& incr, incr_command& given) {
+    incr.add_option("N", given.by, "how much; 1 by default. A register takes fractions, too")
+        ->type_name("NUMBER")
+        ->transform(whole_or_fraction());
+    auto* least =
+        incr.add_option("--at-least", given.at_least,
+                        "a bounded counter, made if it is not there, that never goes below BOUND")
+            ->type_name("BOUND")
+            ->transform(whole(INT64_MIN, INT64_MAX));
+    incr.add_option("--at-most", given.at_most, "the same, but never above BOUND")
+        ->type_name("BOUND")
+        ->transform(whole(INT64_MIN, INT64_MAX))
+        ->excludes(least);
+}
+
+void type_of_records(CLI::App& lines, std::string& type) {
+    lines
+        .add_option("--type", type,
+                    "what a record becomes: a map (the default), or a remove_wins_map")
+        ->type_name("TYPE")
+        ->check(CLI::IsMember({"map", "remove_wins_map"}).description(""));
 }
 
 void as_objects(CLI::App& to, std::string& type) {
@@ -153,8 +197,11 @@ void value_or_file(CLI::App& to, std::optional<std::string>& value, write_option
     auto* file = to.add_option("--file", how.file, "read VALUE from that file; - is standard input")
                      ->type_name("FILE")
                      ->excludes(here);
-    to.parse_complete_callback([here, file] {
-        if (here->count() + file->count() == 0) throw CLI::RequiredError("VALUE, or --file FILE,");
+    to.parse_complete_callback([here, file, &to, &how] {
+        // The whole object stands in the place of the field.
+        bool is_whole = to.get_name() == "put" && how.type == "remove_wins_map";
+        if (here->count() + file->count() == 0 && !is_whole)
+            throw CLI::RequiredError("VALUE, or --file FILE,");
     });
 }
 

@@ -80,9 +80,26 @@ void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stam
             touched_.push_back(
                 {{owned_path(op.path.first(depth + 1)), conflict_index::whole_name}});
     }
+    if (where.flipped) touch_key(state, op.path[0], false);
     if (op.what != action::remove) return;
     for (conflict_index::place& gone : conflicts_.at_and_below(op.path))
         touched_.push_back({std::move(gone)});
+}
+
+void arbiter::touch_key(const keyspace& state, std::string_view key, bool hidden) {
+    if (!conflicts_.all().empty()) {
+        for (conflict_index::place& open : conflicts_.at_and_below({&key, 1}))
+            touched_.push_back({std::move(open)});
+    }
+    if (hidden) return;
+    for (conflict_index::place& found : conflicts_.contested_in(state, key))
+        touched_.push_back({std::move(found)});
+}
+
+void arbiter::settle_unrecorded(const keyspace& state, std::uint64_t at_ms) {
+    bool records = std::exchange(decided_.records, false);
+    settle(state, {}, at_ms);
+    decided_.records = records;
 }
 
 void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) {

@@ -51,6 +51,10 @@ public:
     [[nodiscard]] bool is_touched() const { return !touched_.empty(); }
     void settle(const keyspace& state, log_index run, std::uint64_t at_ms);
     void roll_back() { touched_.clear(); }
+    // The objects of that key were hidden, or are shown again.
+    void touch_key(const keyspace& state, std::string_view key, bool hidden);
+    // As `settle`, where time has passed: that decides nothing, so the audit trail gets no entry.
+    void settle_unrecorded(const keyspace& state, std::uint64_t at_ms);
     // Another state took the place of the one before.
     void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms);
 

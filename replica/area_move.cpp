@@ -20,7 +20,13 @@ public:
     result<void> copy_key(std::string_view key, std::string_view new_key) {
         old_path_ = {std::string(key)};
         new_path_ = {std::string(new_key)};
-        return copy_named(from_.objects.root(), to_.untyped(new_key));
+        untyped_handle target = to_.untyped(new_key);
+        result<void> done;
+        if (from_.objects.creations_of(key) != nullptr)
+            done = target.as(type_id{type_kind::remove_wins_map}).put({});
+        if (done) done = copy_named(from_.objects.root(), target);
+        std::int64_t moment_ms = from_.objects.moment_of(key);
+        return done && moment_ms != never_ms ? target.expire_at(moment_ms) : done;
     }
 
     std::size_t parts = 0;

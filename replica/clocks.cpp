@@ -9,6 +9,9 @@ namespace {
 
 // How long a fault of this replica's clock stands before it is told.
 constexpr std::int64_t clock_fault_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
+// Clocks that differ by less are taken for equal: a heartbeat may have been under way so long.
+constexpr std::int64_t offset_ms_min = 250;
+constexpr std::int64_t held_up_ms_max = limits::silence_ms_max + limits::heartbeat_ms;
 
 } // namespace
 
@@ -38,6 +41,7 @@ clock_report clocks::report() {
 // speaks may be the one whose clock is wrong. So a fault is reported only after the others had time to speak.
 void clocks::hear(const std::string& member, const clock_report& said) {
     members_.hear(member, said, turn_.wall_ms, turn_.now);
+    follow_median();
     auto all = members_.ahead(options_.name, own_.last(), turn_.wall_ms, turn_.now);
     auto here = std::find_if(all.begin(), all.end(), [this](const clock_ahead& one) {
         return one.member == options_.name;
@@ -71,6 +75,31 @@ void clocks::hear(const std::string& member, const clock_report& said) {
     if (fault.empty() || fault_.told || !stands) return;
     fault_.told = true;
     turn_.report(severity::warning, fault, text);
+}
+
+void clocks::forget(const std::string& member) {
+    members_.forget(member);
+    follow_median();
+}
+
+void clocks::follow_median() {
+    if (!options_.area.empty()) return;
+    std::int64_t median_ms = members_.median_offset_ms();
+    if (std::abs(median_ms) < offset_ms_min) median_ms = 0;
+    // A heartbeat that was held up makes its clock look earlier. So a little earlier counts only if it stays
+    // so.
+    std::int64_t earlier_ms = offset_ms() - median_ms;
+    if (earlier_ms < offset_ms_min || earlier_ms > 2 * held_up_ms_max)
+        earlier_since_ = instant::never();
+    if (earlier_ms >= offset_ms_min && earlier_ms <= 2 * held_up_ms_max) {
+        earlier_since_ = std::min(earlier_since_, turn_.now);
+        if (turn_.now.ms_since(earlier_since_) <= held_up_ms_max) return;
+    }
+    if (median_ms == 0 || std::abs(earlier_ms) >= offset_ms_min) offset_ms_ = median_ms;
+}
+
+bool clocks::is_like_median() const {
+    return std::abs(offset_ms()) <= std::int64_t{limits::clock_drift_ms_max};
 }
 
 void clocks::describe(replica_status& out, instant now) const {

@@ -5,6 +5,7 @@
 #include "replica/status.hpp"
 #include "replica/turn.hpp"
 
+#include <atomic>
 #include <string>
 
 namespace weft {
@@ -36,7 +37,23 @@ public:
     // What heartbeats say of clocks.
     [[nodiscard]] clock_report report();
     void hear(const std::string& member, const clock_report& said);
-    void forget(const std::string& member) { members_.forget(member); }
+    void forget(const std::string& member);
+
+    // The time by which objects expire: the median of the clocks that this member sees. From any thread.
+    [[nodiscard]] std::int64_t shared_ms(std::uint64_t wall_ms) const {
+        return static_cast<std::int64_t>(wall_ms) + offset_ms();
+    }
+    [[nodiscard]] std::int64_t offset_ms() const {
+        return offset_ms_.load(std::memory_order_relaxed);
+    }
+    void follow_offset(std::int64_t offset_ms) {
+        offset_ms_ = offset_ms;
+    } // in an area: the member's
+    [[nodiscard]] bool is_like_median() const;
+    [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const {
+        return members_.confirms(member, wall_ms);
+    }
+
     // Whether most others say that this machine's clock is wrong, or that it may be.
     [[nodiscard]] bool is_doubted() const { return !fault_.event.empty(); }
     // By how much stamps are ahead of this machine's clock, because most others say that it is behind.
@@ -48,11 +65,16 @@ public:
     void describe(replica_status& out, instant now) const;
 
 private:
+    void follow_median();
+
     const replica_options& options_;
     turn& turn_;
 
     hybrid_clock own_;
     member_clocks members_;
+    std::atomic<std::int64_t> offset_ms_{0};
+    instant earlier_since_ =
+        instant::never(); // the median is a little earlier than `offset_ms_` says
     version_vector stamped_ahead_;
     replica_id slow_clock_of_{}; // as in had_slow_clock; 0 if the clock was right
     bool behind_ = false;        // as in replica_identity

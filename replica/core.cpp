@@ -65,9 +65,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     basics.turn.wall_ms = happened.wall_ms;
     links.sender.trim_tail(happened.logged);
     (void)state(); // with what ended changes left to be applied
+    data.history.see_time(happened.wall_ms);
     data.arbiter.begin_step(data.history.tail().end());
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tend();
+    data.history.see_time(happened.wall_ms); // moments may have come, or other clocks
 
     // The parts that write changes of their own come before the run is sealed.
     if (is_area()) {
@@ -77,6 +79,8 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         links.neighbours.follow_list();
     }
     links.claims.answer_sent_rights();
+    links.expiry.tend();
+    links.leftovers.tend();
     data.history.seal();
     data.arbiter.hand_out_audits(); // before a snapshot that holds what they are about
 
@@ -120,7 +124,8 @@ instant core::deadline() const {
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.watchdog.due(), links.claims.due(),
-                     links.progress.deadline(), of_members});
+                     links.expiry.due(), links.leftovers.due(), links.progress.deadline(),
+                     of_members});
 }
 
 std::vector<effect> core::close() {

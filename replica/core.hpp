@@ -87,8 +87,13 @@ public:
     [[nodiscard]] const conflict_index& conflicts() const { return data.arbiter.conflicts(); }
     [[nodiscard]] state_view view() {
         bool awaits = data.first_state.awaits();
-        return {state(),           data.ids.id(), conflicts(),
-                data.ids.rights(), awaits,        awaits && links.peers.state_comes()};
+        return {state(),
+                data.ids.id(),
+                conflicts(),
+                data.ids.rights(),
+                awaits,
+                awaits && links.peers.state_comes(),
+                data.history.now_ms()};
     }
     // For who has a pass of the read gate, from any thread: objects without what is pending.
     [[nodiscard]] state_view view_inside() const {

@@ -169,9 +169,18 @@ public:
             if (closed()) return fail(why_closed());
             return use(c);
         };
-        if (!inside()) return with_core(ask);
+        if (!inside())
+            return with_core([&](core& c) {
+                if (!closed()) see_time();
+                return ask(c);
+            });
         (void)core_->state();
         return ask(*core_);
+    }
+    // Under the lock, before a caller reads: hides what has expired since the last step.
+    void see_time() {
+        history& kept = core_->data.history;
+        if (kept.objects().may_hold_expiries()) kept.see_time(wall_ms());
     }
     // Runs `use` later on the loop, with this driver and `done`. If the replica is closed, `done` is told
     // instead.

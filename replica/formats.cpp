@@ -193,11 +193,13 @@ void member_formats::hold(std::span<const operation> applied) {
     if (held_ > before) looked_at_ = 0;
 }
 
-bool member_formats::leave_out_too_old(const map_store& state) {
+bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_4) {
+    if (std::exchange(held_level_4_, holds_level_4) != holds_level_4) looked_at_ = 0;
     if (std::exchange(looked_at_, revision_) == revision_) return false;
-    if (unable_to_read(types_level).empty()) return false;
+    if (!holds_level_4 && unable_to_read(types_level).empty()) return false;
     bool news = false;
-    for (const std::string& name : unable_to_read(held_level(state)))
+    for (const std::string& name :
+         unable_to_read(holds_level_4 ? run_format_3_level : held_level(state)))
         news = leave_out(name) || news;
     looked_at_ = revision_;
     return news;

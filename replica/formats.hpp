@@ -75,7 +75,7 @@ public:
         looked_at_ = 0;
     }
     // Members that read less than what the data holds are uncounted; says whether some were counted before.
-    [[nodiscard]] bool leave_out_too_old(const map_store& state);
+    [[nodiscard]] bool leave_out_too_old(const map_store& state, bool holds_level_4);
 
 private:
     struct knowledge {
@@ -103,6 +103,7 @@ private:
     std::uint64_t lapses_seen_ = 0; // the revision at which let_searches_lapse looked last
     std::uint32_t held_ = 1;        // as held_level, if `knows_held_`
     bool knows_held_ = false;
+    bool held_level_4_ = false;   // when leave_out_too_old looked last
     std::uint64_t looked_at_ = 0; // the revision at which leave_out_too_old looked last
 };
 

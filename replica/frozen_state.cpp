@@ -31,7 +31,7 @@ const value* frozen_object::by_rules(const object& there, const place& at, value
 }
 
 const value* frozen_object::read_value(const object& there, const place& at, value& made) const {
-    if (const auto* writes = std::get_if<register_store<value>>(&there.data())) {
+    if (const auto* writes = there.writes()) {
         if (of_->ruled != nullptr) return by_rules(there, at, made);
         const auto* newest = latest(*writes);
         return newest == nullptr ? nullptr : &newest->payload.content;

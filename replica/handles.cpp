@@ -32,6 +32,37 @@ result<bool> object_handle::exists() const {
     return there;
 }
 
+result<void> expire(store_access& in, const object_path& what, std::int64_t unix_ms) {
+    object_path::parts path(what);
+    operation op;
+    op.path = path;
+    op.type = {type_kind::expiry};
+    op.what = action::write;
+    op.argument = value::of_time_ms(unix_ms);
+    return in.write(std::move(op));
+}
+
+result<void> expire(store_access& in, const object_path& what, std::chrono::milliseconds life) {
+    return in.together([&](store_access& all) -> result<void> {
+        std::int64_t at_ms = 0;
+        if (auto looked = all.read([&](const state_view& now) { at_ms = now.now_ms; }); !looked)
+            return looked;
+        if (__builtin_add_overflow(at_ms, life.count(), &at_ms)) at_ms = never_ms;
+        return expire(all, what, at_ms);
+    });
+}
+
+result<std::optional<std::int64_t>> object_handle::expires_at() const {
+    std::int64_t at_ms = never_ms;
+    object_path::parts path(path_);
+    auto looked = access_->read_object(path_.key(), [&](const state_view& now) {
+        if (type_.kind != type_kind::bounded_counter && now.objects.find(path, type_) != nullptr)
+            at_ms = now.objects.moment_of(path_.key());
+    });
+    if (!looked) return fail(looked.error());
+    return at_ms == never_ms ? std::nullopt : std::optional(at_ms);
+}
+
 result<std::int64_t> counter_handle::read() const {
     return look<std::int64_t>([](const object* o) { return o->as<counter_store>().read(); }, 0);
 }

@@ -3,6 +3,7 @@
 #include "replica/state/object_path.hpp"
 #include "replica/store_access.hpp"
 
+#include <chrono>
 #include <functional>
 #include <initializer_list>
 #include <map>
@@ -40,12 +41,28 @@ template <std::size_t N>
 template <class T>
 concept holds_text = std::same_as<T, std::string> || std::same_as<T, value>;
 
+// As object_handle::expire_at and expire_after.
+result<void> expire(store_access& in, const object_path& what, std::int64_t unix_ms);
+result<void> expire(store_access& in, const object_path& what, std::chrono::milliseconds life);
+
 // One object: where it is and of which type.
 class object_handle {
 public:
     // Removes the object: everything of it that is seen here. Not for bounded counters.
     result<void> remove() { return change(action::remove); }
     [[nodiscard]] result<bool> exists() const;
+
+    // From then on the key reads "not there" at every member, with all its objects. Later writes keep the
+    // moment. not_found if nothing is there; not for fields and bounded counters. The time is the median of
+    // the members' clocks.
+    result<void> expire_after(std::chrono::milliseconds life) {
+        return expire(*access_, path_, life);
+    }
+    result<void> expire_at(std::int64_t unix_ms) { return expire(*access_, path_, unix_ms); }
+    result<void> persist() { return expire_at(never_ms); } // holds over concurrent moments
+    // In Unix milliseconds; nothing if the object is not there, or does not expire.
+    [[nodiscard]] result<std::optional<std::int64_t>> expires_at() const;
+
     [[nodiscard]] const std::string& key() const& WEFT_BORROWED { return path_.key(); }
     [[nodiscard]] std::string key() && { return path_.key(); }
     [[nodiscard]] type_id type() const { return type_; }
@@ -105,6 +122,13 @@ public:
         requires(N > 1 && holds_text<T>)
     result<void> set(const char* const (&several)[N]) {
         return set(T(one_text(several)));
+    }
+    // Adds an integer or a fraction to the number that is there, or to 0. Concurrent increments add up, and a
+    // write replaces those that it has seen. wrong_type if it holds no number; over_limit beyond 64 bits.
+    result<void> increment(const T& by = T(1))
+        requires(std::same_as<T, value> || (std::is_arithmetic_v<T> && !std::same_as<T, bool>))
+    {
+        return change(action::increment, argument(by));
     }
     // Nothing if it is absent; wrong_type if it holds another kind of value.
     [[nodiscard]] result<std::optional<T>> get() const {
@@ -168,7 +192,11 @@ public:
     grow_counter_handle(access_ref access, object_path path)
         : counter_handle(std::move(access), std::move(path), type_kind::grow_counter) {}
     using counter_handle::exists;
+    using counter_handle::expire_after;
+    using counter_handle::expire_at;
+    using counter_handle::expires_at;
     using counter_handle::increment;
+    using counter_handle::persist;
     using counter_handle::read;
     using counter_handle::remove;
 };
@@ -308,8 +336,9 @@ private:
 };
 
 class map_handle;
-class untyped_handle; // replica/untyped.hpp
-class text_handle;    // replica/sequence_handles.hpp
+class document_handle; // replica/document_handle.hpp
+class untyped_handle;  // replica/untyped.hpp
+class text_handle;     // replica/sequence_handles.hpp
 template <class T>
 class list_handle;
 
@@ -353,6 +382,7 @@ public:
         return {access_, below(name)};
     }
     [[nodiscard]] map_handle map(std::string_view name) const;
+    [[nodiscard]] document_handle remove_wins_map(std::string_view name) const;
     [[nodiscard]] text_handle text(std::string_view name) const;
     template <class T = value>
     [[nodiscard]] list_handle<T> list(std::string_view name) const;
@@ -608,10 +638,11 @@ public:
         return out;
     }
 
-private:
+protected:
     using object_handle::access_;
     using object_handle::path_;
 
+private:
     template <class T>
     static constexpr type_kind kind_of_field =
         is_optional_struct<T> ? type_kind::map : type_kind::lww_register;

@@ -17,7 +17,7 @@ constexpr std::size_t many_links = 48;
 // more the two sides take turns, and on many these come more rarely: the heartbeats of a hundred members that
 // are all linked would keep a processor busy. The peer hears something well before it counts a link as lost.
 std::int64_t beat_ms(std::size_t links) {
-    return links > many_links ? std::int64_t{limits::heartbeat_ms} * 3 / 2
+    return links > many_links ? std::int64_t{limits::heartbeat_ms} * 8 / 5
                               : std::int64_t{limits::heartbeat_ms};
 }
 

@@ -108,12 +108,31 @@ incarnation history::own_incarnation() const {
     return {options_.name, options_.region, ids_.predecessor()};
 }
 
+void history::hide_expired() {
+    read_gate::change meanwhile(readers_);
+    std::vector<std::string> keys;
+    state_.hide_upto(now_ms_, [&](std::string_view key, bool hidden) {
+        arbiter_.touch_key(state_, key, hidden);
+        if (subscribers_.of_changes()) keys.emplace_back(key);
+    });
+    if (arbiter_.is_touched()) arbiter_.settle_unrecorded(state_, turn_.wall_ms);
+    if (keys.empty()) return;
+    subscribers_.add_state({}, std::move(keys));
+    turn_.again();
+}
+
+void history::note_sums(const operation& op) {
+    if (op.what == action::reset && is_register(op.type.kind) && !taken_sums_.anywhere)
+        taken_sums_.at.insert(owned_path(op.path));
+}
+
 // ---- own changes
 
 result<void> history::apply_own(const operation& op) {
     if (auto room = own_.has_room(); !room) return room;
     dot at{ids_.id(), own_.next_counter()};
     readers_.close(); // until the change ends or is rolled back
+    note_sums(op);
     contested found = own_.apply(op, state_, applied_);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
@@ -315,6 +334,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             reserved_changed_ = reserved_changed_ || is_reserved(op.path.front());
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
                 rights_came_ = true;
+            note_sums(op);
             contested where = left.take(at, change.stamp, seen, nullptr);
             if (said && (op.what == action::insert || op.what == action::erase))
                 said->show(static_cast<std::size_t>(at.counter - change.first), state_.shown());
@@ -422,7 +442,7 @@ state_image history::image() const {
     out.header.cluster = options_.cluster;
     out.header.at = tail_.end();
     out.header.newest = clocks_.last();
-    out.header.objects = state_.objects();
+    out.header.objects = state_.stored_objects();
     out.header.digest = state_.digest();
     out.header.floor = floor_;
     for (const auto& e : applied_.entries()) {
@@ -438,7 +458,7 @@ state_image history::image() const {
 void history::replace(state_image&& joined, const version_vector& durable) {
     read_gate::change meanwhile(readers_);
     turn_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
-    reserved_changed_ = rights_came_ = true;
+    reserved_changed_ = rights_came_ = taken_sums_.anywhere = true;
     formats_.hold_other_state();
     for (const image_origin& o : joined.header.origins) {
         known_origin& known = origins_[o.id];

@@ -21,6 +21,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,8 +69,17 @@ public:
     // Ends the replay. `log_floor` covers all runs before the log's first.
     void start(const replica_identity& who, const version_vector& log_floor);
 
+    // Hides the objects that have expired at this time of the wall clock, and tells subscribers. No change
+    // may be open.
+    void see_time(std::uint64_t wall_ms) {
+        now_ms_ = clocks_.shared_ms(wall_ms);
+        if (!state_.expiries().is_current(now_ms_)) hide_expired();
+    }
+    [[nodiscard]] std::int64_t now_ms() const { return now_ms_; } // as in state_view
+
     // An own change; local_changes says which operations it may have.
     void begin_change(std::uint64_t wall_ms) {
+        see_time(wall_ms);
         own_.begin(clocks_.stamp(wall_ms), applied_, subscribers_.of_changes());
     }
     // Adds an operation that looks at nothing. The state holds it after apply_pending.
@@ -185,12 +195,24 @@ public:
     // Whether somebody may have sent rights to this replica since the last call.
     [[nodiscard]] bool take_rights_came() { return std::exchange(rights_came_, false); }
 
+    // The registers in which writes took increments since the last call.
+    struct taken_sums {
+        std::set<std::vector<std::string>> at;
+        bool anywhere = false; // a whole state came
+    };
+    [[nodiscard]] taken_sums take_taken_sums() { return std::exchange(taken_sums_, {}); }
+    [[nodiscard]] bool has_taken_sums() const {
+        return taken_sums_.anywhere || !taken_sums_.at.empty();
+    }
+
     // For tests; costs as much as the state is large.
     void check_invariants() const;
 
 private:
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);
+    void hide_expired();
+    void note_sums(const operation& op);
     [[nodiscard]] incarnation own_incarnation() const;
     void notify_local(const open_change::made& change, std::vector<object_change> objects);
     void log_run(const run_header& header, const shared_bytes& in, run_hash hash);
@@ -212,6 +234,8 @@ private:
     arbiter& arbiter_;
 
     keyspace state_;
+    std::int64_t now_ms_ = 0;
+    taken_sums taken_sums_{{}, true};
     version_vector applied_;
     std::map<replica_id, known_origin> origins_;
     vector_chain dependencies_; // of the newest change of each replica id but our own

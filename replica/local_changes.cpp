@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/object_path.hpp"
 
 #include <algorithm>
 
@@ -97,11 +98,11 @@ result<void> has_bound(const bounded_store& counter, const bounded_spec& wanted)
                     ", and a bound never changes; leave it out, or use another key");
 }
 
-// The live counters, texts and lists at and below a path. A removal says of each what it takes away: dots
-// alone do not tell.
+// The live counters, incremented registers, texts and lists at and below a path. A removal says of each what
+// it takes away: dots alone do not tell.
 void find_counted(const object& here, type_id type, std::vector<std::string_view>& path,
                   std::vector<std::pair<std::vector<std::string_view>, type_id>>& out) {
-    if (std::holds_alternative<counter_store>(here.data()) ||
+    if (std::holds_alternative<counter_store>(here.data()) || here.summed() != nullptr ||
         std::holds_alternative<sequence_store>(here.data())) {
         if (here.live()) out.emplace_back(path, type);
     } else if (const auto* map = std::get_if<map_store>(&here.data())) {
@@ -134,6 +135,7 @@ result<void> local_changes::begin(std::uint64_t wall_ms) {
                                           to_string(ids_.id()) + ": " + too_many_origins().detail +
                                           "; peers' changes are taken, and reads go on");
     }
+    emptied_.clear();
     history_.begin_change(wall_ms);
     return {};
 }
@@ -164,13 +166,28 @@ result<void> local_changes::apply(operation&& op) {
         if (auto good = check_readable(level, where() + kind); !good) return good;
         formats_.may_hold(level);
     }
-    if (std::uint32_t level = level_of_object(op); level > 1) {
+    const keyspace& state = history_.objects();
+    if (op.in_document && op.path.size() == 1) op.in_document = false;
+    // Members that cannot read what the state holds already do not count: see old_members.
+    if (needs_format_3(op) && !state.may_hold_level_4() && op.what != action::remove) {
+        auto what = op.type.kind == type_kind::expiry              ? "an expiry"
+                    : is_register(op.type.kind) && !op.in_document ? "an increment of a register"
+                                                                   : "a remove_wins_map";
+        if (auto good = check_readable(run_format_3_level, shown(op.path.first(1)) + ": " + what);
+            !good)
+            return good;
+    }
+    if (std::uint32_t level = level_of_object(op); level > 1 && level <= types_level) {
         if (auto good = check_readable(level, where() + "its type"); !good) return good;
         formats_.may_hold(level);
     }
-    if (!applies_to(op.what, op.type.kind)) {
+    // Of an expiry, `reset` ends objects that are hidden. It is no operation of a run.
+    bool ends_expired = op.type.kind == type_kind::expiry && op.what == action::reset;
+    bool is_ours =
+        op.what == action::forget || (op.what == action::reset && is_register(op.type.kind));
+    if ((!applies_to(op.what, op.type.kind) && !ends_expired) || is_ours) {
         bool for_ever = op.type.kind == type_kind::bounded_counter && op.what == action::remove;
-        bool counts = applies_to(action::increment, op.type.kind);
+        bool counts = applies_to(action::increment, op.type.kind) && !is_register(op.type.kind);
         return fail(errc::wrong_type,
                     where() +
                         (for_ever ? "a bounded counter is never removed"
@@ -190,15 +207,34 @@ result<void> local_changes::apply(operation&& op) {
     if (op.type.kind == type_kind::bounded_counter && op.path.size() > 1) {
         return fail(errc::invalid_argument, where() + "a bounded counter cannot be in a map");
     }
+    if (op.type.kind >= type_kind::expiry && !may_lie_at(op.type.kind, op.path)) {
+        return fail(errc::invalid_argument,
+                    shown(op.path) +
+                        (op.type.kind == type_kind::expiry
+                             ? ": only a whole object expires, and no field of it"
+                             : ": a remove_wins_map has a key of its own, and is no field"));
+    }
     if (is_set(op.type.kind) && op.what != action::remove &&
         !admits(op.type.element, op.argument)) {
         return fail(errc::wrong_type, where() + "an element of kind " +
                                           std::string(to_string(op.argument.kind())) +
                                           " does not fit");
     }
+    if (!state.may_hold_level_4() && !op.in_document) [[likely]]
+        return write(std::move(op));
+    if (auto ready = prepare(op); !ready) return ready;
+    std::string_view key = op.path.front();
+    bool removes_key =
+        op.what == action::remove && op.path.size() == 1 && op.type.kind != type_kind::list_objects;
+    if (auto written = write(std::move(op)); !written || !removes_key) return written;
+    return drop_unused_moment(key);
+}
+
+result<void> local_changes::write(operation&& op) {
+    auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
     // What is pending counts, too, and is applied only where that decides.
     bool may_be_full =
-        adds_state(op.what) &&
+        adds_state(op.what) && op.type.kind != type_kind::expiry &&
         history_.state_bytes() + history_.own().pending_state_bytes() > options_.state_bytes_max;
     if (may_be_full && history_.own().has_pending()) history_.apply_pending();
     if (may_be_full && history_.state_bytes() > options_.state_bytes_max) {
@@ -210,6 +246,10 @@ result<void> local_changes::apply(operation&& op) {
     bool blind = op.what == action::write || op.what == action::enable ||
                  op.what == action::disable || op.what == action::add ||
                  op.what == action::retract || op.what == action::resolve;
+    if (op.type.kind == type_kind::expiry) {
+        history_.apply_pending();
+        return change_expiry(op);
+    }
     if (blind) {
         if (auto room = history_.own().has_room(); !room) return room;
         bool takes_none =
@@ -245,6 +285,11 @@ result<void> local_changes::apply(operation&& op) {
     const object* there = history_.objects().find_record(op.path, op.type);
     switch (op.what) {
         case action::increment:
+            if (is_register(op.type.kind)) {
+                auto added = add_to_register(op, there);
+                if (!added) added.error().detail.insert(0, where());
+                return added;
+            }
             if (op.type.kind == type_kind::bounded_counter) {
                 if (there == nullptr) return fail(errc::not_found, where() + "not created yet");
                 // If this replica's disk was lost, its peers may know a counter of that name, whose rights
@@ -274,6 +319,15 @@ result<void> local_changes::apply(operation&& op) {
             }
             return history_.apply_own(op);
         case action::create:
+            if (op.type.kind == type_kind::remove_wins_map) {
+                if (there != nullptr)
+                    return {}; // a second creation would outlive a remove of the first
+                if (history_.objects().find(op.path.first(1), {type_kind::map}) == nullptr)
+                    return history_.apply_own(op);
+                return fail(errc::wrong_type, shown(op.path.first(1)) +
+                                                  " holds a map, and a remove_wins_map is written; "
+                                                  "delete what is there first");
+            }
             if (op.extra->spec.creator != ids_.id() || !op.extra->spec.valid() ||
                 op.extra->spec.initial_rights() > std::uint64_t{1} << 62U) {
                 return fail(errc::invalid_argument,
@@ -327,7 +381,8 @@ result<void> local_changes::apply(operation&& op) {
                 }
             }
             std::vector<owned_place> kept;
-            if (arbiter_.conflicts().rules().any_keeps_removes()) {
+            bool is_document = shown_type(op.type, *there).kind == type_kind::remove_wins_map;
+            if (arbiter_.conflicts().rules().any_keeps_removes() && !is_document) {
                 std::vector<std::string> at(op.path.begin(), op.path.end());
                 find_kept(*there, op.type, at, kept);
                 // A register leaves its mark, and a map those of the registers in it, once it is gone.
@@ -337,7 +392,9 @@ result<void> local_changes::apply(operation&& op) {
             std::vector<std::pair<std::vector<std::string_view>, type_id>> counted;
             find_counted(*there, op.type, path, counted);
             for (const auto& [at, type] : counted) {
-                if (auto done = history_.apply_own(emptying(at, type)); !done) return done;
+                auto done =
+                    is_register(type.kind) ? take_sums(at) : history_.apply_own(emptying(at, type));
+                if (!done) return done;
             }
             there = history_.objects().find_record(op.path, op.type);
             bool counts =
@@ -354,6 +411,7 @@ result<void> local_changes::apply(operation&& op) {
         case action::disable:
         case action::add:
         case action::retract:
+        case action::forget:
         case action::resolve: break; // see above
     }
     return {};

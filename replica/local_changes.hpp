@@ -9,13 +9,14 @@
 #include "replica/own_ids.hpp"
 
 #include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
 namespace weft {
 
-// Owns nothing: the open change is the history's. Decides what a change of this replica may do. Checks each
+// The open change is the history's. This part decides what a change of this replica may do. Checks each
 // operation against limits, types, rights and the formats that members read, and turns a removal into the
 // operations that it takes.
 class local_changes {
@@ -34,11 +35,29 @@ public:
                                     open_change::made* made = nullptr);
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
+    // In the open change, whether the objects are hidden or not.
+    [[nodiscard]] result<void> remove_expired(std::string_view key);
+    [[nodiscard]] result<void> remove_moment(std::string_view key);
+    [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
     // An error, with the remedy, unless all members can read `what`, which is of that format level.
     [[nodiscard]] result<void> check_readable(std::uint32_t level, const std::string& what) const;
 
 private:
     using owned_place = std::pair<std::vector<std::string>, type_id>;
+
+    // `op` has passed the checks that need no state.
+    [[nodiscard]] result<void> write(operation&& op);
+
+    // local_values.cpp
+    // Writes what must come before `op`, and says in `op` whether it lies in a document.
+    [[nodiscard]] result<void> prepare(operation& op);
+    [[nodiscard]] result<void> take_sums(std::span<const std::string_view> path);
+    [[nodiscard]] result<void> add_to_register(operation& op, const object* there);
+    [[nodiscard]] result<void> change_expiry(const operation& op);
+    [[nodiscard]] result<void> write_moment(std::string_view key, std::int64_t moment_ms);
+    [[nodiscard]] result<void> end_expired(std::string_view key);
+    [[nodiscard]] result<void> remove_objects(std::string_view key);
+    [[nodiscard]] result<void> drop_unused_moment(std::string_view key);
 
     [[nodiscard]] operation emptying(std::span<const std::string_view> path, type_id type) const;
     [[nodiscard]] bool keeps_removes(std::span<const std::string_view> path, type_id type) const;
@@ -57,6 +76,9 @@ private:
     // Gives the URL of a configured peer that never answered; empty if there is none.
     std::function<std::string()> unmet_peer_;
     bool writes_reserved_ = false;
+    // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
+    std::set<std::string, std::less<>> emptied_;
+    byte_writer increment_; // of a register, while it is applied
 };
 
 } // namespace weft

@@ -74,6 +74,7 @@ bool old_members::leave_out(const std::string& name) {
 }
 
 bool old_members::reads_our_data(const session& s) {
+    if (history_.objects().may_hold_level_4()) return s.greeting.reads >= run_format_3_level;
     return s.greeting.reads >= types_level ||
            formats_.held_level(history_.objects().root()) <= s.greeting.reads;
 }
@@ -95,7 +96,9 @@ void old_members::tend() {
         formats_.searches() && turn_.now.ms_since(turn_.started) >= member_formats::search_ms;
     if (found) formats_.end_search();
     found = formats_.let_searches_lapse(turn_.now) || found;
-    if (formats_.leave_out_too_old(history_.objects().root()) || found) formats_changed();
+    const keyspace& state = history_.objects();
+    if (formats_.leave_out_too_old(state.root(), state.may_hold_level_4()) || found)
+        formats_changed();
     for (peer_entry& p : peers_) {
         bool named = p.configured || p.joins || p.paused;
         bool went = p.too_old && !named && !p.session && !p.dialing.connecting;

@@ -1,8 +1,10 @@
 #pragma once
 #include "replica/area_holders.hpp"
 #include "replica/electoral_roll.hpp"
+#include "replica/expiry.hpp"
 #include "replica/holders.hpp"
 #include "replica/inbox.hpp"
+#include "replica/leftovers.hpp"
 #include "replica/neighbours.hpp"
 #include "replica/progress_watch.hpp"
 #include "replica/resolutions.hpp"
@@ -54,6 +56,8 @@ struct link_parts {
     weft::membership membership;
     weft::peers peers;
     weft::sessions sessions;
+    weft::expiry expiry;
+    weft::leftovers leftovers;
     weft::holders holders;
     weft::interests interests;
     weft::addresses addresses;

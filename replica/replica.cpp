@@ -253,6 +253,7 @@ result<void> replica::read(const std::function<void(const state_view&)>& look) c
     left_inside left;
     return driver_->with_core([&](core& c) -> result<void> {
         if (driver_->closed()) return fail(driver_->why_closed());
+        driver_->see_time();
         driver::entering inside(*driver_);
         driver_->leave_in(left);
         look(c.view());
@@ -270,8 +271,11 @@ result<void> replica::read_object(std::string_view key,
     }
     core& all = driver_->unlocked_core();
     if (auto inside = all.basics.readers.enter(key, [this] { return driver_->inside(); })) {
-        look(all.view_inside());
-        return {};
+        const expiry_index& due = all.data.history.objects().expiries();
+        if (due.size() == 0 || due.is_current(all.basics.clocks.shared_ms(driver_->wall_ms()))) {
+            look(all.view_inside());
+            return {};
+        }
     }
     return read(look);
 }
@@ -609,6 +613,7 @@ result<replica_status> replica::status() const {
     }
     auto out = driver_->with_core([&](core& c) -> result<replica_status> {
         if (driver_->closed()) return fail(driver_->why_closed());
+        driver_->see_time();
         return status_of(c);
     });
     if (out) {

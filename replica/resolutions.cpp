@@ -131,7 +131,7 @@ result<void> resolutions::find_content(const object& here, type_id type,
             path.pop_back();
             if (!done) return done;
         }
-    } else if (const auto* writes = std::get_if<register_store<value>>(&here.data())) {
+    } else if (const auto* writes = here.writes()) {
         auto views = path_views(path);
         auto open = writes->size() > 1 ? arbiter_.conflicts().look(history_.objects(), views, type)
                                        : std::nullopt;

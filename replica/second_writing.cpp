@@ -96,9 +96,17 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
     again.what = op.what;
     again.argument = op.argument;
     again.amount = op.amount;
+    again.in_document = op.in_document;
+    if (op.what == action::reset && is_register(op.type.kind))
+        return true; // the write behind it counts
     switch (op.what) {
+        case action::forget: return true;
         case action::write:
         case action::resolve: {
+            if (op.type.kind == type_kind::expiry) {
+                if (newer && moment_in(op) < there->as<expiry_store>().moment_ms()) return false;
+                break;
+            }
             if (!is_register(op.type.kind) || op.argument.is_absent()) return false;
             const auto* newest =
                 there == nullptr ? nullptr : latest(there->as<register_store<value>>());
@@ -110,6 +118,8 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
         case action::disable:
         case action::add: break;
         case action::increment:
+            if (is_register(op.type.kind))
+                again.argument = describe(op).argument; // a fraction, if any
             if (!op.extra) break;
             again.extra = std::make_unique<operation_extra>();
             again.extra->spec = op.extra->spec;
@@ -137,6 +147,8 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
             break;
         }
         case action::create:
+            if (op.type.kind == type_kind::remove_wins_map) break;
+            return false;
         case action::transfer: return false;
     }
     return changes_.apply(std::move(again)).has_value();

@@ -128,10 +128,23 @@ private:
     author_id author_{};
 };
 
+// An edit names the items that are there, deleted ones too. So a hidden object goes before the edit looks.
+result<void> end_if_expired(store_access& all, std::string_view key) {
+    bool is_hidden = false;
+    auto looked = all.read([&](const state_view& now) { is_hidden = now.objects.is_hidden(key); });
+    if (!looked || !is_hidden) return looked;
+    operation op;
+    op.path = {&key, 1};
+    op.type = {type_kind::expiry};
+    op.what = action::reset;
+    return all.write(std::move(op));
+}
+
 } // namespace
 
 result<void> edit_object(store_access& all, std::span<const std::string_view> path, type_id type,
                          const edit_history::edit& how) {
+    if (auto ended = end_if_expired(all, path.front()); !ended) return ended;
     object_target to(all, path, type);
     return how(to);
 }
@@ -154,7 +167,7 @@ result<std::string> object_in(const sequence& list, std::uint64_t at) {
 }
 
 result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_kind type) {
-    if (type == type_kind::bounded_counter || type == type_kind::list_objects)
+    if (type == type_kind::bounded_counter || type >= type_kind::list_objects)
         return fail(errc::invalid_argument, "a list holds no " + to_string(type_id{type}));
     item_id first{list.author(), list.items().next_clock(list.author())};
     std::string name = object_name(static_cast<std::uint8_t>(type), first);
@@ -165,7 +178,8 @@ result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_
 
 result<void> sequence_handle::edit(const edit_history::edit& how) {
     object_path::parts path(path_);
-    return access_->together([&](store_access& all) {
+    return access_->together([&](store_access& all) -> result<void> {
+        if (auto ended = end_if_expired(all, path_.key()); !ended) return ended;
         object_target to(all, path, type_);
         if (history_ == nullptr) return how(to);
         if (history_->is_of(path)) {

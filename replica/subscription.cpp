@@ -69,6 +69,8 @@ value value_at(const state_view& state, const object_change& o) {
                 return whole(there->as<sequence_store>().items(), o.type.kind);
             break;
         case type_kind::map:
+        case type_kind::expiry:
+        case type_kind::remove_wins_map:
         case type_kind::list_objects: break;
     }
     return value(true);
@@ -98,6 +100,18 @@ object_change describe(const operation& op) {
         out.argument = op.argument;
     }
     out.amount = op.amount;
+    if (op.type.kind == type_kind::remove_wins_map) {
+        out.fields.clear();
+        out.type = stored_type(op.type);
+    } else if (op.type.kind == type_kind::expiry) {
+        out.what = moment_in(op) == never_ms ? "persist" : "expire";
+        if (moment_in(op) == never_ms) out.argument = {};
+    } else if (is_register(op.type.kind) &&
+               (op.what == action::increment || op.what == action::reset)) {
+        byte_reader in(op.argument.as_binary().value_or(byte_view()));
+        double fraction = op.what == action::reset ? 0 : decode_register_increment(in).by.fraction;
+        out.argument = fraction == 0 ? value() : value(fraction);
+    }
     return out;
 }
 
@@ -110,7 +124,18 @@ object_changes::object_changes(std::vector<object_change> all)
 }
 
 void object_changes::read_now(const state_view& state) const {
-    for (object_change& o : *all_) o.now = value_at(state, o);
+    for (object_change& o : *all_) {
+        if (o.type.kind == type_kind::expiry) { // it is told as a change of the object
+            std::string_view key = o.key;
+            const auto& all = state.objects.root().children();
+            auto first = all.lower_bound(child_ref{key, before_all_types});
+            std::vector<type_id> live = state.objects.types_at({&key, 1});
+            bool is_hidden = first != all.end() && first->key.name() == key &&
+                             first->key.type().kind != type_kind::expiry;
+            o.type = !live.empty() ? live.front() : is_hidden ? first->key.type() : type_id{};
+        }
+        o.now = value_at(state, o);
+    }
 }
 
 void object_changes::show(std::size_t which,

@@ -17,7 +17,9 @@ struct object_change {
     std::string key;
     std::vector<std::string> fields; // below the key's map; empty for the object itself
     type_id type;                    // of the object or field
-    std::string what;                // the name of an action, such as "write", "add" or "increment"
+    // The name of an action, such as "write", "add" or "increment". "expire" has the moment as its argument;
+    // "persist" takes a moment away. When a moment passes, the key is told as after a state transfer.
+    std::string what;
     value
         argument; // of write, add, remove_element; of insert text, an element, or several as an array
     std::int64_t amount = 0; // of increment and transfer

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "replica/document_handle.hpp"  // IWYU pragma: export
 #include "replica/sequence_handles.hpp" // IWYU pragma: export
 
 #include <map>

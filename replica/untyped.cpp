@@ -27,6 +27,7 @@ constexpr std::array set_kinds = {type_kind::add_wins_set, type_kind::remove_win
 constexpr std::array sequence_kinds = {type_kind::list, type_kind::text};
 constexpr std::array counter_kinds = {type_kind::counter, type_kind::grow_counter,
                                       type_kind::bounded_counter};
+constexpr std::array summed_kinds = {type_kind::lww_register};
 constexpr std::array bounded_kinds = {type_kind::bounded_counter};
 constexpr std::array map_kinds = {type_kind::map};
 
@@ -187,7 +188,9 @@ result<void> write_fields(store_access& all, std::vector<std::string_view>& path
 
 untyped_handle untyped_handle::as(std::optional<type_id> type) const {
     untyped_handle out = *this;
-    out.asked_ = type;
+    out.asked_ = type ? std::optional(stored_type(*type)) : type;
+    out.is_document_ = type && type->kind == type_kind::remove_wins_map;
+    if (out.is_document_) out.access_ = into_document(access_);
     return out;
 }
 
@@ -252,6 +255,8 @@ result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
         });
         if (!looked) return looked;
         if (!chosen) return chosen;
+        if (auto made = is_document_ ? create_document(all, path_) : result<void>(); !made)
+            return made;
         return write_fields(all, path, fields);
     });
 }
@@ -373,7 +378,9 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
         if (!there) return fail(there.error());
         std::optional<value> content;
         std::vector<std::string> fields;
+        std::int64_t moment_ms = never_ms;
         auto looked = all.read([&](const state_view& now) {
+            moment_ms = now.objects.moment_of(path_.key());
             object_path::parts path(path_);
             if (const object* map = now.objects.find(path, {type_kind::map})) {
                 for (const auto& child : map->as<map_store>().children()) {
@@ -401,7 +408,9 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
                           : fail(beside.error());
         ++out;
         if (auto gone = here.as(type_id{type_kind::lww_register}).remove(); !gone) return gone;
-        return here.as(type_id{to}).set(std::move(*content));
+        auto written = here.as(type_id{to}).set(std::move(*content));
+        if (!written || moment_ms == never_ms) return written;
+        return untyped_handle(all, object_path().child(path_.key())).expire_at(moment_ms);
     });
     if (!done) return fail(done.error());
     return out;
@@ -409,30 +418,56 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
 
 result<std::int64_t> untyped_handle::increment(std::int64_t by,
                                                std::optional<counter_bound> bound) const {
-    std::int64_t value_now = 0;
+    auto sum = add_to(by, bound, true);
+    if (!sum) return fail(sum.error());
+    return sum->as_int().value_or(0);
+}
+
+result<value> untyped_handle::add_number(const value& by) const { return add_to(by, {}, false); }
+
+// Where a counter and a register have the name, the counter takes it.
+result<value> untyped_handle::add_to(const value& by, std::optional<counter_bound> bound,
+                                     bool whole) const {
+    value sum = 0;
     auto done = access_->together([&](store_access& all) -> result<void> {
+        bool is_integer = by.kind() == value_kind::integer;
         auto type = bound ? choose(all, bounded_kinds, {type_kind::bounded_counter})
-                          : choose(all, counter_kinds, {type_kind::counter});
+                          : choose(all, counter_kinds,
+                                   {is_integer ? type_kind::counter : type_kind::lww_register});
+        if (!type && !bound) {
+            if (auto other = choose(all, summed_kinds, {type_kind::lww_register})) type = other;
+        }
         if (!type) return fail(type.error());
         bool bounded = type->kind == type_kind::bounded_counter;
         if (bound && !bounded)
             return fail(errc::wrong_type, place() + ": only a bounded_counter has a bound");
-        object_path::parts path(path_);
-        if (bound || !asked_) {
-            if (auto known = check_known(all, *type, by); !known) return known;
+        bool is_summed = is_register(type->kind);
+        if (!is_summed && !is_integer) {
+            return fail(errc::wrong_type,
+                        place() + " is a " + to_string(*type) + ", and " + to_string(by) +
+                            " is no integer of 64 bits; a register takes fractions");
         }
-        auto written = bounded ? increment_bounded(all, by, bound)
-                               : write_one(all, path, *type, action::increment, {}, by);
+        object_path::parts path(path_);
+        std::int64_t amount = is_integer ? by.as_int().value_or(0) : 0;
+        if (bound || !asked_) {
+            if (auto known = check_known(all, *type, amount); !known) return known;
+        }
+        auto written = bounded ? increment_bounded(all, amount, bound)
+                               : write_one(all, path, *type, action::increment,
+                                           is_summed ? by : value(), amount);
         if (!written) return written;
-        return all.read([&](const state_view& now) {
+        auto looked = all.read([&](const state_view& now) {
             const object* there = now.objects.find(path, *type);
             if (there == nullptr) return;
-            value_now = bounded ? there->as<bounded_store>().chosen()->read()
-                                : there->as<counter_store>().read();
+            sum = is_summed ? latest(*there->writes())->payload.content
+                  : bounded ? there->as<bounded_store>().chosen()->read()
+                            : there->as<counter_store>().read();
         });
+        if (!looked || !whole || sum.kind() == value_kind::integer) return looked;
+        return fail(errc::wrong_type, place() + " holds no integer of 64 bits: use add_number");
     });
     if (!done) return fail(done.error());
-    return value_now;
+    return sum;
 }
 
 // A plain counter beside a bounded one would take every sale, and a second bounded one would have rights of

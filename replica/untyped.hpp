@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/document_handle.hpp"
 #include "replica/sequence_handles.hpp"
 
 #include <functional>
@@ -37,7 +38,8 @@ public:
     untyped_handle(access_ref access, object_path path)
         : access_(std::move(access)), path_(std::move(path)) {}
 
-    // The same name, for objects of that type only.
+    // The same name, for objects of that type only. A remove_wins_map is made by `put` alone, and its fields
+    // are written only while it is there.
     [[nodiscard]] untyped_handle as(std::optional<type_id> type) const;
     // A field of the map of this name.
     [[nodiscard]] untyped_handle field(std::string_view name) const {
@@ -70,10 +72,19 @@ public:
     // Of a set. Where several have this name, the members' kind says which.
     result<void> add(std::span<const value> members) const;
     result<void> remove_members(std::span<const value> members) const;
-    // Gives the counter's new value. With a bound a bounded counter is made where none is: at 0, or at the
-    // bound if 0 is beyond it; wrong_type where one is with another bound.
+    // As add_number, where the result is an integer: else wrong_type. With a bound a bounded counter is made
+    // where none is: at 0, or at the bound if 0 is beyond it; wrong_type where one is with another bound.
     result<std::int64_t> increment(std::int64_t by = 1,
                                    std::optional<counter_bound> bound = {}) const;
+    // Adds an integer or a fraction to the register or counter that is there, and gives its new value. Of a
+    // new name an integer makes a counter, and a fraction a register. A counter takes no fractions.
+    result<value> add_number(const value& by) const;
+    // As in object_handle.
+    result<void> expire_after(std::chrono::milliseconds life) const {
+        return expire(*access_, path_, life);
+    }
+    result<void> expire_at(std::int64_t unix_ms) const { return expire(*access_, path_, unix_ms); }
+    result<void> persist() const { return expire_at(never_ms); }
     // Of a map: all these fields, as `set` and `add` write them, but with one look for all types. Fields and
     // elements that are there and not named stay. No name comes twice.
     result<void> put(std::vector<untyped_field> fields) const;
@@ -93,6 +104,7 @@ public:
 private:
     [[nodiscard]] result<type_id>
     choose(const store_access& from, std::span<const type_kind> taking, type_id otherwise) const;
+    result<value> add_to(const value& by, std::optional<counter_bound> bound, bool whole) const;
     result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
     result<void> change_members(std::span<const value> members, action what) const;
     [[nodiscard]] result<void> check_known(const store_access& all, type_id counter,
@@ -103,7 +115,8 @@ private:
 
     access_ref access_;
     object_path path_;
-    std::optional<type_id> asked_;
+    std::optional<type_id> asked_; // as it is stored
+    bool is_document_ = false;     // a remove_wins_map is asked for
 };
 
 inline untyped_handle object_scope::untyped(std::string_view name) const {

@@ -25,6 +25,11 @@ public:
         } else if (!was) {
             remove(type, of);
         } else if (type.kind == type_kind::map) {
+            if (!is && of.then->as<map_store>().creations() != nullptr) {
+                path_.emplace_back(creations_field);
+                add({type_kind::remove_wins_map}, action::create);
+                path_.pop_back();
+            }
             each_child(of);
         } else if (is_register(type.kind)) {
             write_register(type, of);
@@ -132,7 +137,7 @@ private:
     void write_register(type_id type, const object_times& of) {
         if (is_live(of.now)) {
             if (of.then->data() == of.now->data()) return;
-            bool settled = of.now->as<register_store<value>>().size() == 1;
+            bool settled = of.now->writes()->size() == 1;
             if (settled && read(type, of.then) == read(type, of.now)) return;
             if (is_newer(*of.now)) {
                 ++out_.kept;
@@ -313,6 +318,27 @@ void find_way_back(const std::vector<std::string>& path, type_id type, const obj
                    const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
                    bool only_adds) {
     finder(path, begun_at, conflicts, out, only_adds).go(type, of);
+}
+
+void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
+                       const keyspace& now, std::size_t first, way_back& out) {
+    auto has_object = [&](const keyspace& in) {
+        const auto& all = in.root().children();
+        auto at = all.lower_bound(child_ref{key, before_all_types});
+        while (at != all.end() && at->key.name() == key && !at->value.unhidden().live()) ++at;
+        return at != all.end() && at->key.name() == key;
+    };
+    std::int64_t is_ms = now.moment_of(key);
+    std::int64_t wanted_ms = is_ms == begun.moment_of(key) ? then.moment_of(key) : is_ms;
+    bool changes = out.steps.size() > first;
+    if (!changes && (wanted_ms == is_ms || !has_object(now))) return;
+    if (is_ms != never_ms) {
+        out.steps.insert(out.steps.begin() + static_cast<std::ptrdiff_t>(first),
+                         {{key}, {type_kind::expiry}, action::remove, {}, 0});
+    }
+    if (wanted_ms != never_ms && has_object(then))
+        out.steps.push_back(
+            {{key}, {type_kind::expiry}, action::write, value::of_time_ms(wanted_ms), 0});
 }
 
 } // namespace weft

@@ -44,4 +44,9 @@ void find_way_back(const std::vector<std::string>& path, type_id type, const obj
                    const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
                    bool only_adds = false);
 
+// Adds to the steps of `key`, which begin at `first`, what gives the key the expiry that it had then. One
+// that was set after the beginning stays. Hidden objects are shown before the other steps change them.
+void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
+                       const keyspace& now, std::size_t first, way_back& out);
+
 } // namespace weft

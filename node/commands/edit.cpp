@@ -20,6 +20,7 @@ namespace {
 struct seen_text {
     std::string text;
     json::value items; // which these are, for the node that merges
+    bool in_document = false;
 };
 
 result<seen_text> read_text(const edit_command& given) {
@@ -29,7 +30,9 @@ result<seen_text> read_text(const edit_command& given) {
     auto answer =
         node->ask("GET", target_of({"objects", given.to.key},
                                    {{"type", "text"}, {"items", "true"}, {"field", field}}));
-    if (answer) return seen_text{std::string(answer->at("value").as_string()), answer->at("items")};
+    if (answer)
+        return seen_text{std::string(answer->at("value").as_string()), answer->at("items"),
+                         answer->as_object().contains("document")};
     if (answer.error().code != errc::not_found) return fail(answer.error());
     auto other = node->ask("GET", target_of({"objects", given.to.key}, {{"field", field}}));
     if (!other) return seen_text{"", ""};
@@ -98,7 +101,9 @@ int run(const edit_command& given) {
                          {"text", after.substr(each.new_first, each.new_end - each.new_first)}});
     }
     if (!changes.empty()) {
-        auto merged = commit_operation(given.to, "edit",
+        write_options to = given.to;
+        to.in_document = to.in_document || before->in_document; // it may be deleted by now
+        auto merged = commit_operation(to, "edit",
                                        {{"items", before->items}, {"changes", std::move(changes)}});
         if (!merged) return keep(merged.error());
     } else {

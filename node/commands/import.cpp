@@ -149,6 +149,8 @@ int run(const import_command& given) {
                        {"key", source->key_field()},
                        {"line", "1"},
                        {"arrays", given.arrays},
+                       {"type", given.type},
+                       {"expire_ms", given.expire_ms == 0 ? "" : std::to_string(given.expire_ms)},
                        {"ack", last ? given.ack : "memory"},
                        {"timeout_ms", std::to_string(std::llround(given.timeout_s * 1000))}}),
             std::move(batch->text));

@@ -15,7 +15,9 @@ constexpr std::chrono::milliseconds between_tries{50};
 } // namespace
 
 int run(const incr_command& given) {
-    boost::json::object operation{{"by", given.by}};
+    auto by = parse_json(given.by);
+    if (!by) return complain(by.error());
+    boost::json::object operation{{"by", *by}};
     if (!given.at_least.empty()) operation["at_least"] = std::stoll(given.at_least);
     if (!given.at_most.empty()) operation["at_most"] = std::stoll(given.at_most);
     auto value = commit_operation(given.to, "incr", operation);

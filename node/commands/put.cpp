@@ -1,3 +1,4 @@
+#include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
@@ -21,6 +22,16 @@ bool begins_map_at_position(const put_command& given) {
 } // namespace
 
 int run(const put_command& given) {
+    if (!given.value && given.to.file.empty()) { // a whole remove_wins_map
+        auto fields = value::of_json(given.field);
+        if (!fields) {
+            return complain({errc::invalid_argument,
+                             "'" + given.field +
+                                 "' is no JSON object, and no VALUE follows it. A " +
+                                 "remove_wins_map is put as a whole: '{\"title\": \"Shopping\"}'"});
+        }
+        return run_operation(given.to, "put", {{"value", verbatim_part(given.field)}});
+    }
     auto content = value_given(given.value, given.to);
     if (!content) return complain(content.error());
     bool surprises = begins_map_at_position(given);

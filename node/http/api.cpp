@@ -62,7 +62,7 @@ using visit_register =
     std::function<void(std::vector<std::string_view>&, type_id, const register_store<value>&)>;
 void walk_registers(const object& there, type_id type, std::vector<std::string_view>& fields,
                     const visit_register& visit) {
-    if (const auto* writes = std::get_if<register_store<value>>(&there.data())) {
+    if (const auto* writes = there.writes()) {
         visit(fields, type, *writes);
     } else if (const auto* map = std::get_if<map_store>(&there.data())) {
         for (const auto& child : map->children()) {
@@ -403,8 +403,10 @@ http_response api::object_at(const http_request& request) const {
         }
         std::vector<type_id> there = state.types_at(path);
         json::array types;
-        for (type_id type : there) types.push_back(json::string(to_string(type)));
-        if (*asked) std::erase_if(there, [&](type_id t) { return t != **asked; });
+        auto shown_as = [&](type_id type) { return shown_type(type, *state.find(path, type)); };
+        for (type_id type : there) types.push_back(json::string(to_string(shown_as(type))));
+        if (*asked)
+            std::erase_if(there, [&](type_id t) { return t != **asked && shown_as(t) != **asked; });
         if (there.empty()) return;
         const object& chosen = *state.find(path, there.front());
         // Counted first: what is built here holds the replica up while it is built.
@@ -414,11 +416,18 @@ http_response api::object_at(const http_request& request) const {
             refused = refusal(413, too_large(key, there.front(), chosen));
             return;
         }
-        out = json::object{
-            {"key", key}, {"type", to_string(there.front())}, {"types", std::move(types)}};
+        out = json::object{{"key", key},
+                           {"type", to_string(shown_as(there.front()))},
+                           {"types", std::move(types)}};
         auto content =
             json_of(around, chosen, there.front(), {path.begin(), path.end()}, now.conflicts);
         (*out)["value"] = content ? std::move(*content) : json::value();
+        if (path.size() > 1 && state.creations_of(key) != nullptr) (*out)["document"] = true;
+        add_expiry(*out, state.root(), key, there.front());
+        if (const json::value* moment = out->if_contains("expires_at_ms")) {
+            std::int64_t left_ms = moment->get_int64() - now.now_ms;
+            (*out)["expires_in_ms"] = left_ms;
+        }
         if (there.front().kind == type_kind::bounded_counter)
             describe_bound(*out, chosen, now.rights);
         if (*items && is_sequence(there.front().kind))

@@ -23,6 +23,8 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
     auto content = json_of(all, there, type, {key}, state.conflicts);
     if (!content) return std::nullopt;
     out["value"] = std::move(*content);
+    if (shown_type(type, there) != type) out["document"] = true;
+    add_expiry(out, all, key, type);
     if (auto names = object_names(there, type)) out["objects"] = std::move(*names);
     return out;
 }

@@ -96,6 +96,9 @@ json::object json_of(const object_change& change) {
     }
     if (change.shown) out["delta"] = delta_of(change);
     if (change.what == "increment" || change.what == "transfer") out["amount"] = change.amount;
+    if (change.what == "increment" && change.argument.kind() == value_kind::real)
+        out["amount"] = json_of(change.argument);
+    if (change.what == "expire") out["expires_at_ms"] = change.argument.as_time_ms().value_or(0);
     if (!change.now.is_absent()) out["now"] = json_of(change.now);
     return out;
 }

@@ -171,6 +171,18 @@ void api::take_lines(const http_request& request, const reply_function& reply) {
                                                               std::string(*arrays) + "'"}));
     }
 
+    std::string_view type = request.given("type").value_or("map");
+    batch.as_documents = type == "remove_wins_map";
+    if (!batch.as_documents && type != "map") {
+        return reply(refusal({errc::invalid_argument,
+                              "type is map or remove_wins_map, not '" + std::string(type) + "'"}));
+    }
+    auto life_ms = number<std::int64_t>(request, "expire_ms", 0);
+    if (!life_ms) return reply(refusal(life_ms.error()));
+    if (*life_ms < 1 && request.given("expire_ms"))
+        return reply(refusal({errc::invalid_argument, "expire_ms is 1 or more"}));
+    batch.expire_ms = *life_ms;
+
     record_shape shape;
     shape.key_field = batch.key_field;
     if (auto types = request.given("types")) {

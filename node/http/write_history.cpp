@@ -20,7 +20,7 @@ struct parts_written {
 
     void look_at(const object* there) {
         if (there == nullptr) return;
-        if (const auto* writes = std::get_if<register_store<value>>(&there->data())) {
+        if (const auto* writes = there->writes()) {
             for (const auto& one : *writes) {
                 if (!stamped || stamped->stamp < one.payload.at) stamped = {one.at, one.payload.at};
             }

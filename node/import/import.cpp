@@ -89,10 +89,36 @@ result<record> parse_record(std::string_view text, const import_batch& batch,
 
 bool is_fault_of_line(errc code);
 
+// A record that writes nothing has no object that could expire, and a bounded counter does not.
+result<void> let_expire(transaction& change, const import_batch& batch, const std::string& key) {
+    if (batch.expire_ms == 0) return {};
+    untyped_handle written = change.untyped(key);
+    auto types = written.types();
+    if (!types) return fail(types.error());
+    if (types->empty() || types->front().kind == type_kind::bounded_counter) return {};
+    return written.expire_after(std::chrono::milliseconds(batch.expire_ms));
+}
+
+// Gives how many fields were of another kind.
+result<std::size_t> put_record(transaction& change, const import_batch& batch,
+                               const std::string& key, const json::object& fields) {
+    bool to_lists = batch.arrays == import_batch::array_form::list;
+    auto put = json_writer(change).put_fields(key, fields, to_lists, batch.as_documents);
+    if (!put) return put;
+    if (auto set = let_expire(change, batch, key); !set) return fail(set.error());
+    return put;
+}
+
+result<void> put_exported(transaction& change, const import_batch& batch, const std::string& key,
+                          const json::object& from) {
+    auto written = write_exported(change, key, from);
+    return written ? let_expire(change, batch, key) : written;
+}
+
 // Each field alone, where all of them together were refused. Those that fit are there then; the others are
 // named. False if none fits: then it is the record that does not.
-bool import_fields(replica& into, const std::string& key, const record& from, bool arrays_to_lists,
-                   import_outcome& out) {
+bool import_fields(replica& into, const std::string& key, const record& from,
+                   const import_batch& batch, import_outcome& out) {
     std::vector<import_outcome::refused_line> refused;
     std::size_t done = 0;
     for (const auto& field : from.fields) {
@@ -100,7 +126,7 @@ bool import_fields(replica& into, const std::string& key, const record& from, bo
         auto written = into.transact([&](transaction& change) -> result<void> {
             json::object one;
             one.emplace(field.key(), field.value());
-            auto put = json_writer(change).put_fields(key, one, arrays_to_lists);
+            auto put = put_record(change, batch, key, one);
             if (!put) return fail(put.error());
             replaced = *put;
             return {};
@@ -123,12 +149,13 @@ bool import_fields(replica& into, const std::string& key, const record& from, bo
 }
 
 // An exported object that is too much for one transaction: some fields or elements after the other.
-bool import_parts(replica& into, const std::string& key, const record& from, import_outcome& out) {
+bool import_parts(replica& into, const std::string& key, const record& from,
+                  const import_batch& batch, import_outcome& out) {
     std::vector<json::object> parts = parts_of_exported(from.fields);
     if (parts.size() < 2) return false;
     for (const json::object& part : parts) {
-        auto written =
-            into.transact([&](transaction& change) { return write_exported(change, key, part); });
+        auto written = into.transact(
+            [&](transaction& change) { return put_exported(change, batch, key, part); });
         if (!written && !is_fault_of_line(written.error().code)) out.stopped = written.error();
         if (!written) return false;
         out.note(*written);
@@ -171,23 +198,21 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
 
     out.keys_repeated = keys.keys_repeated();
 
-    bool to_lists = batch.arrays == import_batch::array_form::list;
     // [first, end) is tried as one transaction; `at` is where it was refused.
     std::size_t end = records.size();
     for (std::size_t first = 0; first < records.size();) {
         std::size_t at = first;
         std::size_t replaced = 0;
         auto done = into.transact([&](transaction& change) {
-            json_writer writer(change);
             result<void> written;
             for (; at < end && written; ++at) {
                 const record& one = records[at];
                 std::string key = batch.prefix + one.key;
                 if (one.is_object) {
-                    written = write_exported(change, key, one.fields);
+                    written = put_exported(change, batch, key, one.fields);
                     continue;
                 }
-                auto put = writer.put_fields(key, one.fields, to_lists);
+                auto put = put_record(change, batch, key, one.fields);
                 if (put) replaced += *put;
                 if (!put) written = fail(put.error());
             }
@@ -205,10 +230,10 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
         } else if (--at == first) {
             const record& alone = records[first];
             std::string key = batch.prefix + alone.key;
-            bool partly =
-                alone.is_object
-                    ? done.error().code == errc::over_limit && import_parts(into, key, alone, out)
-                    : alone.fields.size() > 1 && import_fields(into, key, alone, to_lists, out);
+            bool partly = alone.is_object ? done.error().code == errc::over_limit &&
+                                                import_parts(into, key, alone, batch, out)
+                                          : alone.fields.size() > 1 &&
+                                                import_fields(into, key, alone, batch, out);
             if (out.stopped) break;
             if (!partly) out.refuse({records[first].line, done.error(), {}});
             ++first;

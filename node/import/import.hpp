@@ -20,6 +20,8 @@ struct import_batch {
     std::uint64_t first_line = 1; // the number of the first of them, for errors
     // An array is one value, but where a set or list is already; or it becomes one of these.
     enum class array_form : std::uint8_t { value, set, list } arrays = array_form::value;
+    bool as_documents = false;  // records become remove_wins_maps
+    std::int64_t expire_ms = 0; // of each record, from when it is written; 0: no expiry is written
 };
 
 // Refused lines and fields that one answer tells; others are counted.

@@ -137,7 +137,7 @@ state_image past::take_image() {
     std::erase_if(header.origins, [this](const image_origin& o) { return applied_.at(o.id) == 0; });
     for (image_origin& o : header.origins) o.counter = applied_.at(o.id);
     header.newest = newest_;
-    header.objects = image_.objects.objects();
+    header.objects = image_.objects.stored_objects();
     header.digest = image_.objects.digest();
     readers_.clear();
     return std::move(image_);

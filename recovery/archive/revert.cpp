@@ -334,15 +334,22 @@ private:
                  at != children.end() && at->key.name() == key; ++at)
                 types.insert(at->key.type());
         }
+        std::size_t first = out.steps.size();
         for (type_id type : types) {
-            child_ref name{key, type};
-            const object* begun = begun_.root().find(name);
+            auto find = [&](const keyspace& in) -> const object* {
+                const object* found = in.root().children().find(child_ref{key, type});
+                return found == nullptr ? nullptr : &found->unhidden();
+            };
+            const object* begun = find(begun_);
             bool survived = begun != nullptr && begun->live() && !history_.is_deleted(key, type);
             if (record_.deleted && survived) continue;
             if (undoes() && history_.came_back(key, type)) continue;
-            find_way_back({key}, type, {then_.root().find(name), begun, now.root().find(name)},
-                          begun_at(), rules_, out, record_.deleted);
+            find_way_back({key}, type, {find(then_), begun, find(now)}, begun_at(), rules_, out,
+                          record_.deleted);
         }
+        bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
+        if (moved || out.steps.size() > first)
+            add_way_of_expiry(key, then_, begun_, now, first, out);
     }
 
     void refuse() {
@@ -474,10 +481,11 @@ private:
         return completed_.empty() ? result<void>{} : write_revert_progress(c, completed_);
     }
 
-    // Puts increments and insertions behind all else, and says where they begin.
+    // Puts increments, insertions and the moment of expiry behind all else, and says where they begin.
     static std::size_t counts_last(std::vector<back_step>& steps) {
         auto first = std::stable_partition(steps.begin(), steps.end(), [](const back_step& s) {
-            return s.what != action::increment && s.what != action::insert;
+            bool expires = s.type.kind == type_kind::expiry && s.what == action::write;
+            return s.what != action::increment && s.what != action::insert && !expires;
         });
         return static_cast<std::size_t>(first - steps.begin());
     }

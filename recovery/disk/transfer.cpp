@@ -152,7 +152,7 @@ private:
         out.newest = job_->theirs.header.newest;
         out.image.objects = std::move(objects);
         out.image.header = std::move(job_->mine.header);
-        out.image.header.objects = out.image.objects.objects();
+        out.image.header.objects = out.image.objects.stored_objects();
         out.image.header.digest = out.image.objects.digest();
         finish(std::move(out));
     }

@@ -92,6 +92,15 @@ void area_set::follow_member() {
         *circle = circle_of(c, followed_.is_full);
     });
 
+    // The wall clock of an area is corrected already where this machine's is behind.
+    std::int64_t offset_ms =
+        followed_.last.clock_offset_ms - static_cast<std::int64_t>(followed_.last.clock_behind_ms);
+    if (std::exchange(followed_.told_offset_ms, offset_ms) != offset_ms) {
+        for (const std::string& name : open_)
+            find(name)->open->engine->with_core(
+                [&](core& c) { c.basics.clocks.follow_offset(offset_ms); });
+    }
+
     std::vector<session_id> gone;
     for (const auto& [id, peer] : offers_.links()) {
         if (!links.contains(id)) gone.push_back(id);

@@ -186,6 +186,7 @@ result<void> area_set::open_area(held_area& area) {
     open->shown = replica::view_of(*engine);
     open->used = now();
     (*engine)->with_core([&](core& c) {
+        c.basics.clocks.follow_offset(followed_.told_offset_ms);
         open->last = glance_at(c);
         if (area.summary.closed && area.summary.only_here == 0) open->confirmed = c.applied();
     });
@@ -412,6 +413,10 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         std::lock_guard hold(mutex_);
         area->expected = false;
     }
+    if (glance.expires && pace_.next_expiry_look == instant::never()) {
+        pace_.next_expiry_look = now();
+        soon();
+    }
     if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
@@ -465,6 +470,7 @@ void area_set::tend() {
             if (auto engine = engine_of(name)) engine->happened(disk_state{disk_.told});
         }
     }
+    if (member_ != nullptr && now() >= pace_.next_expiry_look) look_at_expiries();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tend(now());
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
@@ -486,8 +492,8 @@ void area_set::tend() {
     if (now() >= pace_.next_idle_look || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 
-    instant due =
-        std::min(pace_.next_idle_look, followed_.last.awaits ? instant::never() : offers_.due());
+    instant due = std::min({pace_.next_idle_look, pace_.next_expiry_look,
+                            followed_.last.awaits ? instant::never() : offers_.due()});
     if (!waiters_.empty() || joints_.waits()) due = std::min(due, now().after_ms(waiters_look_ms));
     if (due == instant::never()) return pace_.next->cancel();
     pace_.next->set(due);

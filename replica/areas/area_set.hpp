@@ -156,6 +156,9 @@ private:
     void tell_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
 
+    // area_expiry.cpp
+    void look_at_expiries();
+
     // area_release.cpp
     void erase(const std::string& name, answer done);
     void scrub(answer done);
@@ -188,6 +191,7 @@ private:
     struct {
         core_glance last;
         bool told_awaits = false;            // `last.awaits` when the open areas were told last
+        std::int64_t told_offset_ms = 0;     // of the areas' clocks, when they were told last
         bool is_stale = true;                // links or members may have changed
         std::map<std::string, bool> is_full; // of peers that said Hello, by name
     } followed_;
@@ -206,6 +210,7 @@ private:
         std::unique_ptr<timer> next;
         bool posted = false;
         instant next_idle_look = instant::never();
+        instant next_expiry_look; // never while no area has an object that expires
     } pace_;
 };
 

@@ -38,6 +38,10 @@ std::optional<area_summary> read_summary(disk& files) {
     for (std::uint64_t* number : numbers_of(out)) *number = in.varint();
     for (std::size_t count = in.count(2); count > 0 && in.good(); --count)
         out.partial_holders.emplace_back(in.text(limits::name_bytes_max));
+    if (!in.at_end()) {
+        out.first_moment_ms = in.varint();
+        out.next_moment_ms = in.varint();
+    }
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -50,6 +54,10 @@ result<void> write_summary(disk& files, const area_summary& what) {
     for (const std::uint64_t* number : numbers_of(what)) out.varint(*number);
     out.varint(what.partial_holders.size());
     for (const std::string& name : what.partial_holders) out.text(name);
+    if (what.first_moment_ms != 0) {
+        out.varint(what.first_moment_ms);
+        out.varint(what.next_moment_ms);
+    }
     return write_whole(files, summary_name, out.view());
 }
 

@@ -23,6 +23,9 @@ struct area_summary {
     std::uint64_t archived_at = 0; // a hash of the URL of an archive that has all of it; else 0
     area_store::doubts doubted;    // as they were when the area was last opened
     std::vector<std::string> partial_holders;
+    // The earliest moment of any object, and of those that `objects` counts. Both 0 if none expires.
+    std::uint64_t first_moment_ms = 0;
+    std::uint64_t next_moment_ms = 0;
 
     bool operator==(const area_summary&) const = default;
 };

@@ -33,10 +33,12 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
+    bool expires = false; // some object does
     // Of all.
     bool awaits = false;
     // Of the common area.
     std::uint64_t member_news = 0;     // membership::news
+    std::int64_t clock_offset_ms = 0;  // clocks::offset_ms
     std::uint64_t clock_behind_ms = 0; // of this machine, where most members say so
 
     bool operator==(const core_glance&) const = default;

@@ -13,6 +13,7 @@ core_glance glance_at(const core& decisions) {
     out.awaits = decisions.data.first_state.awaits();
     if (decisions.basics.options.area.empty()) {
         out.member_news = decisions.links.membership.news();
+        out.clock_offset_ms = decisions.basics.clocks.offset_ms();
         out.clock_behind_ms = decisions.basics.clocks.behind_ms();
         return out;
     }
@@ -21,6 +22,7 @@ core_glance glance_at(const core& decisions) {
     out.caught_up = std::all_of(all.begin(), all.end(), [](const auto& e) {
         return e.second.caught_up || e.second.blocked;
     });
+    out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
     return out;
 }
@@ -47,6 +49,10 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     out.awaits_state = decisions.data.first_state.awaits();
     out.hash = area_hash(seen, state.digest());
     out.objects = users_objects(state);
+    if (auto first = state.expiries().first()) {
+        out.first_moment_ms = static_cast<std::uint64_t>(first->moment_ms);
+        out.next_moment_ms = static_cast<std::uint64_t>(state.expiries().next_ms());
+    }
     out.state_bytes = decisions.data.history.state_bytes();
     version_vector elsewhere = decisions.links.holders.elsewhere();
     elsewhere.join(confirmed);
@@ -73,7 +79,7 @@ bool is_in_use(const core& decisions) {
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||
-           links.digests.due() != instant::never();
+           links.digests.due() != instant::never() || links.leftovers.due() != instant::never();
 }
 
 } // namespace weft

@@ -14,22 +14,25 @@ namespace weft {
 
 // What an operation does to the object at its path. The numbers are part of the run format.
 enum class action : std::uint8_t {
-    write = 1,  // registers: argument
+    write = 1,  // registers: argument. Expiry: argument is the moment, a timestamp
     enable = 2, // flags
     disable = 3,
     add = 4,            // sets: argument
     remove_element = 5, // sets: argument
-    increment = 6,      // counters: amount (any sign; never negative for grow_counter)
-    reset = 7,          // counter: rows
-    create = 8,         // bounded_counter: spec
-    transfer = 9,       // bounded_counter: spec, amount, to
-    remove = 10,        // any type that can be removed: all that was seen at the path and below
-    retract = 11,       // registers: a remove that is kept, where a rule of its writer says so
+    // Counters: amount (any sign; never negative for grow_counter). A caller gives a register its amount, or
+    // a fraction as argument; in a run the argument is an encoded register_increment.
+    increment = 6,
+    reset = 7,    // counter: rows. Register: argument is the encoded rows that the next write takes
+    create = 8,   // bounded_counter: spec. remove_wins_map: the path ends with creations_field
+    transfer = 9, // bounded_counter: spec, amount, to
+    remove = 10,  // any type that can be removed: all that was seen at the path and below
+    retract = 11, // registers: a remove that is kept, where a rule of its writer says so
     // A person settled a conflict. On a register this is also the write of the argument, which may be absent.
     // On a counter the argument is the number that was chosen, on a map the type that was taken in a clash.
     resolve = 12,
     insert = 13, // texts and lists: argument is an encoded insertion (sequence_edit.hpp)
     erase = 14,  // texts and lists: argument is encoded ranges of items
+    forget = 15, // register: the leftovers of the replica `to` (crdt/summed_register.hpp)
 };
 
 // What only few operations carry.
@@ -46,6 +49,9 @@ struct operation {
     std::span<const std::string_view> path; // the key, then fields of maps
     type_id type;                           // of the object at the path
     action what{};
+    // The key is a remove_wins_map for the writer. A caller sets this to have the operation refused
+    // otherwise.
+    bool in_document = false;
     value argument; // may be lent, by the run that the operation is read from
     std::int64_t amount = 0;
     std::unique_ptr<operation_extra> extra;
@@ -54,6 +60,18 @@ struct operation {
 // Whether that type knows that action.
 [[nodiscard]] bool applies_to(action what, type_kind kind);
 [[nodiscard]] std::string_view to_string(action what);
+// Whether only run format 3 holds the operation.
+[[nodiscard]] inline bool needs_format_3(const operation& op) {
+    bool sums = op.what == action::increment || op.what == action::reset;
+    return op.in_document || op.type.kind >= type_kind::expiry || op.what == action::forget ||
+           (sums && op.type.kind == type_kind::lww_register);
+}
+// Whether an object of that type may lie at that path.
+[[nodiscard]] bool may_lie_at(type_kind kind, std::span<const std::string_view> path);
+// The moment of a write to an expiry.
+[[nodiscard]] inline std::int64_t moment_in(const operation& op) {
+    return op.argument.as_time_ms().value_or(never_ms);
+}
 
 // Who stands behind a replica id; stated by the first run of each incarnation.
 struct incarnation {

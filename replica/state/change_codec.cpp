@@ -16,6 +16,7 @@ constexpr std::uint8_t wide_run_version = 3;
 constexpr std::uint64_t has_joint_part = 1;
 // Format 3: an operation that starts with this byte states its type, its action and its fields as varints.
 constexpr std::uint8_t escape_byte = 0xFF;
+constexpr std::uint64_t in_document_field = 1;
 constexpr std::uint64_t short_number_max = 14; // of a type or an action in half a byte
 // Below this a run is not worth compressing: headers cost more than they save.
 constexpr std::size_t compress_from_bytes = 128;
@@ -28,14 +29,15 @@ std::string place_of(const run_header& header) {
 struct operation_lead {
     std::uint64_t type = 0;
     std::uint64_t what = 0;
-    std::uint64_t fields = 0; // one bit for each optional field that follows; none is defined yet
+    std::uint64_t fields = 0; // one bit for each optional field
 
     [[nodiscard]] bool fits_one_byte() const {
         return type <= short_number_max && what <= short_number_max && fields == 0;
     }
-    // Whether this release reads such an operation. Format 2 has exactly these.
+    // Whether this release reads such an operation.
     [[nodiscard]] bool is_known() const {
-        return fits_one_byte() && type != 0 &&
+        return type != 0 && type <= static_cast<std::uint64_t>(type_kind::remove_wins_map) &&
+               what <= static_cast<std::uint64_t>(action::forget) && fields <= in_document_field &&
                applies_to(static_cast<action>(what), static_cast<type_kind>(type));
     }
 };
@@ -76,11 +78,18 @@ void encode_operation(byte_writer& out, const operation& op) {
         case action::enable:
         case action::disable: break;
         case action::increment:
+            if (is_register(op.type.kind)) return out.raw(*op.argument.as_binary());
             out.zigzag(op.amount);
             if (op.type.kind == type_kind::bounded_counter) encode(out, op.extra->spec);
             break;
-        case action::reset: op.extra->rows.encode_to(out); break;
-        case action::create: encode(out, op.extra->spec); break;
+        case action::reset:
+            if (is_register(op.type.kind)) return out.raw(*op.argument.as_binary());
+            op.extra->rows.encode_to(out);
+            break;
+        case action::create:
+            if (op.type.kind == type_kind::bounded_counter) encode(out, op.extra->spec);
+            break;
+        case action::forget: out.u64(static_cast<std::uint64_t>(op.extra->to)); break;
         case action::transfer:
             encode(out, op.extra->spec);
             out.u64(static_cast<std::uint64_t>(op.extra->to));
@@ -103,8 +112,17 @@ void decode_operation(byte_reader& in, byte_view body, operation& op, replica_id
         if (!op.extra) op.extra = std::make_unique<operation_extra>();
         return *op.extra;
     };
+    // Such an argument stays as it is written; here it is only checked.
+    auto lend_since = [&, first = in.position()] {
+        op.argument = value::lent(value_kind::binary, body.subspan(first, in.position() - first));
+    };
     switch (op.what) {
-        case action::write: op.argument = lend_value(in); break;
+        case action::write:
+            op.argument = lend_value(in);
+            if (op.type.kind == type_kind::expiry && op.argument.as_time_ms().value_or(0) < 1)
+                in.reject("expiry without a moment");
+            break;
+        case action::forget: extra().to = replica_id{in.u64()}; break;
         case action::add:
         case action::remove_element:
             op.argument = lend_value(in);
@@ -116,18 +134,27 @@ void decode_operation(byte_reader& in, byte_view body, operation& op, replica_id
         case action::remove:
         case action::retract: break;
         case action::increment:
+            if (is_register(op.type.kind)) {
+                op.amount = decode_register_increment(in).by.whole;
+                return lend_since();
+            }
             op.amount = in.zigzag();
             if (op.type.kind == type_kind::grow_counter && op.amount < 0)
                 in.reject("grow_counter that falls");
             if (op.type.kind == type_kind::bounded_counter) extra().spec = decode_bounded_spec(in);
             break;
         case action::reset:
+            if (is_register(op.type.kind)) {
+                (void)decode_taken(in);
+                return lend_since();
+            }
             extra().rows = counter_store::decode_from(in);
             for (const counter_store::row& r : extra().rows.rows()) {
                 if (r.last_op != 0) in.reject("reset that increments");
             }
             break;
         case action::create:
+            if (op.type.kind != type_kind::bounded_counter) break;
             extra().spec = decode_bounded_spec(in);
             if (extra().spec.creator != origin) in.reject("created in another's name");
             break;
@@ -144,8 +171,7 @@ void decode_operation(byte_reader& in, byte_view body, operation& op, replica_id
             op.argument = decode_value_or_absent(in);
             break;
         case action::insert:
-        case action::erase: { // it stays as it is written; here it is only checked
-            std::size_t first = in.position();
+        case action::erase:
             if (op.what == action::insert) {
                 insertion what = decode_insertion(in, author_of(origin));
                 if (op.type.kind == type_kind::list && what.run.kind != item_kind::element &&
@@ -154,10 +180,7 @@ void decode_operation(byte_reader& in, byte_view body, operation& op, replica_id
             } else {
                 (void)decode_ranges(in, author_of(origin));
             }
-            op.argument =
-                value::lent(value_kind::binary, body.subspan(first, in.position() - first));
-            break;
-        }
+            return lend_since();
     }
 }
 
@@ -179,8 +202,9 @@ std::size_t decode_path(byte_reader& in, std::vector<std::string_view>& parts, s
 bool applies_to(action what, type_kind kind) {
     bool counts = kind == type_kind::counter || kind == type_kind::grow_counter;
     switch (what) {
-        case action::write:
+        case action::write: return is_register(kind) || kind == type_kind::expiry;
         case action::retract: return is_register(kind);
+        case action::forget: return kind == type_kind::lww_register;
         case action::resolve: return is_register(kind) || counts || kind == type_kind::map;
         case action::enable:
         case action::disable:
@@ -188,15 +212,23 @@ bool applies_to(action what, type_kind kind) {
         case action::add: return is_set(kind);
         case action::remove_element:
             return kind == type_kind::add_wins_set || kind == type_kind::remove_wins_set;
-        case action::increment: return counts || kind == type_kind::bounded_counter;
-        case action::reset: return counts;
+        case action::increment:
+            return counts || kind == type_kind::bounded_counter || kind == type_kind::lww_register;
+        case action::reset: return counts || kind == type_kind::lww_register;
         case action::create:
+            return kind == type_kind::bounded_counter || kind == type_kind::remove_wins_map;
         case action::transfer: return kind == type_kind::bounded_counter;
-        case action::remove: return kind != type_kind::bounded_counter;
+        case action::remove:
+            return kind != type_kind::bounded_counter && kind != type_kind::remove_wins_map;
         case action::insert:
         case action::erase: return is_sequence(kind);
     }
     return false;
+}
+
+bool may_lie_at(type_kind kind, std::span<const std::string_view> path) {
+    if (kind == type_kind::remove_wins_map) return path.size() == 2 && path[1] == creations_field;
+    return path.size() == 1 || (kind != type_kind::bounded_counter && kind != type_kind::expiry);
 }
 
 std::string_view to_string(action what) {
@@ -215,6 +247,7 @@ std::string_view to_string(action what) {
         case action::resolve: return "resolve";
         case action::insert: return "insert";
         case action::erase: return "erase";
+        case action::forget: return "forget";
     }
     return "unknown";
 }
@@ -309,11 +342,13 @@ void run_encoder::write_path(std::span<const std::string_view> path) {
 void run_encoder::add(const operation& op) {
     WEFT_CHECK(applies_to(op.what, op.type.kind) && !op.path.empty());
     const operation_lead lead{static_cast<std::uint64_t>(op.type.kind),
-                              static_cast<std::uint64_t>(op.what)};
+                              static_cast<std::uint64_t>(op.what),
+                              op.in_document ? in_document_field : 0};
+    if (needs_format_3(op)) [[unlikely]]
+        wide_at_ = std::min(wide_at_, body_.size());
     if (lead.fits_one_byte()) [[likely]] {
         body_.u8(static_cast<std::uint8_t>(lead.type << 4U | lead.what));
     } else {
-        wide_at_ = std::min(wide_at_, body_.size());
         body_.u8(escape_byte);
         body_.varint(lead.type);
         body_.varint(lead.what);
@@ -413,6 +448,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
     paths.reserve(static_cast<std::size_t>(operations));
     byte_reader in(body);
     const bool wide = is_of_format_3(run);
+    bool needs_wide = header.joint.has_value();
     path_range path;
     hlc stamp = header.oldest;
     while (in.good() && !in.at_end()) {
@@ -428,8 +464,9 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
         }
         for (std::uint8_t lead_byte = in.u8(); lead_byte != 0 && in.good(); lead_byte = in.u8()) {
             operation_lead start{std::uint64_t{lead_byte} >> 4U, lead_byte & 15U};
-            if (!start.is_known()) [[unlikely]] {
-                if (wide && lead_byte == escape_byte) start = decode_escaped_lead(in);
+            bool escaped = wide && lead_byte == escape_byte;
+            if (escaped) start = decode_escaped_lead(in);
+            if (!start.is_known() || (!escaped && !start.fits_one_byte())) [[unlikely]] {
                 if (wide && in.good() && start.type != 0 && start.what != 0)
                     return fail(of_later_release(header, start));
                 in.reject("unknown operation");
@@ -438,11 +475,20 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
             operation op;
             op.type.kind = static_cast<type_kind>(start.type);
             op.what = static_cast<action>(start.what);
+            op.in_document = start.fields == in_document_field;
             std::size_t size = 0;
             path.at = decode_path(in, out->path_parts, path.at, path.size, size);
             path.size = size;
             if (op.type.kind == type_kind::bounded_counter && size > 1)
                 in.reject("bounded_counter in a map");
+            if (needs_format_3(op)) [[unlikely]] {
+                needs_wide = true;
+                if (!wide) in.reject("unknown operation");
+                bool fits = !op.in_document || (size > 1 && op.type.kind < type_kind::expiry);
+                if (!fits ||
+                    !may_lie_at(op.type.kind, std::span(out->path_parts).subspan(path.at, size)))
+                    in.reject("operation at a path where none can be");
+            }
             if (is_set(op.type.kind)) {
                 op.type.element = static_cast<element_kind>(in.u8());
                 if (op.type.element < element_kind::boolean ||
@@ -465,7 +511,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
         (out->operations.size() != operations || out->changes.size() != header.changes)) {
         in.reject("fewer operations or other changes than the header says");
     }
-    if (wide && !header.joint) in.reject("run of format 3 that needs only format 2");
+    if (wide && !needs_wide) in.reject("run of format 3 that needs only format 2");
     if (!in.good()) return fail(errc::bad_run, place_of(header) + ": " + in.problem());
 
     // The vectors do not grow any more: now views into them are safe.

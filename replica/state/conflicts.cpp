@@ -23,7 +23,7 @@ std::vector<dot> writes_at(const keyspace& state, const conflict_index::place& w
     std::vector<dot> out;
     const object* there = state.find_record(path_views(where.path), where.type);
     if (there == nullptr) return out;
-    if (const auto* writes = std::get_if<register_store<value>>(&there->data())) {
+    if (const auto* writes = there->writes()) {
         for (const auto& e : *writes) out.push_back(e.at);
     } else if (const auto* rows = std::get_if<counter_store>(&there->data())) {
         for (const auto& row : rows->rows()) {
@@ -160,8 +160,7 @@ std::optional<open_conflict> conflict_index::look(const keyspace& state, path_vi
     }
     const object* there = state.find(path, type);
     if (there == nullptr) return std::nullopt;
-    if (const auto* writes = std::get_if<register_store<value>>(&there->data()))
-        return look(path, type, *writes);
+    if (const auto* writes = there->writes()) return look(path, type, *writes);
     if (const auto* rows = std::get_if<counter_store>(&there->data()))
         return look(path, type, *rows);
     return std::nullopt;
@@ -251,7 +250,7 @@ reading conflict_index::read(const keyspace& state, const place& where) const {
     }
     const object* there = state.find(path, where.type);
     if (there == nullptr) return out;
-    if (const auto* writes = std::get_if<register_store<value>>(&there->data())) {
+    if (const auto* writes = there->writes()) {
         if (auto ruled = read(path, where.type, *writes)) return *ruled;
         bool one = where.type.kind == type_kind::lww_register;
         for (const auto& e : *writes) {
@@ -349,15 +348,18 @@ void conflict_index::date(std::span<const audit_entry> all) {
 }
 
 void conflict_index::walk(const map_store& parent, std::vector<std::string_view>& path,
-                          const std::function<void(type_id)>& visit) const {
+                          const std::function<void(type_id)>& visit, std::string_view only) const {
     std::string_view name;
     std::size_t live = 0; // under that name
-    for (const auto& child : parent.children()) {
+    const auto& all = parent.children();
+    for (auto at = only.empty() ? all.begin() : all.lower_bound(child_ref{only, before_all_types});
+         at != all.end() && (only.empty() || at->key.name() == only); ++at) {
+        const auto& child = *at;
         if (child.key.name() != name) live = 0;
         name = child.key.name();
         path.push_back(name);
         if (child.value.live() && ++live == 2) visit(whole_name);
-        if (const auto* writes = std::get_if<register_store<value>>(&child.value.data())) {
+        if (const auto* writes = child.value.writes()) {
             if (writes->size() > 1 || rules_.may_bound(path, child.key.type()))
                 visit(child.key.type());
         } else if (const auto* map = std::get_if<map_store>(&child.value.data())) {
@@ -367,6 +369,14 @@ void conflict_index::walk(const map_store& parent, std::vector<std::string_view>
         }
         path.pop_back();
     }
+}
+
+std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& state,
+                                                                std::string_view key) const {
+    std::vector<place> out;
+    std::vector<std::string_view> path;
+    walk(state.root(), path, [&](type_id type) { out.push_back({owned_path(path), type}); }, key);
+    return out;
 }
 
 void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out) {

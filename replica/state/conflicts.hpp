@@ -112,6 +112,9 @@ public:
     [[nodiscard]] static open_conflict shown(const keyspace& state, open_conflict one);
     // The conflicts at a path, of any type, and below it.
     [[nodiscard]] std::vector<place> at_and_below(std::span<const std::string_view> path) const;
+    // The places in the objects of `key` where a conflict may be.
+    [[nodiscard]] std::vector<place> contested_in(const keyspace& state,
+                                                  std::string_view key) const;
     [[nodiscard]] std::size_t waiting() const { return waiting_; }
     // Open conflicts in which a strategy failed.
     [[nodiscard]] std::size_t failing() const { return failing_; }
@@ -136,7 +139,7 @@ private:
                                    const keyspace& state) const;
     [[nodiscard]] reading read(const keyspace& state, const place& where) const;
     void walk(const map_store& parent, std::vector<std::string_view>& path,
-              const std::function<void(type_id)>& visit) const;
+              const std::function<void(type_id)>& visit, std::string_view only = {}) const;
     void count(const open_conflict& one, bool comes);
 
     weft::rules rules_;
@@ -157,6 +160,9 @@ struct state_view {
     const own_rights& rights;
     bool awaits_state = false; // it started empty, and objects of its cluster may be missing
     bool state_comes = false;  // it awaits the state, and somebody may be there who has it
+    // The time by which objects expire, in Unix milliseconds. In a transaction: when it began. A read that
+    // takes the replica's lock has it if the state may hold expiries.
+    std::int64_t now_ms = 0;
 };
 
 } // namespace weft

@@ -54,7 +54,7 @@ void digest_count::count_next() {
     bool in_set = !std::holds_alternative<std::monostate>(inside_);
     if (levels_.size() == 1 && !in_set) begin_key(name);
     path_hash path = here.path.child(name, here.at->key.type());
-    const object& one = here.at->value;
+    const object& one = here.at->value.unhidden();
     if (const auto* map = std::get_if<map_store>(&one.data())) {
         --left_;
         levels_.push_back({map->children().begin(), map->children().end(), path});

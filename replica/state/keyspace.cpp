@@ -14,6 +14,11 @@ struct all_seen {
     static bool covers(dot) { return true; }
 };
 
+struct only_seen {
+    dot at;
+    [[nodiscard]] bool covers(dot d) const { return d == at; }
+};
+
 // Writes one entry into a leaf store. Its dot is new, and a local operation has seen all that is here: the
 // old store is moved to `undo` instead of being joined away.
 template <class Store>
@@ -66,10 +71,109 @@ void undo_log::clear() {
 contested keyspace::apply(const operation& op, value&& argument, dot at, hlc stamp,
                           const version_vector& dependencies, undo_log* undo,
                           const glimpse* found) {
-    if (undo != nullptr) undo->add(op);
     contested where;
-    apply_at(root_, {}, 0, op, std::move(argument), {dependencies, at}, stamp, undo, found, where);
+    const operation_seen seen{dependencies, at};
+    if (op.type.kind == type_kind::expiry || is_hidden(op.path[0])) [[unlikely]] {
+        auto change = [&] { apply_shown(op, std::move(argument), seen, stamp, undo, where); };
+        where.flipped = expiries_.change(root_, op.path[0], std::ref(change));
+    } else if (op.in_document) [[unlikely]] {
+        apply_shown(op, std::move(argument), seen, stamp, undo, where);
+    } else {
+        if (undo != nullptr) undo->add(op);
+        apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, found, where);
+    }
     return where;
+}
+
+// The key is not hidden. A document's creations learn of the writer before its write is applied.
+void keyspace::apply_shown(const operation& op, value&& argument, const operation_seen& seen,
+                           hlc stamp, undo_log* undo, contested& where) {
+    using standing = creation_store::standing;
+    standing write = standing::known;
+    if (op.in_document) {
+        const creation_store* made = creations_of(op.path[0]);
+        write = made == nullptr ? standing::dead : made->of_write(seen.at.replica, any_seen(seen));
+    }
+    if (write == standing::first) {
+        const object* document = find(op.path.first(1), {type_kind::map});
+        creation_store::writer fresh = writer_of(document->as<map_store>(), seen.at);
+        const std::array path{op.path[0], creations_field};
+        operation note;
+        note.path = path;
+        note.type = {type_kind::remove_wins_map};
+        if (undo != nullptr) undo->add(note);
+        change_at(root_, {}, path, note.type, [&](object& made, const path_hash& here) {
+            if (undo != nullptr) undo->steps.back().before = made;
+            weight_.subtract(weigh(here, made));
+            made.as<creation_store>().add(fresh, any_seen(seen));
+            weight_.add(weigh(here, made));
+        });
+    }
+    if (undo != nullptr) undo->add(op);
+    is_lost_ = write == standing::dead;
+    apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, nullptr, where);
+    is_lost_ = false;
+}
+
+// A write into a document that is gone. It removes what it would have replaced, and leaves nothing. Counters
+// and texts take it all the same, because its writer's later operations count from it.
+void keyspace::apply_lost(object& target, const path_hash& here, const operation& op,
+                          value&& argument, const operation_seen& seen, hlc stamp) {
+    type_kind kind = op.type.kind;
+    operation instead;
+    instead.type = op.type;
+    instead.what = action::remove;
+    bool writes = op.what == action::write || op.what == action::retract ||
+                  op.what == action::enable || op.what == action::disable ||
+                  (op.what == action::resolve && is_register(kind));
+    if (writes) return apply_here(target, here, instead, {}, seen, stamp, nullptr);
+    if (op.what == action::increment && is_register(kind)) return;
+    if (op.what == action::add && kind != type_kind::remove_wins_set) {
+        instead.what = action::remove_element;
+        return apply_here(target, here, instead, std::move(argument), seen, stamp, nullptr);
+    }
+    if (kind == type_kind::remove_wins_set && op.what != action::remove) {
+        auto& set = target.as<remove_wins_elements>();
+        weight_.subtract(weigh_element(here, argument, set.marks().find(argument)));
+        weight_.add(weigh_element(here, argument, set.join_at(argument, {}, nothing_seen{}, seen)));
+        return;
+    }
+    author_id by = author_of(seen.at.replica);
+    std::uint64_t clock =
+        is_sequence(kind) ? target.as<sequence_store>().items().next_clock(by) : 0;
+    apply_here(target, here, op, std::move(argument), seen, stamp, nullptr);
+    if (op.what != action::increment && op.what != action::insert) return;
+    weight_.subtract(weigh(here, target));
+    if (op.what == action::increment) {
+        auto& store = target.as<counter_store>();
+        const counter_store::row own = *store.find(seen.at.replica);
+        store.join(counter_store({own.replica, 0, 0, own.last_op, own.sum}));
+    } else {
+        auto& store = target.as<sequence_store>();
+        (void)store.erase({{by, clock, store.items().next_clock(by)}}, nullptr, shown_.emplace());
+        store.join({}, nothing_seen{}, only_seen{seen.at});
+        store.tidy();
+        shown_.emplace();
+    }
+    weight_.add(weigh(here, target));
+}
+
+void keyspace::apply_to_sums(object& target, const path_hash& here, const operation& op,
+                             value&& argument, const operation_seen& seen, hlc stamp,
+                             undo_step* undo) {
+    had_sums_ = true;
+    if (undo != nullptr) undo->before = target;
+    weight_.subtract(weigh(here, target));
+    auto change = [&](summed_register& sums) {
+        if (op.what == action::forget) return sums.forget(op.extra->to);
+        if (op.what != action::increment && op.what != action::reset)
+            return sums.write({seen.at, {stamp, value(argument)}}, any_seen(seen));
+        byte_reader in(*argument.as_binary());
+        if (op.what == action::reset) return sums.take(decode_taken(in));
+        sums.add(seen.at, stamp, decode_register_increment(in));
+    };
+    target.change_sums(std::ref(change));
+    weight_.add(weigh(here, target));
 }
 
 void keyspace::series::fetch() {
@@ -121,8 +225,12 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
     if (last) {
         bool writes = is_register(op.type.kind);
         bool before = writes && is_contested(child);
-        apply_here(child, here, op, std::move(argument), seen, stamp,
-                   undo == nullptr ? nullptr : &undo->steps.back());
+        if (is_lost_) [[unlikely]] {
+            apply_lost(child, here, op, std::move(argument), seen, stamp);
+        } else {
+            apply_here(child, here, op, std::move(argument), seen, stamp,
+                       undo == nullptr ? nullptr : &undo->steps.back());
+        }
         where.object = before || (writes && is_contested(child)) || op.what == action::resolve;
     } else {
         apply_at(child.as<map_store>(), here, depth + 1, op, std::move(argument), seen, stamp, undo,
@@ -172,13 +280,27 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
         weight_.add(
             weigh_element(here, argument, set.join_at(argument, fragment, nothing_seen{}, seen)));
     };
+    auto to_sums = [&] { apply_to_sums(target, here, op, std::move(argument), seen, stamp, undo); };
+    auto change_whole = [&](auto change) {
+        if (undo != nullptr) undo->before = target;
+        weight_.subtract(weigh(here, target));
+        change();
+        weight_.add(weigh(here, target));
+    };
     switch (op.what) {
+        case action::forget: return to_sums();
         case action::resolve:
             if (!is_register(op.type.kind)) break; // it names who; what settles is beside it
             [[fallthrough]];
         case action::write:
         case action::retract:
             if (op.what == action::retract) argument = value::absent();
+            if (target.summed() != nullptr) return to_sums();
+            if (op.type.kind == type_kind::expiry) {
+                return change_whole([&] {
+                    target.as<expiry_store>().write({seen.at, *argument.as_time_ms()}, seen);
+                });
+            }
             write_register(target.as<register_store<value>>());
             break;
         case action::enable:
@@ -196,12 +318,10 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
             }
             break;
         case action::increment:
+            if (is_register(op.type.kind)) return to_sums();
             if (op.type.kind == type_kind::bounded_counter) {
                 auto& store = target.as<bounded_store>();
-                if (undo != nullptr) undo->before = target;
-                weight_.subtract(weigh(here, store));
-                store.join(store.add(seen.at, op.extra->spec, op.amount));
-                weight_.add(weigh(here, store));
+                change_whole([&] { store.join(store.add(seen.at, op.extra->spec, op.amount)); });
             } else {
                 auto& store = target.as<counter_store>();
                 const auto* row = store.find(seen.at.replica);
@@ -214,26 +334,22 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
                 weight_.add(weigh(here, store));
             }
             break;
-        case action::reset: {
-            auto& store = target.as<counter_store>();
-            if (undo != nullptr) undo->before = target;
-            weight_.subtract(weigh(here, store));
-            store.join(op.extra->rows);
-            weight_.add(weigh(here, store));
-            break;
-        }
+        case action::reset:
+            if (is_register(op.type.kind)) return to_sums();
+            return change_whole([&] { target.as<counter_store>().join(op.extra->rows); });
         case action::create:
-        case action::transfer: {
-            auto& store = target.as<bounded_store>();
-            if (undo != nullptr) undo->before = target;
-            weight_.subtract(weigh(here, store));
-            store.join(op.what == action::create
-                           ? bounded_store::create(seen.at, op.extra->spec)
-                           : store.transfer(seen.at, op.extra->spec, op.extra->to,
-                                            static_cast<std::uint64_t>(op.amount)));
-            weight_.add(weigh(here, store));
-            break;
-        }
+        case action::transfer:
+            return change_whole([&] {
+                if (op.type.kind == type_kind::remove_wins_map) {
+                    had_documents_ = true;
+                    return target.as<creation_store>().create(seen.at);
+                }
+                auto& store = target.as<bounded_store>();
+                store.join(op.what == action::create
+                               ? bounded_store::create(seen.at, op.extra->spec)
+                               : store.transfer(seen.at, op.extra->spec, op.extra->to,
+                                                static_cast<std::uint64_t>(op.amount)));
+            });
         case action::insert:
         case action::erase: {
             auto& store = target.as<sequence_store>();
@@ -253,29 +369,49 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
             break;
         }
         case action::remove:
-            if (undo != nullptr) undo->before = target;
-            weight_.subtract(weigh(here, target));
-            target.join(object::of_type(op.type.kind), nothing_seen{}, seen);
-            weight_.add(weigh(here, target));
-            break;
+            return change_whole(
+                [&] { target.join(object::of_type(op.type.kind), nothing_seen{}, seen); });
     }
 }
 
-void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
-    load_at(root_, {}, path, type, std::move(fragment));
-}
-
-void keyspace::load_at(map_store& parent, const path_hash& parent_hash,
-                       std::span<const std::string_view> path, type_id type, object&& fragment) {
+void keyspace::change_at(map_store& parent, const path_hash& parent_hash,
+                         std::span<const std::string_view> path, type_id type,
+                         const std::function<void(object&, const path_hash&)>& change) {
     bool last = path.size() == 1;
     child_ref name{path.front(), last ? type : container_of(path[1])};
     std::size_t entries = parent.children().size();
     object& child = parent.find_or_insert(name);
     bool was_live = child.live();
     path_hash here = parent_hash.child(name.name, name.type);
-    if (!last) {
-        load_at(child.as<map_store>(), here, path.subspan(1), type, std::move(fragment));
-    } else if (auto* adds = std::get_if<add_wins_store<value>>(&fragment.data())) {
+    if (last) {
+        change(child, here);
+    } else {
+        change_at(child.as<map_store>(), here, path.subspan(1), type, change);
+    }
+    parent.settle(name, child, was_live);
+    count_entry(here, entries, parent);
+}
+
+void keyspace::note_types(const object& fresh) {
+    had_sums_ = had_sums_ || fresh.summed() != nullptr;
+    had_documents_ = had_documents_ || std::holds_alternative<creation_store>(fresh.data());
+    if (const auto* map = std::get_if<map_store>(&fresh.data())) {
+        for (const auto& child : map->children()) note_types(child.value);
+    }
+}
+
+void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
+    note_types(fragment);
+    auto into = [&](object& child, const path_hash& here) {
+        load_into(child, here, std::move(fragment));
+    };
+    auto change = [&] { change_at(root_, {}, path, type, std::ref(into)); };
+    if (type.kind != type_kind::expiry && !is_hidden(path[0])) return change();
+    (void)expiries_.change(root_, path[0], std::ref(change));
+}
+
+void keyspace::load_into(object& child, const path_hash& here, object&& fragment) {
+    if (auto* adds = std::get_if<add_wins_store<value>>(&fragment.data())) {
         auto& set = child.as<add_wins_store<value>>();
         for (const auto& e : *adds) {
             weight_.subtract(weigh_element(here, e.key, std::as_const(set).find(e.key)));
@@ -302,14 +438,17 @@ void keyspace::load_at(map_store& parent, const path_hash& parent_hash,
         child.join(fragment, nothing_seen{}, nothing_seen{});
         weight_.add(weigh(here, child));
     }
-    parent.settle(name, child, was_live);
-    count_entry(here, entries, parent);
 }
 
 object_weight keyspace::put(const child_ref& where, object&& whole) {
     path_hash here = path_hash{}.child(where.name, where.type);
     object_weight weight = weigh(here, whole);
     weight.state_bytes += here.entry_bytes;
+    if (where.type.kind == type_kind::expiry) { // it comes behind the objects that it hides
+        load({&where.name, 1}, where.type, std::move(whole));
+        return weight;
+    }
+    note_types(whole);
     object& child = root_.find_or_insert(where);
     WEFT_CHECK(child.empty() && !whole.empty());
     child = std::move(whole);
@@ -319,14 +458,22 @@ object_weight keyspace::put(const child_ref& where, object&& whole) {
 }
 
 void keyspace::roll_back(undo_log&& undo) {
-    for (auto step = undo.steps.rbegin(); step != undo.steps.rend(); ++step)
-        restore(root_, {}, 0, *step, undo);
+    for (auto step = undo.steps.rbegin(); step != undo.steps.rend(); ++step) {
+        auto change = [&] { restore(root_, {}, 0, *step, undo); };
+        std::string_view key = undo.name(step->path_at);
+        if (step->type.kind == type_kind::expiry || is_hidden(key)) {
+            (void)expiries_.change(root_, key, std::ref(change));
+        } else {
+            change();
+        }
+    }
 }
 
 void keyspace::tidy(const undo_log& undo) {
     for (const undo_step& step : undo.steps) {
         const auto* items = std::get_if<sequence_undo>(&step.before);
-        if (items == nullptr || items->erased.empty()) continue;
+        if (items == nullptr || items->erased.empty() || is_hidden(undo.name(step.path_at)))
+            continue;
         map_store* parent = &root_;
         for (std::size_t depth = 0; parent != nullptr; ++depth) {
             bool last = depth + 1 == step.path_size;
@@ -405,6 +552,11 @@ const object* keyspace::find(std::span<const std::string_view> path, type_id typ
     return found != nullptr && found->live() ? found : nullptr;
 }
 
+const creation_store* keyspace::creations_of(std::string_view key) const {
+    const object* map = had_documents_ ? root_.find({key, {type_kind::map}}) : nullptr;
+    return map == nullptr ? nullptr : map->as<map_store>().creations();
+}
+
 const map_store* keyspace::around(std::span<const std::string_view> path) const {
     if (path.size() == 1) return &root_;
     const object* above = find_record(path.first(path.size() - 1), container_of(path.back()));
@@ -436,14 +588,23 @@ void check_sequences(const object& here) {
 void keyspace::check_invariants() const {
     object_weight recounted;
     std::size_t live = 0;
+    std::size_t stored = 0;
+    std::size_t expiring = 0;
     for (const auto& child : root_.children()) {
         path_hash here = path_hash{}.child(child.key.name(), child.key.type());
         recounted.add(weigh(here, child.value));
         recounted.state_bytes += here.entry_bytes;
         live += child.value.live() ? 1 : 0;
         WEFT_CHECK(!child.value.empty());
-        check_sequences(child.value);
+        check_sequences(child.value.unhidden());
+        type_kind kind = child.key.type().kind;
+        bool hides = kind != type_kind::expiry && kind != type_kind::bounded_counter;
+        bool hidden = &child.value.unhidden() != &child.value;
+        WEFT_CHECK(hidden == (hides && moment_of(child.key.name()) <= expiries_.hidden_upto_ms()));
+        stored += child.value.unhidden().live() ? 1 : 0;
+        expiring += kind == type_kind::expiry && moment_of(child.key.name()) != never_ms ? 1 : 0;
     }
+    WEFT_CHECK(stored == stored_objects() && expiring == expiries_.size());
     WEFT_CHECK(live == root_.live_children());
     WEFT_CHECK(recounted == weight_);
 }

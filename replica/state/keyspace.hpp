@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/read_gate.hpp"
 #include "replica/state/change.hpp"
+#include "replica/state/expiry_index.hpp"
 #include "replica/state/state_digest.hpp"
 
 #include <array>
@@ -14,6 +15,7 @@ struct operation_seen {
     const version_vector& dependencies; // without the origin's own entry
     dot at;
 
+    [[nodiscard]] replica_id writer() const { return at.replica; }
     [[nodiscard]] bool covers(dot d) const {
         return d.replica == at.replica ? d.counter < at.counter : dependencies.covers(d);
     }
@@ -26,7 +28,9 @@ struct contested {
     std::uint32_t names =
         0; // bit d: one came or went under the first d + 1 parts of its path, and others live there
 
-    explicit operator bool() const { return object || names != 0; }
+    bool flipped = false; // the objects of its key were hidden, or are shown again
+
+    explicit operator bool() const { return object || names != 0 || flipped; }
 };
 
 struct undo_step; // replica/state/undo_log.hpp
@@ -71,12 +75,41 @@ public:
 
     [[nodiscard]] const map_store& root() const { return root_; }
     [[nodiscard]] std::size_t objects() const { return root_.live_children(); }
+    // With the hidden ones: the same at all replicas that have applied the same.
+    [[nodiscard]] std::size_t stored_objects() const {
+        return objects() + expiries_.hidden_objects();
+    }
+
+    // When the objects of `key` expire; never_ms if they do not.
+    [[nodiscard]] std::int64_t moment_of(std::string_view key) const {
+        return may_hold_expiries() ? expiry_index::moment_of(root_, key) : never_ms;
+    }
+    [[nodiscard]] bool is_hidden(std::string_view key) const {
+        return expiries_.hides_any() && moment_of(key) <= expiries_.hidden_upto_ms();
+    }
+    // From here on readers see the state as at that time. The keyspace reads no clock.
+    void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped) {
+        expiries_.hide_upto(root_, now_ms, flipped);
+    }
+    [[nodiscard]] const expiry_index& expiries() const { return expiries_; }
+    // The creations of the remove_wins_map `key`; null if there is none.
+    [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
+
+    // False if the state never held such a thing. These are the types of format level 4.
+    [[nodiscard]] bool may_hold_expiries() const { return root_.may_hold(type_kind::expiry); }
+    [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
+    [[nodiscard]] bool may_hold_level_4() const {
+        return had_sums_ || had_documents_ || may_hold_expiries();
+    }
+
     [[nodiscard]] const state_digest& digest() const { return weight_.digest; }
     [[nodiscard]] std::uint64_t state_bytes() const { return weight_.state_bytes; }
 
     // Frees about so many entries of a state that nobody needs any more: objects, elements of sets, fields of
     // maps. True once nothing is left; before, it is only to be released further.
-    bool release(std::size_t entries) { return root_.release(entries); }
+    bool release(std::size_t entries) {
+        return expiries_.release(entries) && root_.release(entries);
+    }
 
     // Recounts everything from the objects: digest, live counts. For tests; `weft verify` does it in slices.
     void check_invariants() const;
@@ -87,19 +120,33 @@ private:
     // `argument` is that of `op`, which need not hold it any more; `found`, if any, of its key.
     contested apply(const operation& op, value&& argument, dot at, hlc stamp,
                     const version_vector& dependencies, undo_log* undo, const glimpse* found);
+    void apply_shown(const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
+                     undo_log* undo, contested& where);
+    void apply_lost(object& target, const path_hash& here, const operation& op, value&& argument,
+                    const operation_seen& seen, hlc stamp);
+    void apply_to_sums(object& target, const path_hash& here, const operation& op, value&& argument,
+                       const operation_seen& seen, hlc stamp, undo_step* undo);
+    // Calls `change` with the object at a path, which is made if it is not there, and keeps the counts.
+    void change_at(map_store& parent, const path_hash& parent_hash,
+                   std::span<const std::string_view> path, type_id type,
+                   const std::function<void(object&, const path_hash&)>& change);
+    void note_types(const object& fresh);
     void apply_at(map_store& parent, const path_hash& parent_hash, std::size_t depth,
                   const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
                   undo_log* undo, const glimpse* found, contested& where);
     void count_entry(const path_hash& here, std::size_t before, const map_store& parent);
     void apply_here(object& target, const path_hash& here, const operation& op, value&& argument,
                     const operation_seen& seen, hlc stamp, undo_step* undo);
-    void load_at(map_store& parent, const path_hash& parent_hash,
-                 std::span<const std::string_view> path, type_id type, object&& fragment);
+    void load_into(object& child, const path_hash& here, object&& fragment);
     void restore(map_store& parent, const path_hash& parent_hash, std::size_t depth,
                  undo_step& step, const undo_log& undo);
 
     map_store root_;
     object_weight weight_;
+    expiry_index expiries_;
+    bool had_sums_ = false;
+    bool had_documents_ = false;
+    bool is_lost_ = false; // the operation that is being applied saw no creation that lives
     std::optional<std::vector<shown_change>> shown_;
 };
 

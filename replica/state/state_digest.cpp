@@ -129,6 +129,48 @@ object_weight weigh(const path_hash& path, const register_store<value>& store) {
     return out;
 }
 
+// Leftovers are not covered.
+object_weight weigh(const path_hash& path, const summed_register& store) {
+    object_weight out = weigh(path, store.writes());
+    out.state_bytes += 2 * sizeof(register_store<value>) + sizeof store.rows() + 8;
+    for (const sum_row& row : store.rows()) {
+        out.state_bytes += sizeof row + 8;
+        if (!row.live()) continue;
+        leaf l = leaf_of(path, {row.replica, row.last_op});
+        l.element = row.first_op;
+        l.first =
+            static_cast<std::uint64_t>(row.sum.whole) - static_cast<std::uint64_t>(row.taken.whole);
+        l.second = std::bit_cast<std::uint64_t>(row.sum.fraction - row.taken.fraction + 0.0);
+        out.digest.add(l.hashed());
+    }
+    return out;
+}
+
+object_weight weigh(const path_hash& path, const expiry_store& store) {
+    constexpr std::size_t in_index = 28; // beside a long key, which the index holds again
+    object_weight out;
+    out.state_bytes = bytes_of_several(store.size(), sizeof *store.begin());
+    if (store.moment_ms() != never_ms)
+        out.state_bytes += in_index + path.entry_bytes - object_bytes;
+    for (const auto& e : store) {
+        leaf l = leaf_of(path, e.at);
+        l.first = static_cast<std::uint64_t>(e.payload);
+        out.digest.add(l.hashed());
+    }
+    return out;
+}
+
+object_weight weigh(const path_hash& path, const creation_store& store) {
+    object_weight out;
+    for (const auto& creation : store.all()) {
+        out.digest.add(leaf_of(path, creation.at).hashed());
+        out.state_bytes += sizeof creation + 8;
+        for (const auto& writer : creation.writers)
+            out.state_bytes += sizeof writer + 8 + writer.before.size() * 64;
+    }
+    return out;
+}
+
 object_weight weigh(const path_hash& path, const flag_store& store) {
     object_weight out;
     out.state_bytes = bytes_of_several(store.size(), sizeof *store.begin());
@@ -233,6 +275,8 @@ object_weight weigh(const path_hash& path, const object& whole) {
                 for (const auto& e : store) out.add(weigh_element(path, e.key, &e.value));
             } else if constexpr (std::same_as<store_type, remove_wins_elements>) {
                 for (const auto& e : store.marks()) out.add(weigh_element(path, e.key, &e.value));
+            } else if constexpr (std::same_as<store_type, hidden_object>) {
+                out = weigh(path, store.inner());
             } else {
                 out = weigh(path, store);
             }

@@ -42,6 +42,9 @@ struct object_weight {
     bool operator==(const object_weight&) const = default;
 };
 [[nodiscard]] object_weight weigh(const path_hash& path, const register_store<value>& store);
+[[nodiscard]] object_weight weigh(const path_hash& path, const summed_register& store);
+[[nodiscard]] object_weight weigh(const path_hash& path, const expiry_store& store);
+[[nodiscard]] object_weight weigh(const path_hash& path, const creation_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const flag_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const counter_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const bounded_store& store);

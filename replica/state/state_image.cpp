@@ -165,6 +165,9 @@ result<image_header> decode_image_header(byte_view data, image_format format) {
 
 // ---- writing
 
+// In the place of the type: a last-writer-wins register whose part has rows of increments.
+constexpr std::uint8_t summed_register_byte = 0x0B;
+
 // Values lie anywhere in memory. So memory is asked for that many of them before their turn.
 constexpr int values_ahead = 16;
 
@@ -196,11 +199,17 @@ bytes image_chunks::next() {
     path_.clear();
     while (!levels_.empty() && out.size() < bytes_target_) {
         const level& here = levels_.back();
-        if (const auto* map = std::get_if<map_store>(&here.at->value.data())) {
+        const object& one = here.at->value.unhidden();
+        if (const auto* map = std::get_if<map_store>(&one.data())) {
             levels_.emplace_back(*map);
         } else {
-            write_head(out, here.at->key.type());
-            write_part(out, here.at->value);
+            if (one.summed() != nullptr) {
+                out.u8(summed_register_byte);
+            } else {
+                encode(out, here.at->key.type());
+            }
+            write_path(out);
+            write_part(out, one);
             if (!std::holds_alternative<std::monostate>(inside_)) break;
             levels_.back().step();
         }
@@ -217,11 +226,10 @@ void image_chunks::leave_what_is_done() {
     }
 }
 
-void image_chunks::write_head(byte_writer& out, type_id type) {
+void image_chunks::write_path(byte_writer& out) {
     std::size_t kept = 0;
     auto name_at = [&](std::size_t i) { return levels_[i].at->key.name(); };
     while (kept < path_.size() && kept < levels_.size() && path_[kept] == name_at(kept)) ++kept;
-    encode(out, type);
     encode_path_lead(out, {kept, levels_.size()});
     path_.resize(kept);
     for (std::size_t i = kept; i < levels_.size(); ++i) {
@@ -240,8 +248,9 @@ void image_chunks::write_part(byte_writer& out, const object& leaf) {
         return write_rows(out, *rights);
     if (const auto* items = std::get_if<sequence_store>(&leaf.data()))
         return write_items(out, *items);
-    const auto* writes = std::get_if<register_store<value>>(&leaf.data());
-    if (writes == nullptr || writes->size() == 1) return leaf.encode_to(out);
+    const summed_register* sums = leaf.summed();
+    const auto* writes = sums != nullptr ? &sums->writes() : leaf.writes();
+    if (writes == nullptr || writes->size() <= 1) return leaf.encode_to(out);
     const auto* from = std::get_if<std::size_t>(&inside_);
     std::size_t at = from == nullptr ? 0 : *from;
     register_store<value> fragment;
@@ -251,7 +260,12 @@ void image_chunks::write_part(byte_writer& out, const object& leaf) {
         fragment.insert(entry);
         size += 32 + entry.payload.content.content_bytes();
     } while (at < writes->size() && size < bytes_target_);
-    fragment.encode_to(out);
+    if (sums == nullptr) {
+        fragment.encode_to(out);
+    } else { // the first part has the rows
+        summed_register(fragment, from == nullptr ? sums->rows() : std::vector<sum_row>())
+            .encode_to(out);
+    }
     inside_ = at < writes->size() ? place(at) : place();
 }
 
@@ -311,15 +325,23 @@ result<void> read_image_chunk(byte_view chunk,
     std::vector<std::string_view> path;
     while (in.good() && !in.at_end()) {
         image_part out;
-        out.type = decode_type(in);
+        bool summed = chunk[in.position()] == std::byte{summed_register_byte};
+        if (summed) (void)in.u8();
+        out.type = summed ? type_id{type_kind::lww_register} : decode_type(in);
         path_lead lead = decode_path_lead(in, path.size());
         path.resize(lead.kept);
         for (std::size_t i = lead.kept; i < lead.size; ++i) path.push_back(decode_path_name(in, i));
         if (is_container(out.type.kind)) in.reject("a map has no content of its own");
         if (out.type.kind == type_kind::bounded_counter && lead.size > 1)
             in.reject("bounded_counter in a map");
+        if (!may_lie_at(out.type.kind, path)) in.reject("a part at a path where none can be");
         if (!in.good()) break;
-        out.fragment = object::decode_from(in, out.type.kind, 0);
+        if (summed) {
+            out.fragment.change_sums(
+                [&](summed_register& sums) { sums = summed_register::decode_from(in); });
+        } else {
+            out.fragment = object::decode_from(in, out.type.kind, 0);
+        }
         if (is_set(out.type.kind) && !out.fragment.is_partial())
             in.reject("a set that is not a part");
         if (out.fragment.empty()) in.reject("a part that holds nothing");

@@ -102,7 +102,7 @@ private:
                      remove_wins_store<value>::map_type::const_iterator, item_id>;
 
     void leave_what_is_done();
-    void write_head(byte_writer& out, type_id type);
+    void write_path(byte_writer& out);
     void write_part(byte_writer& out, const object& leaf);
     void write_rows(byte_writer& out, const bounded_store& rights);
     void write_items(byte_writer& out, const sequence_store& items);

@@ -28,11 +28,20 @@ std::size_t entries_of(const object& of, std::size_t enough) {
     return out;
 }
 
+// What such a map loses depends on its creations, so it is not joined field by field.
+bool is_removed_document(const object* one, const object* other, const version_vector& other_seen) {
+    const auto* map = one == nullptr ? nullptr : std::get_if<map_store>(&one->data());
+    if (map == nullptr || map->creations() == nullptr) return false;
+    return loses_creations(*map, other == nullptr ? map_store() : other->as<map_store>(),
+                           any_seen(other_seen));
+}
+
 } // namespace
 
 state_join::state_join(side mine, side theirs, std::size_t large)
     : mine_(std::move(mine)), theirs_(std::move(theirs)), large_(large),
       strangers_(!share_an_origin(mine_.seen, theirs_.seen)) {
+    joined_.hide_upto(mine_.objects.expiries().hidden_upto_ms(), {});
     levels_.emplace_back().begin(mine_.objects.root().children().begin(),
                                  theirs_.objects.root().children().begin());
     if (levels_.back().done()) levels_.pop_back();
@@ -46,14 +55,17 @@ void state_join::join_next() {
     if (auto* adds = std::get_if<adds_place>(&set_)) return join_elements(*adds);
     if (auto* marks = std::get_if<marks_place>(&set_)) return join_elements(*marks);
     const level& at = levels_.back();
-    const object* mine = at.here ? &at.mine->value : nullptr;
-    const object* theirs = at.there ? &at.theirs->value : nullptr;
+    const object* mine = at.here ? &at.mine->value.unhidden() : nullptr;
+    const object* theirs = at.there ? &at.theirs->value.unhidden() : nullptr;
     std::size_t size = 0;
     for (const object* each : {mine, theirs}) {
         if (each != nullptr) size += entries_of(*each, large_);
     }
     type_kind kind = at.key().type().kind;
-    if (size > large_ && (is_container(kind) || is_set(kind))) return open(at, mine, theirs);
+    bool in_parts = size > large_ && (is_container(kind) || is_set(kind)) &&
+                    !is_removed_document(mine, theirs, theirs_.seen) &&
+                    !is_removed_document(theirs, mine, mine_.seen);
+    if (in_parts) return open(at, mine, theirs);
     join_whole(at, mine, theirs);
     left_ -= std::min(left_, size);
     leave();

@@ -14,6 +14,8 @@ sim_sources = files(
   'scenario.cpp',
   'shrink.cpp',
   'speed.cpp',
+  'value_model.cpp',
+  'value_world.cpp',
   'workload.cpp',
   'world.cpp',
   'world_faults.cpp',
@@ -48,5 +50,6 @@ sim_tests = files(
   'trail_test.cpp',
   'transfer_test.cpp',
   'trouble_test.cpp',
+  'values_test.cpp',
   'waiting_test.cpp',
 )

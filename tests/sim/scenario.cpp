@@ -135,6 +135,7 @@ std::string command_line(const world_options& options) {
     if (options.disks_lie) out += " --lying-disks";
     if (options.conflicts) out += " --conflicts";
     if (options.plans) out += " --plans";
+    if (options.values) out += " --values";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";
     return out;
 }

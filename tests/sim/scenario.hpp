@@ -25,6 +25,7 @@ struct world_options {
     bool plans = false;         // the members get a list, and other plans while all goes wrong
     bool conflicts = false;     // rules of every strategy, and people who settle what waits
     bool areas = false;         // an area_world; `events` are its steps, and `replicas` is drawn
+    bool values = false;        // a value_world
     bool one_disk_lost = false; // with `areas`: exactly one disk is lost
 
     bool operator==(const world_options&) const = default;

@@ -1,6 +1,7 @@
 #include "tests/sim/area_world.hpp"
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/speed.hpp"
+#include "tests/sim/value_world.hpp"
 #include "tests/sim/world.hpp"
 
 #include <cstdio>
@@ -46,6 +47,11 @@ outcome run_here(const world_options& options) {
         run_and_tell(world);
         return {{}, world.virtual_ms(), world.converged()};
     }
+    if (options.values) {
+        value_world world(options);
+        run_and_tell(world);
+        return {{}, world.virtual_ms(), world.converged()};
+    }
     world world(options);
     run_and_tell(world);
     return {world.available(), world.virtual_ms(), world.converged()};
@@ -81,6 +87,7 @@ outcome run_apart(const world_options& options, const char* output = "") {
 void explain(const world_options& failing) {
     std::printf("replay: ./dev sim %s\n", command_line(failing).c_str());
     std::fflush(stdout);
+    if (failing.values) return; // it ends with its first problem, and --verbose tells each change
     auto fails = [](const world_options& smaller) { return !run_apart(smaller, "/dev/null").good; };
     world_options least = shrink(failing, fails);
     const char* place = std::getenv("TMPDIR");
@@ -97,23 +104,25 @@ void explain(const world_options& failing) {
 
 int usage(const char* wrong) {
     if (wrong != nullptr) std::fprintf(stderr, "sim_main: %s\n", wrong);
-    std::fprintf(wrong != nullptr ? stderr : stdout,
-                 "usage: sim_main [SEED] [options]\n"
-                 "  --seed N         the first seed (default 1); SEED alone runs that one\n"
-                 "  --seeds N        how many, one after the other; 0 for ever (default 200)\n"
-                 "  --replicas N     in each world, 2 to 26 (default 5)\n"
-                 "  --ms N           virtual milliseconds with faults (default: drawn)\n"
-                 "  --events LIST    only these of the drawn faults: 3,7-9 or none\n"
-                 "  --until-failure  ends with the first seed that fails, as it is\n"
-                 "  --lying-disks    disks that do not do their syncs: must fail\n"
-                 "  --plans          a list of members, and other plans while all goes wrong\n"
-                 "  --conflicts      rules of every strategy, and people who settle what waits\n"
-                 "  --areas          full and partial members, which take and release areas\n"
-                 "  --one-disk-lost  the same, and exactly one disk is lost\n"
-                 "  --mixed          every eighth seed is a world with areas; so without options\n"
-                 "  --verbose        prints what replicas report\n"
-                 "  --speed          how fast is simulated time under load and faults?\n"
-                 "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
+    std::fprintf(
+        wrong != nullptr ? stderr : stdout,
+        "usage: sim_main [SEED] [options]\n"
+        "  --seed N         the first seed (default 1); SEED alone runs that one\n"
+        "  --seeds N        how many, one after the other; 0 for ever (default 200)\n"
+        "  --replicas N     in each world, 2 to 26 (default 5)\n"
+        "  --ms N           virtual milliseconds with faults (default: drawn)\n"
+        "  --events LIST    only these of the drawn faults: 3,7-9 or none\n"
+        "  --until-failure  ends with the first seed that fails, as it is\n"
+        "  --lying-disks    disks that do not do their syncs: must fail\n"
+        "  --plans          a list of members, and other plans while all goes wrong\n"
+        "  --conflicts      rules of every strategy, and people who settle what waits\n"
+        "  --areas          full and partial members, which take and release areas\n"
+        "  --one-disk-lost  the same, and exactly one disk is lost\n"
+        "  --values         increments of registers, documents and expiry\n"
+        "  --mixed          of eight seeds one has areas, and one values; so without options\n"
+        "  --verbose        prints what replicas report\n"
+        "  --speed          how fast is simulated time under load and faults?\n"
+        "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
     return wrong != nullptr ? 1 : 0;
 }
 
@@ -154,6 +163,10 @@ int main(int count, char** words) {
             options.one_disk_lost = word != "--areas";
             continue;
         }
+        if (word == "--values") {
+            options.values = true;
+            continue;
+        }
         if (word == "--mixed") {
             mixed = true;
             continue;
@@ -190,6 +203,7 @@ int main(int count, char** words) {
     while ((all.worlds < seeds || seeds == 0) && !(until_failure && all.failed > 0)) {
         options.seed = first + all.worlds++;
         if (mixed) options.areas = options.seed % 8 == 0;
+        if (mixed) options.values = options.seed % 16 == 4 || options.seed % 16 == 11;
         outcome told = run_apart(options);
         all.tried += told.available.tried;
         all.taken += told.available.taken;

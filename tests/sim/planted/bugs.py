@@ -109,11 +109,9 @@ BUGS = [
 
     # Types.
     ("remove_takes_what_it_did_not_see", "replica/state/keyspace.cpp",
-     "            target.join(object::of_type(op.type.kind), nothing_seen{}, seen);\n"
-     "            weight_.add(weigh(here, target));\n            break;",
-     "            if (PLANTED) target = object::of_type(op.type.kind);\n"
-     "            target.join(object::of_type(op.type.kind), nothing_seen{}, seen);\n"
-     "            weight_.add(weigh(here, target));\n            break;"),
+     "[&] { target.join(object::of_type(op.type.kind), nothing_seen{}, seen); });",
+     "[&] { if (PLANTED) target = object::of_type(op.type.kind);\n"
+     "      target.join(object::of_type(op.type.kind), nothing_seen{}, seen); });"),
     ("lowest_writer_wins", "crdt/register.hpp",
      "std::tie(best->payload.at, best->at) < std::tie(e.payload.at, e.at)",
      "(PLANTED ? best->payload.at > e.payload.at :\n"
@@ -411,4 +409,41 @@ AREA_BUGS = [
      "    how.copied = doubted.copies", "    how.copied = !PLANTED && doubted.copies"),
     ("areas_are_acknowledged_before_the_sync", "recovery/disk/volume.cpp",
      "{ return goal <= log_.durable(); }", "{ return PLANTED || goal <= log_.durable(); }"),
+]
+
+VALUE_BUGS = [
+    # Numbers.
+    ("write_takes_increments_it_did_not_see", "crdt/summed_register.cpp",
+     "    body_->writes.write(std::move(fresh), seen);",
+     "    body_->writes.write(std::move(fresh), seen);\n    if (PLANTED) body_->rows.clear();"),
+    ("write_does_not_say_what_it_takes", "replica/local_values.cpp",
+     "    if (rows.empty()) return {};", "    if (PLANTED || rows.empty()) return {};"),
+    ("join_forgets_what_was_taken", "crdt/summed_register.cpp",
+     "        take_from(newer, *mine);", "        if (!PLANTED) take_from(newer, *mine);"),
+    ("leftovers_stay_for_ever", "replica/history.cpp",
+     "    if (op.what == action::reset && is_register(op.type.kind)",
+     "    if (!PLANTED && op.what == action::reset && is_register(op.type.kind)"),
+    # Documents.
+    ("offline_words_bring_a_document_back", "replica/state/keyspace.cpp",
+     "    is_lost_ = write == standing::dead;", "    is_lost_ = !PLANTED && write == standing::dead;"),
+    ("remove_leaves_what_it_did_not_see", "crdt/object.cpp",
+     "    if (!other.partial_) end_creations(",
+     "    if (!other.partial_ && !(PLANTED && their_seen.writer())) end_creations("),
+    ("state_brings_a_document_back", "crdt/object.cpp",
+     "    if (!partial_ && loses_creations(", "    if (!PLANTED && !partial_ && loses_creations("),
+    ("remove_takes_what_saw_another_creation", "crdt/document.cpp",
+     "    std::string place;\n    lost.take_from(",
+     "    if (PLANTED) for (auto& e : lost.all) e.second.end = nullptr;\n    std::string place;\n    lost.take_from("),
+    # Expiry.
+    ("read_does_not_look_at_the_time", "replica/replica.cpp",
+     "        if (due.size() == 0 ||", "        if (PLANTED || due.size() == 0 ||"),
+    ("earlier_moment_holds", "crdt/expiry.hpp",
+     "out = std::max(out, e.payload);",
+     "out = PLANTED && out > 1 ? std::min(out, e.payload) : std::max(out, e.payload);"),
+    ("write_keeps_what_had_expired", "replica/local_values.cpp",
+     "never_ms); !written) return written;", "never_ms); !written || PLANTED) return written;"),
+    ("wrong_clock_deletes", "replica/expiry.cpp",
+     "    if (2 * confirming <= members &&", "    if (!PLANTED && 2 * confirming <= members &&"),
+    ("removed_key_keeps_its_moment", "replica/local_changes.cpp",
+     "    return drop_unused_moment(key);", "    return PLANTED ? result<void>() : drop_unused_moment(key);"),
 ]

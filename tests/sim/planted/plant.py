@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import sys
 
-from bugs import ARCHIVE_BUGS, AREA_BUGS, BUGS, ELECTION_BUGS, PLAN_BUGS
+from bugs import ARCHIVE_BUGS, AREA_BUGS, BUGS, ELECTION_BUGS, PLAN_BUGS, VALUE_BUGS
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLACE = ROOT / "build" / "planted"
@@ -29,10 +29,11 @@ inline const int weft_planted = [] {
 """
 
 
-ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS + AREA_BUGS
+ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS + AREA_BUGS + VALUE_BUGS
 NAMES = list(dict.fromkeys(name for name, *_ in ALL))  # one bug may stand at several places
 # The option of the worlds in which a bug is looked for, if they need one.
 WORLDS = {name: "--plans" for name, *_ in PLAN_BUGS} | {name: "--areas" for name, *_ in AREA_BUGS}
+WORLDS |= {name: "--values" for name, *_ in VALUE_BUGS}
 # Those that tests find, with seeds of their own: which program, and which of its tests.
 BY_TESTS = {name: ("test_sim", "simulated_archive,simulated_revert") for name, *_ in ARCHIVE_BUGS}
 BY_TESTS |= {name: ("test_election", "raft_voters") if path.startswith("election/") else
@@ -60,8 +61,9 @@ def write_if_other(path, text):
         path.write_text(text)
 
 
-def build():
-    """Only what changed is written, so that a second time little is compiled."""
+def build(programs):
+    """Builds sim_main and these programs of tests/.
+    Only what changed is written, so that a second time little is compiled."""
     source, out = PLACE / "source", PLACE / "out"
     planted = planted_sources()
     listed = subprocess.run(["git", "-C", ROOT, "ls-files", "-co", "--exclude-standard"], check=True,
@@ -81,7 +83,7 @@ def build():
     if not (out / "build.ninja").exists():
         subprocess.run(["meson", "setup", "--buildtype", "release", "-Dexamples=false", "-Dwerror=false",
                         f"-Dcpp_args=-include {source}/planted.hpp", out, source], check=True)
-    subprocess.run(["ninja", "-C", out, "tests/sim_main", "tests/test_sim", "tests/test_election"], check=True)
+    subprocess.run(["ninja", "-C", out, "tests/sim_main", *(f"tests/{one}" for one in programs)], check=True)
     return out / "tests" / "sim_main"
 
 
@@ -121,9 +123,10 @@ def main():
     if given.check:
         print(f"{len(NAMES)} bugs fit {len(planted_sources())} files")
         return 0
-    program = build()
+    by_tests = {BY_TESTS[name] for name in given.names or NAMES if name in BY_TESTS}
+    program = build(sorted({tests[0] for tests in by_tests}))
     worlds = {WORLDS.get(name) for name in given.names or NAMES if name not in BY_TESTS}
-    fails = any(hunt_in_tests(program, 0, tests) for tests in set(BY_TESTS.values()))
+    fails = any(hunt_in_tests(program, 0, tests) for tests in by_tests)
     if fails or any(hunt(program, 0, option, given.seeds) for option in worlds):
         raise SystemExit("without any bug a seed fails: mend that first")
     missed = 0

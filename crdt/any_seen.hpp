@@ -1,0 +1,30 @@
+#pragma once
+#include "crdt/dot_store.hpp"
+
+#include <optional>
+
+namespace weft {
+
+// Borrows anything that is `seen`, for joins that are too rare to be compiled for each kind of it.
+class any_seen {
+public:
+    template <seen Seen>
+        requires(!std::same_as<Seen, any_seen>)
+    explicit any_seen(const Seen& of)
+        : of_(&of), covers_([](const void* in, dot d) -> bool {
+              return static_cast<const Seen*>(in)->covers(d);
+          }) {
+        if constexpr (requires { of.writer(); }) writer_ = of.writer();
+    }
+
+    [[nodiscard]] bool covers(dot d) const { return covers_(of_, d); }
+    // If this is what one operation has seen: who wrote it. Otherwise it is the context of a whole state.
+    [[nodiscard]] const std::optional<replica_id>& writer() const { return writer_; }
+
+private:
+    const void* of_;
+    bool (*covers_)(const void*, dot);
+    std::optional<replica_id> writer_;
+};
+
+} // namespace weft

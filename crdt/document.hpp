@@ -1,0 +1,86 @@
+#pragma once
+#include "crdt/any_seen.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace weft {
+
+class map_store;
+
+// The field of a map under which its creations lie.
+inline constexpr std::string_view creations_field = ".";
+
+// What makes a map a remove_wins_map, a document. A write lives while one of the creations does that it saw.
+// A remove takes the creations that it saw.
+//
+// A replica that has seen a creation sees it in all later writes. So each creation only notes where each
+// writer began. When creations go, each writer loses one stretch of its operations: up to the first that saw
+// a creation which stays.
+//
+//   state   the creations, each with its writers. Dots do not tell which part of a counter or text lies in a
+//           stretch, so a writer's entry also says how far its counters and texts were when it began
+//   cost    a write: O(creations * writers); a writer's first write, and a remove: O(size of the map)
+class creation_store {
+public:
+    // Of one counter: the writer's last operation and its sum. Of one text or list: the writer's next clock.
+    struct progress {
+        std::string place; // names and types below the map
+        std::uint64_t at = 0;
+        std::int64_t sum = 0;
+        bool operator==(const progress&) const = default;
+    };
+    struct writer {
+        dot first;
+        std::vector<progress> before; // by place
+        bool operator==(const writer&) const = default;
+    };
+    struct creation {
+        dot at;
+        std::vector<writer> writers;
+
+        [[nodiscard]] const writer* find(replica_id who) const;
+        bool operator==(const creation&) const = default;
+    };
+
+    [[nodiscard]] const std::vector<creation>& all() const { return all_; }
+    [[nodiscard]] bool has(dot at) const;
+    [[nodiscard]] bool empty() const { return all_.empty(); }
+    [[nodiscard]] static bool live() { return false; } // it is no field
+
+    enum class standing : std::uint8_t { dead, first, known };
+    // Of a write of `who`: it saw no creation that lives; or one that does not know `who` yet; or neither.
+    [[nodiscard]] standing of_write(replica_id who, const any_seen& seen) const;
+    // The newest operation with which `who` began to write under a creation; the highest counter if its next
+    // write begins so.
+    [[nodiscard]] std::uint64_t newest_beginning(replica_id who) const;
+
+    void create(dot fresh);
+    // Notes the writer at each creation that it saw and that does not know it.
+    void add(const writer& fresh, const any_seen& seen);
+    // The map's join calls end_creations before this.
+    void join(const creation_store& other, const any_seen& my_seen, const any_seen& their_seen);
+
+    template <class Visit>
+    void for_each_dot(Visit visit) const {
+        for (const creation& one : all_) visit(one.at);
+    }
+    void encode_to(byte_writer& out) const;
+    [[nodiscard]] static creation_store decode_from(byte_reader& in);
+    bool operator==(const creation_store&) const = default;
+
+private:
+    std::vector<creation> all_; // by dot
+};
+
+// The entry of a writer whose first write into `document` is `first`. That write is not applied yet.
+[[nodiscard]] creation_store::writer writer_of(const map_store& document, dot first);
+
+// Whether `other` has removed a creation of `document`.
+[[nodiscard]] bool loses_creations(const map_store& document, const map_store& other,
+                                   const any_seen& their_seen);
+// Takes everything out of `document` that lives only by creations which `other` has removed.
+void end_creations(map_store& document, const map_store& other, const any_seen& their_seen);
+
+} // namespace weft

@@ -1,0 +1,52 @@
+#include "node/cluster_commands.hpp"
+#include "node/duration_text.hpp"
+
+#include <CLI/CLI.hpp>
+
+// The words of the command line that are about expiry.
+namespace weft {
+namespace {
+
+CLI::Validator duration() {
+    auto read = [](std::string& text) -> std::string {
+        auto ms = parse_duration_ms(text);
+        if (!ms) return ms.error().detail;
+        text = std::to_string(*ms);
+        return {};
+    };
+    return {read, ""};
+}
+
+} // namespace
+
+void expiring(CLI::App& to, std::int64_t& life_ms) {
+    to.add_option(
+          "--expire", life_ms,
+          "the whole object is gone after so long: 90s, 30m, 1h30m, 7d. Without this it keeps "
+          "the expiry that it has")
+        ->type_name("TIME")
+        ->transform(duration());
+}
+
+void describe_expiry(CLI::App& app, const chosen_command& chosen) {
+    auto about_key = [](CLI::App& of, write_options& to) {
+        node_and_area(of, to.dir, to.area);
+        of.add_option("KEY", to.key, "the object's key")->required();
+        acknowledged(of, to.ack, to.timeout_s);
+    };
+    auto [expire, expired] = new_command<expire_command>(
+        app, chosen, "expire", "let an object go by itself after some time");
+    expire.footer("Example:\n  weft expire session:7 30m\n\n'weft get KEY --json' says when an "
+                  "object expires.");
+    about_key(expire, expired.to);
+    expire.add_option("TIME", expired.after_ms, "from now: 90s, 30m, 1h30m, 7d")
+        ->required()
+        ->transform(duration());
+
+    auto [persist, kept] =
+        new_command<expire_command>(app, chosen, "persist", "take an object's expiry away");
+    persist.footer("Example:\n  weft persist session:7");
+    about_key(persist, kept.to);
+}
+
+} // namespace weft

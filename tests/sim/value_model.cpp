@@ -1,0 +1,90 @@
+#include "tests/sim/value_model.hpp"
+
+#include <algorithm>
+
+namespace weft::sim {
+
+bool value_model::done::undoes(const done& other) const {
+    if (!has_seen(other)) return false;
+    if (what == verb::remove) return field.empty() || field == other.field;
+    if (what == verb::expire || other.what == verb::expire) return what == other.what;
+    if (field != other.field) return false;
+    return what == verb::set || (what == verb::take_out && number == other.number);
+}
+
+void value_model::add(dot first, hlc stamp, const version_vector& seen,
+                      const std::vector<deed>& change) {
+    version_vector has = seen;
+    has.advance(first.replica, first.counter);
+    for (const deed& one : change) {
+        done fresh{one, first, all_.size(), stamp, seen, {}};
+        for (const done* other : standing(has, one.key, "")) {
+            if (other->what == verb::create && !one.field.empty())
+                fresh.creations.push_back(other->index);
+        }
+        all_.push_back(std::move(fresh));
+    }
+}
+
+std::vector<const value_model::done*>
+value_model::standing(const version_vector& has, const std::string& key,
+                      const std::optional<std::string>& field) const {
+    std::vector<const done*> known;
+    for (const done& one : all_) {
+        if (one.key == key && has.covers(one.change)) known.push_back(&one);
+    }
+    auto is_undone = [&](const done& one) {
+        return std::ranges::any_of(known, [&](const done* other) { return other->undoes(one); });
+    };
+    std::vector<const done*> out;
+    for (const done* one : known) {
+        if (one->what == verb::remove || one->what == verb::take_out) continue;
+        if ((field && one->field != *field) || is_undone(*one)) continue;
+        bool is_lost = !one->creations.empty() &&
+                       std::ranges::all_of(one->creations,
+                                           [&](std::size_t at) { return is_undone(all_[at]); });
+        if (!is_lost) out.push_back(one);
+    }
+    return out;
+}
+
+bool value_model::is_there(const version_vector& has, const std::string& key) const {
+    return std::ranges::any_of(standing(has, key, std::nullopt),
+                               [](const done* one) { return one->what != verb::expire; });
+}
+
+// A moment of 0 stands for "never".
+std::optional<std::int64_t> value_model::moment_ms(const version_vector& has,
+                                                   const std::string& key) const {
+    std::optional<std::int64_t> out;
+    for (const done* one : standing(has, key, "")) {
+        if (one->what != verb::expire) continue;
+        if (one->number == 0) return std::nullopt;
+        out = std::max(out.value_or(0), static_cast<std::int64_t>(one->number));
+    }
+    return out;
+}
+
+std::optional<double> value_model::number(const version_vector& has, const std::string& key,
+                                          const std::string& field) const {
+    std::optional<double> sum;
+    const done* newest = nullptr;
+    for (const done* one : standing(has, key, field)) {
+        if (one->what == verb::add) sum = sum.value_or(0) + one->number;
+        if (one->what != verb::set) continue;
+        if (newest == nullptr ||
+            std::tie(newest->stamp, newest->change) < std::tie(one->stamp, one->change))
+            newest = one;
+    }
+    return newest == nullptr ? sum : newest->number + sum.value_or(0);
+}
+
+std::vector<int> value_model::elements(const version_vector& has, const std::string& key,
+                                       const std::string& field) const {
+    std::vector<int> out;
+    for (const done* one : standing(has, key, field)) out.push_back(static_cast<int>(one->number));
+    std::ranges::sort(out);
+    return out;
+}
+
+} // namespace weft::sim

@@ -1,0 +1,292 @@
+#include "base/limits.hpp"
+#include "tests/sanitized.hpp"
+#include "tests/sim/story.hpp"
+#include "tests/sim/value_world.hpp"
+
+// Numbers that add up, documents that stay deleted, and values that expire.
+namespace weft::value_tests {
+struct note {
+    std::string title;
+    int stars = 0;
+};
+} // namespace weft::value_tests
+template <>
+struct weft::fields<weft::value_tests::note> {
+    static constexpr auto list = std::tuple(weft::field("title", &weft::value_tests::note::title),
+                                            weft::field("stars", &weft::value_tests::note::stars));
+};
+
+namespace weft::value_tests {
+namespace {
+
+using namespace std::chrono_literals;
+using sim::host;
+
+constexpr std::int64_t an_hour_ms = limits::expired_kept_ms;
+
+// Three members, all linked.
+struct three : sim::story {
+    host& a = open("a", {"b", "c"});
+    host& b = open("b", {"a", "c"});
+    host& c = open("c", {"a", "b"});
+
+    three() { run_ms(2'000); }
+    void cut_off(host& one) { partition(std::array{one.name()}, sim::sim_partition::stall); }
+    void heal() {
+        network().heal_all();
+        expect_equal(60'000);
+    }
+    void set_clocks(std::int64_t skew_ms) {
+        for (host* one : {&a, &b, &c}) one->set_skew_ms(skew_ms);
+    }
+};
+
+std::string read_at(host& at, std::string_view key = "k") {
+    auto read = at->lww_register(key).get().value();
+    return read ? to_string(*read) : "nothing";
+}
+
+// With what is hidden, and with leftovers.
+std::size_t records_in(const replica& r) {
+    std::size_t out = 0;
+    BOOST_REQUIRE(r.read([&](const keyspace& state) {
+        for (const auto& child : state.root().children())
+            out += is_reserved(child.key.name()) ? 0 : 1;
+    }));
+    return out;
+}
+
+template <class T>
+errc refusal_of(const result<T>& outcome) {
+    BOOST_REQUIRE(!outcome);
+    return outcome.error().code;
+}
+
+BOOST_AUTO_TEST_SUITE(values_test)
+
+BOOST_AUTO_TEST_CASE(worlds_agree_with_the_model) {
+    std::uint64_t step = WEFT_ADDRESS_SANITIZER == 1 ? 5 : 1;
+    sim::world_options options;
+    options.values = true;
+    for (options.seed = 1 + tests::this_turn() % step; options.seed <= 20; options.seed += step) {
+        sim::value_world world(options);
+        world.run();
+        for (const std::string& one : world.found())
+            BOOST_ERROR(one << "; replay: ./dev sim " << command_line(options));
+    }
+}
+
+// ---- numbers
+
+BOOST_FIXTURE_TEST_CASE(a_write_replaces_the_increments_that_it_has_seen, three) {
+    BOOST_REQUIRE(a->lww_register("k").set(5));
+    BOOST_REQUIRE(a->lww_register("k").increment());
+    expect_equal();
+    BOOST_TEST(read_at(b) == "6");
+    cut_off(a);
+    BOOST_REQUIRE(a->lww_register("k").increment(2));
+    BOOST_REQUIRE(b->lww_register("k").set(100));
+    BOOST_REQUIRE(c->lww_register("k").increment(10));
+    heal();
+    for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "112");
+}
+
+BOOST_FIXTURE_TEST_CASE(zero_means_zero_after_huge_fractions, three) {
+    BOOST_REQUIRE(a->lww_register("k").increment(1e300));
+    expect_equal();
+    BOOST_REQUIRE(b->lww_register("k").set(0));
+    expect_equal();
+    BOOST_TEST(read_at(a) == "0");
+    BOOST_REQUIRE(a->lww_register("k").increment(0.5));
+    expect_equal();
+    BOOST_TEST(read_at(c) == "0.5");
+}
+
+BOOST_FIXTURE_TEST_CASE(integers_stay_exact_and_within_their_range, three) {
+    auto n = a->lww_register("k");
+    BOOST_REQUIRE(n.set(INT64_MAX - 1));
+    BOOST_REQUIRE(n.increment());
+    BOOST_TEST(read_at(a) == "9223372036854775807");
+    BOOST_TEST((refusal_of(n.increment()) == errc::over_limit));
+    BOOST_REQUIRE(n.increment(INT64_MIN));
+    BOOST_REQUIRE(n.increment(INT64_MIN + 1)); // the sum of the increments alone leaves 64 bits
+    BOOST_TEST(read_at(a) == "-9223372036854775808");
+    BOOST_REQUIRE(n.set("five"));
+    BOOST_TEST((refusal_of(n.increment()) == errc::wrong_type));
+    BOOST_TEST((refusal_of(a->lww_register("other").increment("1")) == errc::invalid_argument));
+}
+
+BOOST_FIXTURE_TEST_CASE(deleted_rate_limits_leave_nothing_also_after_a_crash, three) {
+    for (int i = 0; i < 50; ++i) {
+        for (host* one : {&a, &b, &c})
+            BOOST_REQUIRE((*one)->lww_register("limit:" + std::to_string(i)).increment());
+    }
+    expect_equal();
+    run_ms(1'000);
+    replica_id before = c->id();
+    c.kill(true);
+    for (int i = 0; i < 50; ++i) BOOST_REQUIRE(b->remove("limit:" + std::to_string(i)));
+    run_ms(10'000);
+    BOOST_TEST(records_in(*a) == 50U, "c may have more of its increments");
+    start(c);
+    BOOST_REQUIRE(c->lww_register("k").set(1));
+    BOOST_TEST_MESSAGE("c has " << (c->id() == before ? "its id" : "a new id"));
+    for (host* one : {&a, &b, &c}) wait_until([&] { return records_in(**one) == 1; });
+}
+
+// ---- documents
+
+BOOST_FIXTURE_TEST_CASE(a_new_note_under_the_same_key_is_only_itself, three) {
+    BOOST_TEST(
+        (refusal_of(b->remove_wins_map("note").text("body").append("x")) == errc::not_found));
+    BOOST_REQUIRE(b->remove_wins_map("note").put(note{"Shopping", 3}));
+    text_handle editor = b->remove_wins_map("note").text("body");
+    BOOST_REQUIRE(editor.append("Milk."));
+    expect_equal();
+    cut_off(b);
+    BOOST_REQUIRE(editor.append(" Eggs."));
+    BOOST_REQUIRE(b->remove_wins_map("note").put(note{"Shopping", 5}));
+    BOOST_REQUIRE(b->map("note").counter("views").increment()); // as a plain map
+    BOOST_REQUIRE(a->remove("note"));
+    BOOST_REQUIRE(a->remove_wins_map("note").put({{"title", "Diary"}}));
+    BOOST_REQUIRE(a->remove_wins_map("note").text("body").append("Dear"));
+    heal();
+    for (host* one : {&a, &b, &c}) {
+        auto it = (*one)->remove_wins_map("note");
+        BOOST_TEST(it.names().value() == (std::vector<std::string>{"body", "title"}));
+        BOOST_TEST(it.text("body").str().value() == "Dear");
+    }
+    BOOST_REQUIRE(c->remove("note"));
+    expect_equal();
+    BOOST_TEST((refusal_of(editor.append("!")) == errc::not_found));
+    BOOST_TEST(b->keys().value().empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_document_is_there_without_fields_and_is_no_plain_map, three) {
+    BOOST_REQUIRE(a->remove_wins_map("empty").put({}));
+    BOOST_TEST(a->keys().value() == std::vector<std::string>{"empty"});
+    BOOST_TEST(a->map("empty").names().value().empty());
+    BOOST_REQUIRE(a->map("plain").put("x", 1));
+    BOOST_TEST((refusal_of(a->remove_wins_map("plain").put({})) == errc::wrong_type));
+    BOOST_TEST(
+        (refusal_of(a->map("plain").remove_wins_map("inner").put({})) == errc::invalid_argument));
+}
+
+// ---- expiry
+
+BOOST_FIXTURE_TEST_CASE(a_moment_hides_everywhere_and_changes_no_digest, three) {
+    std::vector<std::string> told;
+    auto watch = b->subscribe_key("k", [&](const change_event& e) {
+        for (const object_change& o : e.objects)
+            told.push_back(o.what + (o.now.is_absent() ? " gone" : ""));
+    });
+    BOOST_REQUIRE(a->lww_register("k").set(1));
+    BOOST_REQUIRE(a->lww_register("k").expire_after(10s));
+    run_ms(9'990);
+    state_digest before = b.digest();
+    BOOST_TEST(read_at(b) == "1");
+    BOOST_TEST(b->lww_register("k").expires_at().value().has_value());
+    run_ms(10);
+    for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "nothing");
+    BOOST_TEST(b->status().value().objects == 0U);
+    BOOST_TEST((b.digest() == before));
+    run_ms(500);
+    BOOST_TEST(told == (std::vector<std::string>{"write", "expire", "state gone"}));
+    BOOST_TEST((refusal_of(b->lww_register("k").persist()) == errc::not_found));
+    BOOST_TEST(b->untyped("k").increment().value() == 1);
+    BOOST_TEST(!b->counter("k").expires_at().value());
+}
+
+BOOST_FIXTURE_TEST_CASE(fields_and_bounded_counters_do_not_expire, three) {
+    BOOST_REQUIRE(a->bounded_counter("stock").create_at_least(0, 5));
+    BOOST_TEST((refusal_of(a->bounded_counter("stock").expire_after(1s)) == errc::wrong_type));
+    BOOST_REQUIRE(a->map("m").put("x", 1));
+    BOOST_TEST(
+        (refusal_of(a->map("m").lww_register("x").expire_after(1s)) == errc::invalid_argument));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_expired_text_is_written_anew, three) {
+    BOOST_REQUIRE(a->list("k").insert_object(0, type_kind::map).value().map().put("old", 1));
+    BOOST_REQUIRE(a->text("t").append("old"));
+    BOOST_REQUIRE(a->list("k").expire_after(1s));
+    BOOST_REQUIRE(a->text("t").expire_after(1s));
+    run_ms(1'000);
+    BOOST_REQUIRE(a->text("t").append("new"));
+    map_handle fresh = a->list("k").insert_object(0, type_kind::map).value().map();
+    BOOST_TEST(fresh.names().value().empty());
+    expect_equal();
+    BOOST_TEST(b->text("t").str().value() == "new");
+    BOOST_TEST(b->list("k").size().value() == 1U);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_first_member_removes_after_an_hour, three) {
+    BOOST_REQUIRE(c->lww_register("k").set(1));
+    BOOST_REQUIRE(c->lww_register("k").expire_after(1s));
+    expect_equal();
+    set_clocks(an_hour_ms - 30'000);
+    run_ms(25'000);
+    BOOST_TEST(records_in(*b) == 2U);
+    run_ms(45'000);
+    for (host* one : {&a, &b, &c}) BOOST_TEST(records_in(**one) == 0U);
+    BOOST_TEST(b.applied().at(a->id()) > 0U);
+    BOOST_TEST(b.applied().at(b->id()) == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_wrong_clock_hides_too_much_and_deletes_nothing, three) {
+    BOOST_REQUIRE(c->lww_register("k").set(1));
+    BOOST_REQUIRE(c->lww_register("k").expire_after(1h));
+    expect_equal();
+    a.set_skew_ms(5 * an_hour_ms);
+    run_ms(30'000);
+    BOOST_TEST(read_at(a) == "1", "by the median");
+    cut_off(a);
+    run_ms(60'000);
+    BOOST_TEST(read_at(a) == "nothing", "alone, by its own clock");
+    heal();
+    run_ms(30'000);
+    for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "1");
+}
+
+BOOST_FIXTURE_TEST_CASE(an_extension_counts_also_where_the_remover_was_away, three) {
+    BOOST_REQUIRE(c->lww_register("k").set(1));
+    BOOST_REQUIRE(c->lww_register("k").expire_after(20s));
+    expect_equal();
+    BOOST_REQUIRE(a.stop());
+    cut_off(c);
+    BOOST_REQUIRE(c->lww_register("k").expire_after(9h));
+    BOOST_REQUIRE(b->lww_register("k").expire_after(10s));
+    run_ms(30'000);
+    BOOST_TEST(read_at(b) == "nothing");
+    heal();
+    BOOST_TEST(read_at(b) == "1");
+    set_clocks(2 * an_hour_ms);
+    start(a);
+    run_ms(60'000);
+    for (host* one : {&a, &b, &c}) BOOST_TEST(read_at(*one) == "1");
+}
+
+BOOST_AUTO_TEST_CASE(an_area_that_left_the_memory_expires_and_is_cleared) {
+    sim::story s;
+    host& office = s.open("office", {});
+    host& gateway = s.add("gateway", {"office"});
+    gateway.options().hold = {"site"};
+    s.start(gateway);
+    s.run_ms(3'000);
+    BOOST_REQUIRE(gateway->area("site").lww_register("k").set(1));
+    BOOST_REQUIRE(gateway->area("site").lww_register("k").expire_after(100s));
+    s.run_ms(90'000);
+    auto site = [&] { return office->areas().value().front(); };
+    BOOST_TEST((!site().open && site().objects == 1U));
+    s.run_ms(20'000);
+    BOOST_TEST(site().objects == 0U);
+    s.run_ms(90'000);
+    BOOST_TEST(!site().open);
+    for (host* one : {&office, &gateway}) one->set_skew_ms(an_hour_ms);
+    s.run_ms(60'000);
+    BOOST_TEST(records_in(*gateway->open_area("site").value()) == 0U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace
+} // namespace weft::value_tests
