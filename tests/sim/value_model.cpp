@@ -26,6 +26,13 @@ void value_model::add(dot first, hlc stamp, const version_vector& seen,
     }
 }
 
+void value_model::lose_behind(dot last) {
+    for (done& one : all_) {
+        if (one.change.replica == last.replica && one.change.counter > last.counter)
+            one.key.clear();
+    }
+}
+
 std::vector<const value_model::done*>
 value_model::standing(const version_vector& has, const std::string& key,
                       const std::optional<std::string>& field) const {

@@ -29,6 +29,9 @@ public:
     };
     // `first` is the change's first dot, and `seen` what its replica had before.
     void add(dot first, hlc stamp, const version_vector& seen, const std::vector<deed>& change);
+    // A replica goes on under its id after a crash. Its changes behind `last` had never left it, and are
+    // lost.
+    void lose_behind(dot last);
 
     // Each of these reads the state of a replica that has `has`, and hides nothing.
     [[nodiscard]] bool is_there(const version_vector& has, const std::string& key) const;

@@ -206,11 +206,18 @@ void value_world::write(host& at) {
     }
 }
 
+void value_world::start(host& one) {
+    if (auto started = one.start(); !started)
+        return problems_.push_back(to_string(started.error()));
+    replica_id id = one->id();
+    model_.lose_behind({id, one.applied().at(id)});
+}
+
 void value_world::cause_trouble() {
     host& one = *world_.all()[below(world_.all().size())];
     std::uint64_t choice = below(10);
     if (!one.up()) {
-        if (auto started = one.start(); !started) problems_.push_back(to_string(started.error()));
+        start(one);
     } else if (choice < 3) {
         std::vector<std::string> group{one.name(),
                                        world_.all()[below(world_.all().size())]->name()};
@@ -254,7 +261,7 @@ void value_world::expect_quiet() {
 }
 
 void value_world::run() {
-    for (const auto& one : world_.all()) (void)one->start();
+    for (const auto& one : world_.all()) start(*one);
     world_.run_ms(2'000);
     std::size_t first = first_is_ahead_ ? 1 : 0; // that writes, and whose reads are checked
     for (std::int64_t end_ms =
@@ -269,7 +276,7 @@ void value_world::run() {
     if (!problems_.empty()) return;
     world_.network().heal_all();
     for (const auto& one : world_.all()) {
-        if (!one->up()) (void)one->start();
+        if (!one->up()) start(*one);
     }
     world_.run_ms(30'000);
     expect_quiet();

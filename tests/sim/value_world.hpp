@@ -37,6 +37,7 @@ private:
     [[nodiscard]] value_model::deed draw_write(const std::string& key);
     [[nodiscard]] deeds draw_change(const version_vector& has);
     void write(host& at);
+    void start(host& one);
     void cause_trouble();
     void compare(host& at);
     void expect_quiet();
