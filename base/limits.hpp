@@ -119,6 +119,33 @@ inline constexpr std::size_t raft_entry_bytes_max = raft_content_bytes_max + (2U
 inline constexpr std::size_t failovers_kept = 10;
 inline constexpr std::size_t runbook_bytes_max = 12U << 10U; // with its progress
 
+// Presence and messages (docs/presence.md).
+inline constexpr std::size_t presence_entries_max = 64;      // of one member
+inline constexpr std::size_t presence_bytes_max = 8U << 10U; // their names and contents together
+inline constexpr std::size_t presence_name_bytes_max = 256;  // of an entry, and of a topic
+inline constexpr std::int64_t presence_ms = 10'000;          // then a member's newest step vanishes
+inline constexpr std::int64_t presence_repeat_ms = 2'000;    // between two steps of an idle member
+inline constexpr std::int64_t presence_remembered_ms = 600'000; // the number of a vanished step
+// Processes of which a replica keeps the newest step. It knows the messages of as many.
+inline constexpr std::size_t presence_lives_max = 4'096;
+inline constexpr std::size_t published_bytes_max = 64U << 10U; // the text of one message
+// Messages wait for slow links until they are so old, or take so much memory. As much waits for one callback.
+inline constexpr std::int64_t message_age_ms_max = 10'000;
+inline constexpr std::size_t messages_waiting_bytes_max = 8U << 20U;
+inline constexpr std::size_t message_gaps_max = 256; // in the numbers that came of one publisher
+// A frame takes steps until it has so many bytes of them, and then as many bytes of messages.
+inline constexpr std::size_t presence_batch_bytes = 64U << 10U;
+inline constexpr std::size_t presence_frame_bytes_max = 256U << 10U;
+// A link gets no further frame while frames of this cost are under way. A frame costs its records and the
+// second number, so few small frames are under way, too.
+inline constexpr std::size_t presence_credit_bytes = 16U << 10U;
+inline constexpr std::size_t presence_frame_cost_bytes = 1U << 10U;
+static_assert(silence_ms_max + 2 * presence_repeat_ms < presence_ms,
+              "a step takes another way before a lost link lets its member vanish");
+static_assert(2 * presence_batch_bytes + 2 * presence_bytes_max + published_bytes_max +
+                  16 * peers_max + (4U << 10U) <=
+              presence_frame_bytes_max);
+
 // Conflicts. One with more siblings than a resolver may get, or larger ones, waits for a person.
 inline constexpr std::size_t siblings_max = 1'000;
 inline constexpr std::size_t sibling_bytes_max = 8U << 20U;

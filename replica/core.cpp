@@ -100,6 +100,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     if (is_area()) links.area_holders.look_for_first_state();
     links.digests.tend();
     basics.subscribers.tell_states(basics.turn, view());
+    links.presence_channel.tend(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
         links.exchange.serve(s);
@@ -124,8 +125,8 @@ instant core::deadline() const {
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.watchdog.due(), links.claims.due(),
-                     links.expiry.due(), links.leftovers.due(), links.progress.deadline(),
-                     of_members});
+                     links.expiry.due(), links.leftovers.due(), links.presence_channel.due(),
+                     links.progress.deadline(), of_members});
 }
 
 std::vector<effect> core::close() {
@@ -137,6 +138,7 @@ std::vector<effect> core::close() {
     links.digests.cancel(closed);
     links.progress.cancel(basics.turn, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
+    links.presence_channel.leave();
     for (const auto& [id, s] : links.sessions) basics.turn.ask(close_link{id});
     links.sessions.clear();
     return end_turn({});
@@ -201,6 +203,8 @@ subscription_id core::subscribe_progress(progress_callback whom) {
 
 void core::unsubscribe(subscription_id id) {
     basics.subscribers.remove(id);
+    basics.presence.unsubscribe(id);
+    basics.messages.unsubscribe(id);
     links.progress.unsubscribe(id);
 }
 

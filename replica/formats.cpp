@@ -205,6 +205,8 @@ bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_
     return news;
 }
 
+bool member_formats::is_search(std::string_view name) { return name.starts_with(search_prefix); }
+
 std::vector<std::string> member_formats::unable_to_read(std::uint32_t level) const {
     std::vector<std::string> out;
     if (of_area_) return out;

@@ -47,6 +47,8 @@ public:
     bool leave_out(const std::string& member);
     [[nodiscard]] bool searches() const { return searches_; }
     void end_search();
+    // Whether a search is stated under that name, and no member.
+    [[nodiscard]] static bool is_search(std::string_view name);
     // Ends the searches of others that had their time; says whether that is news.
     [[nodiscard]] bool let_searches_lapse(instant now);
     [[nodiscard]] instant next_lapse() const { return next_lapse_; }

@@ -5,13 +5,13 @@
 namespace weft {
 
 inbox::inbox(turn& turn, state_transfer& transfer, sessions& sessions, addresses& addresses,
-             digests& digests, hangups& hangups, acks& acks, forks& forks, heartbeats& heartbeats,
-             sender& sender, receiver& receiver, state_exchange& exchange, removals& removals,
-             handshake& handshake)
+             digests& digests, hangups& hangups, presence_channel& presence_channel, acks& acks,
+             forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
+             state_exchange& exchange, removals& removals, handshake& handshake)
     : turn_(turn), transfer_(transfer), sessions_(sessions), addresses_(addresses),
-      digests_(digests), hangups_(hangups), acks_(acks), forks_(forks), heartbeats_(heartbeats),
-      sender_(sender), receiver_(receiver), exchange_(exchange), removals_(removals),
-      handshake_(handshake) {}
+      digests_(digests), hangups_(hangups), presence_channel_(presence_channel), acks_(acks),
+      forks_(forks), heartbeats_(heartbeats), sender_(sender), receiver_(receiver),
+      exchange_(exchange), removals_(removals), handshake_(handshake) {}
 
 void inbox::on_received(const received& got) {
     session* s = sessions_.find(got.session);
@@ -52,6 +52,7 @@ void inbox::deliver(session& s, const Message& said) {
     if constexpr (std::same_as<Message, check_message>) digests_.on_check(s, said);
     if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, said);
     if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, said);
+    if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, said);
     // clang-format on
     // An unknown message of a newer peer is passed over.
 }

@@ -6,6 +6,7 @@
 #include "replica/handshake.hpp"
 #include "replica/hangups.hpp"
 #include "replica/heartbeats.hpp"
+#include "replica/presence_channel.hpp"
 #include "replica/receiver.hpp"
 #include "replica/removals.hpp"
 #include "replica/sender.hpp"
@@ -20,9 +21,9 @@ namespace weft {
 class inbox {
 public:
     inbox(turn& turn, state_transfer& transfer, sessions& sessions, addresses& addresses,
-          digests& digests, hangups& hangups, acks& acks, forks& forks, heartbeats& heartbeats,
-          sender& sender, receiver& receiver, state_exchange& exchange, removals& removals,
-          handshake& handshake);
+          digests& digests, hangups& hangups, presence_channel& presence_channel, acks& acks,
+          forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
+          state_exchange& exchange, removals& removals, handshake& handshake);
 
     void on_received(const received& got);
 
@@ -38,6 +39,7 @@ private:
     addresses& addresses_;
     digests& digests_;
     hangups& hangups_;
+    presence_channel& presence_channel_;
     acks& acks_;
     forks& forks_;
     heartbeats& heartbeats_;

@@ -7,7 +7,7 @@ namespace weft {
 basic_parts::basic_parts(replica_options given, std::uint64_t seed)
     : options(std::move(given)), random(seed),
       readers(options.area.empty() ? read_gate::many_places : read_gate::few_places),
-      clocks(options, turn) {
+      clocks(options, turn), presence(options, random, turn), messages(options, random, turn) {
     if (!options.area.empty()) formats.leave_to_member();
 }
 
@@ -41,6 +41,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       digests(basics.turn, data.ids, data.durability, data.history, peers, sessions),
       hangups(basics.turn, basics.clocks, data.history, membership, peers, sessions, interests,
               addresses, digests),
+      presence_channel(basics.turn, basics.presence, basics.messages, membership, sessions,
+                       hangups),
       lags(basics.options, basics.turn, data.ids, data.history, membership, peers, sessions),
       acks(basics.options, basics.turn, data.ids, data.durability, data.history, membership,
            sessions, interests, lags),
@@ -71,8 +73,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
                 data.durability, data.arbiter, data.history, data.first_state, membership, peers,
                 sessions, interests, addresses, hangups, acks, forks, old_members, claims,
                 removals),
-      inbox(basics.turn, data.transfer, sessions, addresses, digests, hangups, acks, forks,
-            heartbeats, sender, receiver, exchange, removals, handshake),
+      inbox(basics.turn, data.transfer, sessions, addresses, digests, hangups, presence_channel,
+            acks, forks, heartbeats, sender, receiver, exchange, removals, handshake),
       electoral_roll(basics.options, data.history, data.changes, membership, peers, sessions, lags,
                      enlisting) {}
 

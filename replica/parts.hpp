@@ -30,6 +30,8 @@ struct basic_parts {
     member_formats formats;
     weft::subscribers subscribers;
     weft::clocks clocks;
+    weft::presence presence;
+    weft::messages messages;
 };
 
 // One history, with all that is decided about it alone. These parts know no links.
@@ -63,6 +65,7 @@ struct link_parts {
     weft::addresses addresses;
     weft::digests digests;
     weft::hangups hangups;
+    weft::presence_channel presence_channel;
     weft::lags lags;
     weft::acks acks;
     weft::forks forks;

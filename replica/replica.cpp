@@ -6,6 +6,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 #include "replica/elector.hpp"
+#include "replica/subscribing.hpp"
 #include "replica/waited_for.hpp"
 
 #include <algorithm>
@@ -38,37 +39,6 @@ void ask(driver& engine, const core::committed& change, ack_level level, std::in
         return {};
     });
     if (!waits) done(waits);
-}
-
-// Calls `whom` with what is newest when its turn comes, one event for each key, so that little waits however
-// long the application takes. `add` joins an event with one that was not told yet.
-template <class Event>
-std::function<void(const Event&)>
-newest_only(driver& engine, std::function<void(const Event&)> whom,
-            std::function<std::string(const Event&)> key_of,
-            std::function<void(Event& waiting, const Event& fresh)> add) {
-    struct untold {
-        std::mutex lock;
-        std::map<std::string, Event> events;
-    };
-    auto all = std::make_shared<untold>();
-    auto tell = engine.outward<bool>(
-        [all, whom = std::move(whom), weak = engine.calls().weak_from_this()](bool) {
-            auto calls = weak.lock();
-            if (!calls || calls->events_ended()) return;
-            std::unique_lock hold(all->lock);
-            auto events = std::exchange(all->events, {});
-            hold.unlock();
-            for (const auto& [key, event] : events) whom(event);
-        });
-    return [=](const Event& event) {
-        std::unique_lock hold(all->lock);
-        bool asked = !all->events.empty();
-        auto [place, fresh] = all->events.try_emplace(key_of(event), event);
-        if (!fresh) add(place->second, event);
-        hold.unlock();
-        if (!asked) tell(true);
-    };
 }
 
 } // namespace
@@ -299,27 +269,6 @@ result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
     });
     if (!done) return fail(done.error());
     return out;
-}
-
-// `begin` takes the callback that the core is to call, and gives its subscription.
-template <class Event, class Begin>
-result<subscription_id> replica::subscribe(std::function<void(const Event&)> whom, Begin begin) {
-    if (driver_->inside()) {
-        return fail(driver_->refuse_inside(
-            {errc::nested_transaction, "subscribe outside of the transaction"}));
-    }
-    auto calls = std::make_shared<call_gate>();
-    std::function<void(const Event&)> pass = [calls, whom = std::move(whom)](const Event& what) {
-        calls->pass([&] { whom(what); });
-    };
-    return driver_->with_core([&](core& c) -> result<subscription_id> {
-        if (driver_->closed()) return fail(driver_->why_closed());
-        auto made = begin(c, std::move(pass));
-        if (!made) return made;
-        std::erase_if(driver_->gates(), [](const auto& one) { return one.second.expired(); });
-        driver_->gates()[*made] = calls;
-        return made;
-    });
 }
 
 result<subscription_id> replica::subscribe_key(std::string key, change_callback whom,

@@ -5,9 +5,11 @@
 #include "replica/missed_changes.hpp"
 #include "replica/options.hpp"
 #include "replica/peer_progress.hpp"
+#include "replica/presence_handle.hpp"
 #include "replica/primary_status.hpp"
 #include "replica/primary_task.hpp"
 #include "replica/region_exposure.hpp"
+#include "replica/scoped_subscription.hpp"
 #include "replica/status.hpp"
 #include "replica/subscription.hpp"
 #include "replica/transaction.hpp"
@@ -23,6 +25,7 @@
 namespace weft {
 
 class call_gate;
+class core;
 class driver;
 class elector;
 struct catalogue_write;
@@ -246,6 +249,24 @@ public:
     // it does not wait.
     void unsubscribe(subscription_id id);
 
+    // What is true only now, and is never logged: docs/presence.md. Each area has its own presence and its
+    // own messages, among its holders. A read_only replica has both, too.
+    //
+    //   r.presence().put("at", position);
+    //   auto seen = r.on_presence([](const weft::presence_event& e) { ... }); // ends with `seen`
+    [[nodiscard]] presence_handle presence() const;
+    // Calls back for each member that is present now, and then whenever the entries of a member change. This
+    // member counts, too. A slow callback gets only the newest entries of each member.
+    [[nodiscard]] result<scoped_subscription> on_presence(presence_callback whom);
+    // Sends a text of up to limits::published_bytes_max to the subscribers at all members that links reach
+    // now, this one included. It does not wait, and nobody confirms the message.
+    //
+    //   over_budget   no link takes messages as fast as they are published; this one was not sent
+    result<void> publish(std::string_view topic, std::string_view text);
+    // Calls back once for each message of that topic. "door:*" stands for all topics that begin with "door:".
+    // A callback that is limits::messages_waiting_bytes_max behind misses the oldest messages, and is told.
+    [[nodiscard]] result<scoped_subscription> on_message(std::string topic, message_callback whom);
+
     // Writes a snapshot of the state and waits until it is durable; writes go on meanwhile. The replica
     // also takes them by itself (replica_options).
     result<snapshot_info> snapshot();
@@ -407,6 +428,7 @@ public:
 
 private:
     friend class area_set;
+    friend class presence_handle;
     friend class scoped_subscription;
 
     // What `area` gives. It keeps another replica, and its handles use `objects`.
@@ -417,6 +439,8 @@ private:
     [[nodiscard]] std::shared_ptr<driver> member() const;
     [[nodiscard]] result<void> check_alone() const;
     [[nodiscard]] result<void> may_write();
+    // Runs `use` with the locked core. What `sends` is refused inside a transaction.
+    result<void> with_presence(bool sends, const std::function<result<void>(core&)>& use) const;
     [[nodiscard]] commit commit_of(dot first, std::uint64_t end, hlc stamp,
                                    bool waited_for = true) const;
     // Calls `then` with this area once it is linked with its holders, as far as they can be reached.

@@ -223,6 +223,16 @@ struct backup_status {
     std::uint64_t areas = 0;     // that it has so far, beside the common one
 };
 
+// Presence and messages, since the replica or the area was opened.
+struct presence_status {
+    std::uint64_t members = 0; // that are present now
+    std::uint64_t messages_published = 0;
+    std::uint64_t messages_received = 0;
+    std::uint64_t messages_dropped = 0; // before a slow link had them
+    // Members whose release knows neither presence nor messages: they get none, and pass none on.
+    std::vector<std::string> older_members;
+};
+
 struct replica_status {
     std::string name;
     replica_id id{};
@@ -285,6 +295,7 @@ struct replica_status {
     std::vector<std::string> older_members;
     std::string area;  // that this status is of; empty for the common one
     area_totals areas; // in the status of the common area
+    presence_status presence;
 };
 
 } // namespace weft

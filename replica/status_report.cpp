@@ -86,6 +86,23 @@ std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
     return sole_servers(members, *made);
 }
 
+// The releases that know areas know presence. So the format levels also tell of members without a link.
+presence_status presence_of(const basic_parts& basics, const link_parts& links) {
+    std::set<std::string> older;
+    for (std::string& name : basics.formats.unable_to_read(areas_level)) {
+        if (!member_formats::is_search(name)) older.insert(std::move(name));
+    }
+    for (const auto& [id, s] : links.sessions) {
+        if (s.open && (s.greeting.features & feature_presence) == 0) older.insert(s.name);
+    }
+    const messages::totals& counted = basics.messages.counted();
+    return {basics.presence.members(),
+            counted.published,
+            counted.received,
+            counted.dropped,
+            {older.begin(), older.end()}};
+}
+
 } // namespace
 
 std::uint64_t users_objects(const keyspace& state) {
@@ -157,6 +174,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.rules_version = data.arbiter.conflicts().rules().version();
     basics.clocks.describe(out, now);
     out.older_members = basics.formats.unable_to_read(types_level);
+    out.presence = presence_of(basics, links);
     for (const peer_entry& p : links.peers) {
         // Merged into a configured entry, or an address to join by that is not needed now.
         if (p.name.empty() && !p.configured && !(p.joins && p.dialing.dials)) continue;

@@ -32,10 +32,11 @@ inline constexpr std::uint64_t feature_checks = 1;   // bit 0: Check and Digests
 inline constexpr std::uint64_t feature_election = 2; // bit 1: Raft
 inline constexpr std::uint64_t feature_bare_runs =
     4; // bit 2: frames that hold one run and nothing else
-inline constexpr std::uint64_t feature_consent = 8;  // bit 3: founding.hpp of election/
-inline constexpr std::uint64_t feature_address = 16; // bit 4: Address
-inline constexpr std::uint64_t feature_areas = 32;   // bit 5: frames of areas
-inline constexpr std::uint64_t feature_full = 64;    // bit 6: it holds all areas
+inline constexpr std::uint64_t feature_consent = 8;    // bit 3: founding.hpp of election/
+inline constexpr std::uint64_t feature_address = 16;   // bit 4: Address
+inline constexpr std::uint64_t feature_areas = 32;     // bit 5: frames of areas
+inline constexpr std::uint64_t feature_full = 64;      // bit 6: it holds all areas
+inline constexpr std::uint64_t feature_presence = 128; // bit 7: Presence
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -213,6 +214,15 @@ struct area_message {
     shared_bytes content;
 };
 
+// What is not logged: steps of presence, and messages. replica/presence_records.hpp reads the records.
+struct presence_message {
+    shared_bytes records; // empty if the frame only returns credit
+    // The cost of all frames that the sender has sent on this session, this one included. A frame with
+    // records costs their bytes and limits::presence_frame_cost_bytes.
+    std::uint64_t sent = 0;
+    std::uint64_t taken = 0; // `sent` of the reader's newest frame that the sender took
+};
+
 inline constexpr std::size_t notice_bytes_max = 1024;
 
 struct notice_message { // what the sender holds against the receiver
@@ -232,10 +242,11 @@ struct unknown_message {
     bool operator==(const unknown_message&) const = default;
 };
 
-using message = std::variant<hello_message, interest_message, runs_message, ack_message,
-                             heartbeat_message, notice_message, digests_message, check_message,
-                             state_request, state_chunk, relay_message, removals_message,
-                             raft_message, address_message, area_message, unknown_message>;
+using message =
+    std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
+                 notice_message, digests_message, check_message, state_request, state_chunk,
+                 relay_message, removals_message, raft_message, address_message, area_message,
+                 presence_message, unknown_message>;
 
 // One frame body holding `what`, which must be within base/limits.hpp; of unknown messages only
 // answers are ever sent. One run costs at most 39 bytes around it, and 1 byte if it is bare.

@@ -54,6 +54,7 @@ struct Message {
     removals @13 :Removals;
     raft @14 :Raft;
     address @15 :Address;
+    presence @16 :Presence;
   }
 }
 
@@ -115,7 +116,7 @@ struct Hello {
   # Raft.  Bit 2: it reads bare runs (see `run`).  Nobody sends these to who does not say so.  Bit 3: it
   # consents to who founds a group of voters, in the replicated data.  Bit 4: it knows Address.
   # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas (docs/protocol.md) and no
-  # messages of this schema.  Bit 6: it is a full member, and holds all areas.
+  # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.
@@ -457,6 +458,22 @@ struct Address {
   # The answer: this URL leads to the reader.  Each URL has at most url_bytes_max bytes.
   failed @2 :Text;
   # Or why no URL was found, for people.  At most notice_bytes_max bytes.
+}
+
+struct Presence {
+  # What is not logged: the newest entries of members, and published messages.  Only a peer whose Hello has
+  # bit 7 of `features` gets this, and only once some member has entries or publishes.
+
+  records @0 :Data;
+  # Records back to back, as docs/protocol.md describes them; at most presence_frame_bytes_max bytes.  A
+  # relay passes the content of a record on as it came.  Empty if the frame only returns credit.
+
+  sent @1 :UInt64;
+  # The cost of all frames that the sender has sent on this session, this one included.  A frame with records
+  # costs their bytes and presence_frame_cost_bytes.  A reader ignores the records unless `sent` has grown.
+
+  taken @2 :UInt64;
+  # `sent` of the reader's newest frame that the sender took.  This returns credit.
 }
 
 struct Notice {

@@ -309,6 +309,12 @@ message read(wire::StateChunk::Reader from, const shared_bytes& body, reading_ru
     return m;
 }
 
+message read(wire::Presence::Reader from, const shared_bytes& body, reading_rules& keep) {
+    presence_message m{part_of(body, from.getRecords()), from.getSent(), from.getTaken()};
+    keep.bounded(m.records.view.size(), limits::presence_frame_bytes_max, "presence: bytes");
+    return m;
+}
+
 message read(wire::Raft::Reader from, reading_rules& keep) {
     if (from.getWhat() > static_cast<std::uint8_t>(raft_step::take_over))
         return unknown_message{static_cast<std::uint16_t>(wire::Message::RAFT), false};
@@ -351,6 +357,7 @@ message read(wire::Message::Reader from, const shared_bytes& body, reading_rules
         case wire::Message::RELAY: return read(from.getRelay(), keep);
         case wire::Message::REMOVALS: return read(from.getRemovals(), keep);
         case wire::Message::ADDRESS: return read(from.getAddress(), keep);
+        case wire::Message::PRESENCE: return read(from.getPresence(), body, keep);
         case wire::Message::RAFT: return read(from.getRaft(), keep);
         case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), keep);
         case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, keep);

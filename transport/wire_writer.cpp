@@ -68,6 +68,7 @@ std::size_t variable_words(const check_message& m) {
 }
 std::size_t variable_words(const state_request&) { return 0; }
 std::size_t variable_words(const state_chunk& m) { return words_for(m.data.view.size()); }
+std::size_t variable_words(const presence_message& m) { return words_for(m.records.view.size()); }
 std::size_t variable_words(const relay_message& m) {
     std::size_t words = 1 + m.awaited.size();
     for (const auto& one : m.confirmed) words += 3 + words_for(one.member.size() + 1);
@@ -318,6 +319,13 @@ void write(wire::Message::Builder out, const state_chunk& m) {
     write(to.initSnapshot(), m.snapshot);
     to.setOffset(m.offset);
     to.setData(data_of(m.data));
+}
+
+void write(wire::Message::Builder out, const presence_message& m) {
+    auto to = out.initPresence();
+    if (!m.records.view.empty()) to.setRecords(data_of(m.records));
+    to.setSent(m.sent);
+    to.setTaken(m.taken);
 }
 
 void write(wire::Message::Builder out, const raft_message& m) {

@@ -121,6 +121,7 @@ void area_set::follow_member() {
         }
         channels->add_link(id, std::move(one.url));
         offers_.add_link(id, std::move(one.name), one.full);
+        offers_.find(id)->since = now();
         for (const std::string& name : open_) find(name)->open->linked = false;
         offer(id, all, true);
         if (one.full) (void)store_->directory("")->remove(promoted_name); // if it is there
@@ -210,7 +211,8 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
         if (!peer.full && (!std::binary_search(holders.begin(), holders.end(), peer.name) ||
                            !peer.told.insert(area->name).second))
             continue;
-        if (summary.awaits_state || summary.only_here > 0) offers_.want(to, area->name);
+        if (summary.awaits_state || summary.only_here > 0 || area->wants_links())
+            offers_.want(to, area->name);
         if (!partial_ && summary.hash == 0) continue;
         out.areas.push_back({area->name, area->stopped ? unknown_hash : summary.hash});
         if (out.areas.size() == offered_areas_max) channels_->send(to, std::exchange(out, {}));
@@ -243,6 +245,7 @@ void area_set::on_offer(session_id from, const area_offer& said) {
         if (area->open) area->open->linked = false;
         area_summary own = summary_now(*area);
         if (own.hash != hash || own.awaits_state || own.only_here > 0) offers_.want(from, name);
+        if (area->wants_links()) offers_.want(from, name);
     }
     if (!said.last) return;
     peer.named_all = true;
@@ -334,6 +337,9 @@ void area_set::open_channel(session_id over, held_area& area) {
         channels_->open(over, {area.name, summary_now(area).hash}));
     open.catching_up = true;
     ++open.channels_to_come;
+    const area_offers::peer& peer = *offers_.find(over);
+    open.engine->with_core(
+        [&](core& c) { c.links.presence_channel.expect(peer.name, peer.since); });
     auto adopt = [weak = open.engine->weak_from_this(), fresh](const result<void>& synced) {
         auto engine = weak.lock();
         if (!synced || !engine || engine->closed()) return;
@@ -357,7 +363,7 @@ void area_set::on_ended(session_id over, const channel_close& ours, const channe
     if (area->open) area->open->linked = false;
     if (!ours.idle && !theirs.idle) return offers_.want_again(over, name, now());
     std::uint64_t shared = theirs.idle ? theirs.of.hash : ours.of.hash;
-    if (summary_now(*area).hash != shared) offers_.want(over, name);
+    if (summary_now(*area).hash != shared || area->wants_links()) offers_.want(over, name);
 }
 
 bool area_set::is_linked(held_area& area) {

@@ -17,6 +17,7 @@ class area_offers {
 public:
     struct peer {
         std::string name;
+        instant since; // when the link was first seen
         bool full = false;
         bool named_all = false;      // a partial member has offered all that it holds
         std::set<std::string> holds; // of a partial member

@@ -405,6 +405,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         open.used = now();
         if (!open.linked || partial_) link(*area, false);
     }
+    if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;
         tell(*area, area_state::here);

@@ -33,7 +33,8 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
-    bool expires = false; // some object does
+    bool expires = false;     // some object does
+    bool wants_links = false; // for presence or messages
     // Of all.
     bool awaits = false;
     // Of the common area.

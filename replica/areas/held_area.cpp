@@ -24,6 +24,7 @@ core_glance glance_at(const core& decisions) {
     });
     out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
+    out.wants_links = decisions.links.presence_channel.wants_links();
     return out;
 }
 
@@ -79,7 +80,8 @@ bool is_in_use(const core& decisions) {
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||
-           links.digests.due() != instant::never() || links.leftovers.due() != instant::never();
+           links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
+           links.leftovers.due() != instant::never();
 }
 
 } // namespace weft

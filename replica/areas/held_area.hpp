@@ -37,6 +37,9 @@ struct held_area {
         version_vector confirmed;         // by others, before the area was opened
     };
     std::unique_ptr<in_memory> open;
+
+    // Whether the area has presence or messages for its holders, though their hashes may be equal.
+    [[nodiscard]] bool wants_links() const { return open && open->last.wants_links; }
 };
 
 [[nodiscard]] core_glance glance_at(const core& decisions);

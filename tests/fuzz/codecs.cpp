@@ -7,6 +7,7 @@
 #include "election/primary_record.hpp"
 #include "json/values.hpp"
 #include "replica/areas/area_frame.hpp"
+#include "replica/presence_records.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "transport/message.hpp"
 
@@ -34,6 +35,28 @@ void frame(byte_view data) {
     }
 }
 
+namespace {
+
+// What a relay passes on is read as the same. So is a step or message that is encoded anew.
+void check_presence_records(byte_view records) {
+    auto first = decode_presence_records(records);
+    if (!first) return;
+    auto check = [](const auto& all, auto presence_records::* place, auto encode_anew) {
+        for (const auto& [what, age_ms] : all) {
+            for (const auto& one : {what, encode_anew(*what)}) {
+                byte_writer out;
+                write_record(out, *one, age_ms);
+                auto second = decode_presence_records(out.view());
+                WEFT_CHECK(second.has_value() && *((*second).*place).at(0).what == *one);
+            }
+        }
+    };
+    check(first->steps, &presence_records::steps, encode_step);
+    check(first->published, &presence_records::published, encode_published);
+}
+
+} // namespace
+
 void message(byte_view data) {
     auto first = decode_message(shared_bytes(bytes(data.begin(), data.end())));
     if (!first) return;
@@ -43,6 +66,8 @@ void message(byte_view data) {
         if (auto frame = decode_area_frame(of_area->content.view))
             WEFT_CHECK(decode_area_frame(encode_area_frame(*frame)) == *frame);
     }
+    if (const auto* unlogged = std::get_if<presence_message>(&*first))
+        check_presence_records(unlogged->records.view);
     bytes written = encode_message(*first);
     auto second = decode_message(shared_bytes(written));
     WEFT_CHECK(second.has_value() && second->index() == first->index());

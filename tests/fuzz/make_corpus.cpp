@@ -4,6 +4,7 @@
 #include "election/primary_record.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "replica/areas/area_frame.hpp"
+#include "replica/presence_records.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/state_image.hpp"
 #include "tests/sim/cluster.hpp"
@@ -134,6 +135,12 @@ int main(int count, char** words) {
              area_offer{{{"a", 7}}, true}, change_parts{9, {{"a", {replica_id{2}, 1}}}}})
         out.keep("message", "area",
                  encode_message(area_message{shared_bytes(encode_area_frame(frame))}));
+    byte_writer records;
+    write_record(records, link_news{{7, 8}, {9}});
+    write_record(records, *encode_step({"a", 5, 6, 1, {{"at", 4.5}, {"name", "Ada"}}}), 20);
+    write_record(records, *encode_published({"a", 6, 1, "door", "open"}), 0);
+    out.keep("message", "presence",
+             encode_message(presence_message{shared_bytes(records.take()), 1'100, 0}));
     version_vector vector{{replica_id{1}, 2}, {replica_id{3}, 4}};
     for (const check_message& check :
          {check_message{5, check_begin{vector}}, check_message{5, check_answer{vector}},

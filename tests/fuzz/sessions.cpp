@@ -41,7 +41,7 @@ hello_message greeting(replica_id id, std::uint64_t nonce) {
     out.id = id;
     out.name = "x";
     out.process_nonce = nonce;
-    out.features = feature_checks;
+    out.features = feature_checks | feature_presence;
     return out;
 }
 

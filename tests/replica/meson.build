@@ -39,6 +39,7 @@ replica_tests = files(
   'own_address_test.cpp',
   'own_ids_test.cpp',
   'peers_test.cpp',
+  'presence_test.cpp',
   'progress_watch_test.cpp',
   'read_gate_test.cpp',
   'receiver_test.cpp',

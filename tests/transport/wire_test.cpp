@@ -215,7 +215,8 @@ std::vector<bytes> samples() {
           message(check_message{3, error{errc::outdated, "why"}}),
           message(state_request{{log_index{9}, 100}, 10, 20}),
           message(state_chunk{{log_index{9}, 100}, 10, shared_bytes(bytes(7, std::byte{3}))}),
-          message(unknown_message{9, true})}) {
+          message(presence_message{shared_bytes(bytes(11, std::byte{2})), 1'035, 7}),
+          message(presence_message{{}, 0, 9}), message(unknown_message{9, true})}) {
         out.push_back(encode_message(m));
     }
     return out;

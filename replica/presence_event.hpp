@@ -1,0 +1,46 @@
+#pragma once
+#include "crdt/value.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+// What applications see of presence and messages: docs/presence.md.
+namespace weft {
+
+using presence_entries = std::map<std::string, value, std::less<>>;
+
+// All entries of one member. A member without entries is not present.
+struct member_presence {
+    std::string member;
+    presence_entries entries;
+    bool local = false; // the member is this replica
+    // Since the member's newest step. The time that the step spent inside links is not counted.
+    std::int64_t age_ms = 0;
+
+    [[nodiscard]] bool gone() const { return entries.empty(); }
+    // The entry of that name, if there is one and it is a T.
+    template <class T>
+    [[nodiscard]] std::optional<T> get(std::string_view name) const {
+        auto found = entries.find(name);
+        if (found == entries.end()) return std::nullopt;
+        return value_traits<T>::unwrap(found->second);
+    }
+};
+
+// The entries of a member have changed. The event has all of them; it has none if the member is gone.
+using presence_event = member_presence;
+using presence_callback = std::function<void(const presence_event&)>;
+
+struct message_event {
+    std::string member; // who published the message
+    std::string topic;
+    std::string text;
+    bool local = false; // this replica published it
+    // Messages that were dropped right before this one, because the callback was too slow for them.
+    std::uint64_t missed = 0;
+};
+using message_callback = std::function<void(const message_event&)>;
+
+} // namespace weft
