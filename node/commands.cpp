@@ -224,7 +224,9 @@ int run_operation(const write_options& to, std::string_view op, json::object ope
     return outcome ? done : complain(outcome.error());
 }
 
-int follow(client& node, std::string_view target) {
+int follow(client& node, std::string_view target) { return follow(node, target, say_content); }
+
+int follow(client& node, std::string_view target, void (*print)(std::string_view line)) {
     // A node that hangs, or that the network no longer reaches, ends no connection. Older nodes give no sign
     // of life, so silence counts from the first one on.
     constexpr std::chrono::seconds silence_max{20};
@@ -240,7 +242,7 @@ int follow(client& node, std::string_view target) {
         if (dropped) {
             say_error(line);
         } else {
-            say_content(line);
+            print(line);
             flush_output();
         }
         return !dropped;

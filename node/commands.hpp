@@ -36,6 +36,9 @@ int run(const get_command& given);
 int run(const keys_command& given);
 int run(const export_command& given);
 int run(const watch_command& given);
+int run(const presence_command& given);
+int run(const publish_command& given);
+int run(const listen_command& given);
 int run(const import_command& given);
 int run(const completion_command& given);
 int run(const conflicts_command& given);
@@ -128,5 +131,7 @@ int run_operation(const write_options& to, std::string_view op, boost::json::obj
 
 // Prints what the node streams at `target`, line by line, for as long as it does; gives the exit status.
 int follow(client& node, std::string_view target);
+// The same; `print` prints each line.
+int follow(client& node, std::string_view target, void (*print)(std::string_view line));
 
 } // namespace weft

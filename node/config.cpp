@@ -45,6 +45,7 @@ public:
         describe_reading();
         describe_writing();
         auto chosen = [this](std::function<command()> make) { make_ = std::move(make); };
+        describe_watching(app_, chosen);
         describe_areas(app_, chosen);
         describe_conflicts(app_, chosen);
         describe_topology(app_, chosen);
@@ -402,21 +403,6 @@ void command_line::describe_reading() {
         node_and_area(objects, given.dir, given.area);
         prefix(objects, given.prefix);
     }
-    {
-        auto [watch, given] =
-            add<watch_command>("watch", "print changes as they come, a JSON line each",
-                               "  weft watch user: | jq -c '[.key, .origin]'\n"
-                               "  weft watch --from state\n\n"
-                               "The last line of a change has its \"position\": with --from "
-                               "another watch goes on behind it, here or at another member.");
-        node_and_area(watch, given.dir, given.area);
-        prefix(watch, given.prefix);
-        watch
-            .add_option("--from", given.from,
-                        "where to begin: state (all that there is), now, or a position. Then "
-                        "positions are printed, too")
-            ->type_name("PLACE");
-    }
 }
 
 void command_line::describe_writing() {
@@ -599,6 +585,7 @@ void command_line::group_commands() {
     group("Read", {"get", "keys", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});
+    group("Presence and messages", {"presence", "publish", "listen"});
     group("Areas", {"areas", "hold", "release", "area"});
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",

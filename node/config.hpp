@@ -291,6 +291,29 @@ struct watch_command {
     std::string area;
     std::string prefix;
     std::string from; // "now", "state" or a position
+    bool presence = false;
+};
+
+struct presence_command {
+    enum class what : std::uint8_t { show, put, remove, clear };
+    what asked{};
+    write_options to; // without a key
+    std::string name; // of the entry
+    std::optional<std::string> value;
+    bool json = false;
+};
+
+struct publish_command {
+    write_options to; // without a key
+    std::string topic;
+    std::optional<std::string> text;
+};
+
+struct listen_command {
+    std::string dir;
+    std::string area;
+    std::string topic; // empty: all
+    bool json = false;
 };
 
 struct import_command {
@@ -388,17 +411,16 @@ struct completion_command {
     std::string script;
 };
 
-using command =
-    std::variant<serve_command, repair_command, link_command, snapshot_command, status_command,
-                 set_command, incr_command, expire_command, transfer_command, add_command,
-                 remove_command, put_command, delete_command, get_command, keys_command,
-                 export_command, watch_command, import_command, completion_command,
-                 conflicts_command, audit_command, verify_command, claim_command, scenario_command,
-                 topology_command, members_command, backup_command, backups_command,
-                 restore_command, revert_command, primary_command, primary_run_command,
-                 health_command, stop_command, dr_command, secret_command, token_command,
-                 reload_command, bundle_command, apply_command, insert_command, convert_command,
-                 edit_command, hold_command, release_command, areas_command, area_move_command>;
+using command = std::variant<
+    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
+    incr_command, expire_command, transfer_command, add_command, remove_command, put_command,
+    delete_command, get_command, keys_command, export_command, watch_command, import_command,
+    completion_command, conflicts_command, audit_command, verify_command, claim_command,
+    scenario_command, topology_command, members_command, backup_command, backups_command,
+    restore_command, revert_command, primary_command, primary_run_command, health_command,
+    stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
+    apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
+    areas_command, area_move_command, presence_command, publish_command, listen_command>;
 
 // The command, or the exit status if help was asked for (0) or the usage is wrong (1); then all is
 // said.

@@ -288,6 +288,15 @@ void print_status(const json::object& status) {
         for (const json::value& name : older->as_array())
             lines.emplace_back("WARNING", held_back_for(plain(name)));
     }
+    if (const json::value* presence = status.if_contains("presence")) { // the same
+        for (const json::value& name : presence->at("older_members").as_array()) {
+            lines.emplace_back("older", "'" + plain(name) +
+                                            "' gets no presence and no messages, and passes none "
+                                            "on: its release is older. Upgrade it");
+        }
+        if (auto lost = presence->at("messages_dropped").to_number<std::uint64_t>(); lost > 0)
+            lines.emplace_back("dropped", counted(lost, "message") + ": a link was too slow");
+    }
     warn_of_clocks(status, lines);
     for (const json::value& one : status.at("peers").as_array()) {
         const json::object& p = one.as_object();

@@ -7,6 +7,7 @@ namespace weft {
 int run(const watch_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
+    if (given.presence) return follow(*node, target_of({"watch"}, {{"presence", "true"}}));
     int status =
         follow(*node, target_of({"watch"}, {{"prefix", given.prefix}, {"from", given.from}}));
     if (status == no_node && !given.from.empty())

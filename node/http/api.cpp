@@ -6,6 +6,7 @@
 #include "json/writer.hpp"
 #include "node/http/conflict_json.hpp"
 #include "node/http/object_pages.hpp"
+#include "node/http/presence_api.hpp"
 #include "node/http/routes.hpp"
 #include "node/http/status_json.hpp"
 #include "node/listen_places.hpp"
@@ -190,7 +191,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                           "watch, import, snapshot, backup, revert, verify, claim, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                          "bundle, apply, reload, stop and "
+                          "presence, presence/NAME, messages, bundle, apply, reload, stop and "
                           "link/PEER/pause or resume"}));
     }
     if (auto good = check_request(*here, *to); !good) return reply(refusal(good.error()));
@@ -215,6 +216,8 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "hold") return hold(request, reply);
     if (path[1] == "release") return release(request, reply);
     if (path[1] == "move") return move(request, reply);
+    if (path[1] == "presence") return reply(answer_presence(area_of(request), request));
+    if (path[1] == "messages") return reply(answer_publish(area_of(request), request));
     if (path[1] == "keys") return reply(keys(request));
     if (path[1] == "link") return reply(link(request));
     if (path[1] == "snapshot") return snapshot(request, reply);
@@ -520,6 +523,7 @@ void api::claim(const http_request& request, const reply_function& reply) {
 bool api::is_watch(const http_request& request) {
     return request.method == "GET" &&
            (request.path == std::vector<std::string>{"v1", "watch"} ||
+            request.path == std::vector<std::string>{"v1", "messages"} ||
             request.path == std::vector<std::string>{"v1", "primary", "jobs"});
 }
 
@@ -568,6 +572,14 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         if (!made) return fail(made.error());
         return watching{[&area, id = *made] { area.unsubscribe(id); }, std::move(feed), alive_s};
     };
+    auto of_presence = flag(request, "presence");
+    if (!of_presence) return fail(of_presence.error());
+    if (*of_presence || request.path[1] == "messages") {
+        auto made = (*of_presence ? watch_presence : watch_messages)(area, request, tell_line);
+        if (!made) return fail(made.error());
+        auto kept = std::make_shared<scoped_subscription>(std::move(*made));
+        return watching{[kept] { kept->end(); }, nullptr, *alive_s};
+    }
     std::string prefix(request.parameter("prefix"));
     auto of_conflicts = flag(request, "conflicts");
     if (!of_conflicts) return fail(of_conflicts.error());

@@ -93,10 +93,11 @@ public:
     // Calls `reply` once, perhaps before it returns, perhaps later and from another thread.
     void answer(const http_request& request, const reply_function& reply);
 
-    // GET /v1/watch and /v1/primary/jobs, whose answers have no end. Changes come through `tell`, on the
-    // replica's loop, and `feed` makes lines of them. Everything else (conflicts, jobs) comes as lines
-    // through `tell_line`, and `feed` is null. `alive_s`: the client wants a line at least that often; 0 if
-    // it does not. `tell_end` is called, on the loop, when the area that is watched was released or stopped.
+    // GET /v1/watch, /v1/messages and /v1/primary/jobs, whose answers have no end. Changes come through
+    // `tell`, on the replica's loop, and `feed` makes lines of them. Everything else (conflicts, jobs) comes
+    // as lines through `tell_line`, and `feed` is null. `alive_s`: the client wants a line at least that
+    // often; 0 if it does not. `tell_end` is called, on the loop, when the area that is watched was released
+    // or stopped.
     struct watching {
         std::function<void()> end;
         std::shared_ptr<change_feed> feed;

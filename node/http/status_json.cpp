@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
 #include "node/http/archive_json.hpp"
+#include "node/http/presence_api.hpp"
 
 #include <cmath>
 
@@ -232,6 +233,7 @@ json::object json_of(const replica_status& status) {
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
         {"peers", std::move(peers)},
         {"older_members", json::array(status.older_members.begin(), status.older_members.end())},
+        {"presence", json_of(status.presence)},
         {"area", status.area},
         {"areas", status.area.empty() ? json::value(json_of(status.areas)) : nullptr},
     };

@@ -86,6 +86,9 @@ class Released(Case):
         node = Node(self, "member")
         listed = json.loads(node.do("members", "--json"))["members"]
         self.assertEqual(sorted(one["name"] for one in listed), expected["members"])
+        others = [name for name in expected["members"] if name != "member"]
+        self.assertEqual(node.status()["presence"]["older_members"], others)
+        self.assertIn(f"'{others[0]}' gets no presence and no messages", node.do("status"))
         found = json.loads(node.do("primary", "--json"))
         self.assertTrue(found["enabled"])
         self.assertGreaterEqual(found["failovers"][-1]["token"], expected["token"])

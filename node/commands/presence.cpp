@@ -1,0 +1,60 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/terminal.hpp"
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+int show_presence(client& node, bool as_json) {
+    auto text = node.ask_text("GET", target_of({"presence"}));
+    if (!text) return complain(text.error());
+    if (as_json) {
+        say_content(std::string_view(*text).substr(0, text->size() - 1)); // without its newline
+        return done;
+    }
+    auto answer = parse_json(*text);
+    if (!answer) return complain(answer.error());
+    std::vector<std::vector<std::string>> table{{"MEMBER", "AGE", "ENTRY", "VALUE"}};
+    for (const json::value& one : answer->at("members").as_array()) {
+        std::string age = one.at("local") == true ? "self" : plain(one.at("age_ms")) + " ms";
+        for (const auto& entry : one.at("entries").as_object())
+            table.push_back({plain(one.at("member")), age, entry.key(), plain(entry.value())});
+    }
+    if (table.size() > 1) {
+        print_table(table, 4);
+    } else {
+        say("nobody is present; 'weft presence put NAME VALUE' gives this node an entry");
+    }
+    return done;
+}
+
+result<json::value> put_presence(client& node, const presence_command& given) {
+    auto content = value_given(given.value, given.to);
+    if (!content) return content;
+    std::string body = to_text(json::object{{"value", std::move(*content)}});
+    if (!is_utf8(body)) {
+        return fail(errc::invalid_argument, "the value is not UTF-8: set the terminal to UTF-8, or "
+                                            "give its bytes with --file");
+    }
+    return node.ask("POST", target_of({"presence", given.name}), body);
+}
+
+} // namespace
+
+int run(const presence_command& given) {
+    using what = presence_command::what;
+    auto node = client::connect(given.to.dir, given.to.area);
+    if (!node) return complain(node.error());
+    result<json::value> answer;
+    switch (given.asked) {
+        case what::show: return show_presence(*node, given.json);
+        case what::put: answer = put_presence(*node, given); break;
+        case what::remove: answer = node->ask("DELETE", target_of({"presence", given.name})); break;
+        case what::clear: answer = node->ask("DELETE", target_of({"presence"})); break;
+    }
+    return answer ? done : complain(answer.error());
+}
+
+} // namespace weft
