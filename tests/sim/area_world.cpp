@@ -120,6 +120,7 @@ std::string area_world::describe() const {
 
 std::string area_world::summary() const {
     std::string out = std::to_string(model_.size()) + " writes";
+    if (options_.presence) out += ", " + chatter_.summary();
     for (const auto& [what, count] : counts_) out += ", " + std::to_string(count) + " " + what;
     return out + "; " + std::to_string(virtual_ms()) + " ms";
 }
@@ -191,8 +192,8 @@ void area_world::run() {
     if (problems_.empty()) run_to(drawn_.end_us);
     for (auto phase :
          {&area_world::heal, &area_world::settle, &area_world::check_promises,
-          &area_world::check_rights, &area_world::check_quiet, &area_world::check_last_writes,
-          &area_world::check_restarts, &area_world::check_events}) {
+          &area_world::check_rights, &area_world::check_presence, &area_world::check_quiet,
+          &area_world::check_last_writes, &area_world::check_restarts, &area_world::check_events}) {
         if (problems_.empty()) (this->*phase)();
     }
 }
@@ -209,6 +210,8 @@ void area_world::perform(const area_step& step) {
     if (members_[index].gone || (!at(index).active() && !at_any_time)) return;
     std::string name(area_step_names[static_cast<std::size_t>(step.kind)]);
     note("step " + std::to_string(step.number) + " at " + at(index).name() + ": " + name);
+    if (options_.presence && held(index, area).is == tenure::held)
+        chatter_.act(at(index), model_.name(area));
     switch (step.kind) {
         case area_step_kind::write: return write(index, 1, random);
         case area_step_kind::joint_write: return write(index, 2 + random.below(4) / 3, random);

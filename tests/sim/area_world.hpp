@@ -1,6 +1,7 @@
 #pragma once
 #include "tests/sim/area_model.hpp"
 #include "tests/sim/area_scenario.hpp"
+#include "tests/sim/chatter.hpp"
 #include "tests/sim/checkers.hpp"
 
 #include <functional>
@@ -134,6 +135,7 @@ private:
     [[nodiscard]] std::int64_t unspendable(std::size_t area);
     [[nodiscard]] bool claim_rights(std::size_t area);
     void check_quiet();
+    void check_presence();
     void check_last_writes();
     void check_restarts();
     void check_events();
@@ -171,6 +173,7 @@ private:
     bool trouble_at_news_ = false;
     bool healed_ = false;
     simulation cluster_;
+    chatter chatter_{cluster_, options_.seed};
     std::vector<std::shared_ptr<area_watch>> watches_;
 };
 

@@ -384,6 +384,16 @@ void area_world::check_quiet() {
     }
 }
 
+void area_world::check_presence() {
+    if (!options_.presence) return;
+    std::size_t area = random_.below(model_.areas());
+    std::vector<host*> all;
+    for (std::size_t index : holders(area)) all.push_back(&at(index));
+    chatter_.fall_silent();
+    chatter_.check(std::move(all), model_.name(area));
+    for (std::string& wrong : chatter_.take_problems()) problem(std::move(wrong));
+}
+
 // A write wakes its area at all holders, and is acknowledged.
 void area_world::check_last_writes() {
     for (std::size_t area = 1; area < model_.areas() && model_.size() < area_writes_max; ++area) {

@@ -27,6 +27,7 @@ struct world_options {
     bool areas = false;         // an area_world; `events` are its steps, and `replicas` is drawn
     bool values = false;        // a value_world
     bool one_disk_lost = false; // with `areas`: exactly one disk is lost
+    bool presence = false;      // members put entries and publish messages, too
 
     bool operator==(const world_options&) const = default;
 };

@@ -119,6 +119,7 @@ int usage(const char* wrong) {
         "  --areas          full and partial members, which take and release areas\n"
         "  --one-disk-lost  the same, and exactly one disk is lost\n"
         "  --values         increments of registers, documents and expiry\n"
+        "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --mixed          of eight seeds one has areas, and one values; so without options\n"
         "  --verbose        prints what replicas report\n"
         "  --speed          how fast is simulated time under load and faults?\n"
@@ -148,6 +149,10 @@ int main(int count, char** words) {
         }
         if (word == "--lying-disks") {
             options.disks_lie = true;
+            continue;
+        }
+        if (word == "--presence") {
+            options.presence = true;
             continue;
         }
         if (word == "--plans") {

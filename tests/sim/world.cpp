@@ -143,6 +143,7 @@ std::string world::summary() const {
         out += " " + std::to_string(faults_[i]) + " " + std::string(fault_names[i]) + ",";
     }
     if (forked_) out += " a fork, which was told,";
+    if (options_.presence) out += " " + chatter_.summary() + ",";
     out += " " + std::to_string(compared_) + " comparisons,";
     return out + " equal " + std::to_string(equal_ms_ - healed_ms_) + " ms after all was healed; " +
            std::to_string(virtual_ms()) + " ms";
@@ -366,6 +367,8 @@ void world::run_with_faults() {
         all.run_until(next_write);
         tend();
         write();
+        if (auto index = options_.presence ? pick_writer() : std::nullopt)
+            chatter_.act(at(*index), "");
         if (all.now() < next_try) continue;
         next_try = all.now().after_ms(1'000);
         try_writes();
@@ -543,10 +546,22 @@ void world::check_trails() {
     }
 }
 
+void world::check_presence() {
+    if (problems_.empty() && !forked_) {
+        std::vector<host*> all;
+        for (const auto& one : cluster_.all()) all.push_back(one.get());
+        chatter_.fall_silent();
+        chatter_.check(std::move(all), "");
+        run_until_quiet();
+    }
+    for (auto& one : chatter_.take_problems()) problem(one);
+}
+
 void world::run() {
     run_with_faults();
     heal();
     run_until_quiet();
+    if (options_.presence) check_presence();
     check();
 }
 

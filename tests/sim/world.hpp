@@ -1,4 +1,5 @@
 #pragma once
+#include "tests/sim/chatter.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/scenario.hpp"
 
@@ -72,6 +73,7 @@ private:
     void check_members(const promise& given);
     void check_trails();
     void check_rights();
+    void check_presence();
     void try_writes();
     void change_plan();
     [[nodiscard]] bool replace_member(std::size_t by);
@@ -125,6 +127,7 @@ private:
     random_generator random_;
     cluster cluster_;
     workload load_;
+    chatter chatter_{cluster_, options_.seed};
     std::vector<machine> machines_;
     std::vector<replica_id> ids_; // all that a replica ever had
     std::vector<std::shared_ptr<waiting>> waits_;

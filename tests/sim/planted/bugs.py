@@ -447,3 +447,23 @@ VALUE_BUGS = [
     ("removed_key_keeps_its_moment", "replica/local_changes.cpp",
      "    return drop_unused_moment(key);", "    return PLANTED ? result<void>() : drop_unused_moment(key);"),
 ]
+
+# They are looked for in worlds with `--presence`.
+PRESENCE_BUGS = [
+    ("message_is_told_twice", "replica/messages.cpp",
+     "    if (before != seen.end() && what.number < before->second) return false;",
+     "    if (before != seen.end() && what.number + (PLANTED ? 1 : 0) < before->second) return false;"),
+    ("older_step_replaces_a_newer_one", "replica/presence.cpp",
+     "step->number <= held->second.step->number) return;",
+     "(PLANTED ? step->number == held->second.step->number : step->number <= held->second.step->number)) return;"),
+    ("relay_prolongs_a_step", "replica/presence.cpp",
+     "turn_.now.after_ms(-age_ms), onward);", "turn_.now.after_ms(PLANTED ? 0 : -age_ms), onward);"),
+    ("idle_member_makes_no_steps", "replica/presence.cpp",
+     "own_.entries.empty() ? instant::never()", "PLANTED || own_.entries.empty() ? instant::never()"),
+]
+
+# These need `--presence --areas`.
+AREA_PRESENCE_BUGS = [
+    ("message_does_not_wait_for_channels", "replica/messages.cpp",
+     "    while (options_.area.empty() &&", "    while ((PLANTED || options_.area.empty()) &&"),
+]
