@@ -130,6 +130,13 @@ class Examples(unittest.TestCase):
         self.addCleanup(limit.cancel)
         self.assertEqual([again.stdout.readline().rstrip() for _ in said], said)
 
+    def test_all_robots_show_and_no_task_is_left(self):
+        *floor, legend, counts = self.output("robots", "6")
+        self.assertRegex(legend, r"^Ada: \S+  Bob: \S+  Cyd: \S+  Dee: ")
+        self.assertIn("D", "".join(floor))
+        self.assertNotIn("*", "".join(floor))
+        self.assertRegex(counts, r"^6 tasks: [0-6] done, [0-6] expired$")
+
     def test_readme(self):
         self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
 
