@@ -52,6 +52,15 @@ class Released(Case):
             self.reads_as_written(node.start(), expected)
             self.assertEqual(node.value("counter"), before + 1)
 
+    def test_format_level_4(self):
+        """Areas, run format 3, and the types that need it, each in a snapshot and in the log behind it."""
+        formats = RELEASED.parent / "formats"
+        with tarfile.open(formats / "level_4.tar.gz") as packed:
+            packed.extractall(self.place / "a")
+        node = Node(self, "a")
+        for area, objects in json.loads((formats / "level_4.json").read_text()).items():
+            self.assertEqual([json.loads(line) for line in node.do("export", "--area", area).splitlines()], objects)
+
     def test_703d77f(self):
         self.opens(RELEASED / "703d77f")
 
