@@ -87,8 +87,13 @@ bool leftovers::look_at(const place& where, const std::set<replica_id>& ended) {
     return all;
 }
 
+// The first look searches the whole state, so it does not belong to the start.
+instant leftovers::next_look() const {
+    return std::max(next_look_, turn_.started.after_ms(limits::leftovers_look_ms));
+}
+
 void leftovers::tend() {
-    if (!history_.objects().may_hold_sums() || turn_.now < next_look_) return;
+    if (!history_.objects().may_hold_sums() || turn_.now < next_look()) return;
     next_look_ = turn_.now.after_ms(limits::leftovers_look_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
@@ -111,7 +116,7 @@ void leftovers::tend() {
 instant leftovers::due() const {
     bool waits =
         history_.objects().may_hold_sums() && (!fresh_.empty() || history_.has_taken_sums());
-    return waits ? next_look_ : instant::never();
+    return waits ? next_look() : instant::never();
 }
 
 } // namespace weft

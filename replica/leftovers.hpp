@@ -26,6 +26,7 @@ public:
 private:
     using place = std::vector<std::string>;
 
+    [[nodiscard]] instant next_look() const;
     void find_all(const map_store& in, place& path);
     [[nodiscard]] bool has_all_of(replica_id ended) const;
     // False if leftovers of ended ids stay there for now.

@@ -263,11 +263,11 @@ BOOST_AUTO_TEST_CASE(a_type_beyond_four_bits_is_escaped_unless_its_change_is_rol
 
 BOOST_AUTO_TEST_CASE(what_a_later_release_adds_is_incompatible_and_no_damage) {
     for (const char* lead : {
-             "16",                         // an increment of a register
-             "ff0f0100",                   // a type
-             "ff030f00",                   // an action
+             "26",                         // an increment of an mv_register
+             "ff110100",                   // a type
+             "ff031000",                   // an action
              "ff81020100",                 // a type whose lowest byte is a known one
-             "ff030601",                   // a field
+             "ff030602",                   // a field
              "ff030680808080808080808001", // the last field
          })
         BOOST_TEST(is_refused_as(errc::incompatible, golden_with("36", lead)), lead);
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(what_a_later_release_adds_is_incompatible_and_no_damage) {
 }
 
 BOOST_AUTO_TEST_CASE(what_no_release_writes_is_a_bad_run) {
-    for (const char* lead : {"06", "30", "ff000f00", "ff0f0000", "ff030600", "ff8f000100"})
+    for (const char* lead : {"06", "30", "ff000f00", "ff0f0000", "ff030600", "ff8f000100", "ff030601"})
         BOOST_TEST(is_refused_as(errc::bad_run, golden_with("36", lead)), lead);
     BOOST_TEST(is_refused_as(errc::bad_run, golden_with("01efbeadde0000000002", "00")),
                "format 3 without a need");
