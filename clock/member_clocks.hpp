@@ -64,8 +64,8 @@ public:
     // By how much the wall clock of this replica is behind the time; 0 within the bound.
     [[nodiscard]] std::uint64_t behind_ms() const;
 
-    // The median minus the wall clock of this replica, however small that is.
-    [[nodiscard]] std::int64_t median_offset_ms() const { return agreed_; }
+    // The median minus the wall clock of this replica, however small that is. 0 in doubt.
+    [[nodiscard]] std::int64_t median_offset_ms() const { return in_doubt_ ? 0 : agreed_; }
     // Whether the time that a linked member said last is within the bound of `wall_ms`. A wall clock that was
     // set since then is not confirmed.
     [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const;

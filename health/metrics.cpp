@@ -106,6 +106,8 @@ void add_peers(text_format& out, const std::vector<peer_status>& peers) {
 void add_storage(text_format& out, const health_facts& now) {
     const replica_status& status = now.status;
     out.gauge("objects", "Objects of users.", whole(status.objects));
+    out.gauge("objects_expired", "Objects that have expired, and are not removed yet.",
+              whole(status.expired_objects));
     out.gauge("state_bytes", "Memory of the state.", whole(status.state_bytes));
     out.gauge("state_limit_bytes", "Its budget.", whole(status.state_bytes_max));
     out.gauge("log_bytes", "The log on disk.", whole(status.log_bytes));

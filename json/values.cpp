@@ -201,6 +201,11 @@ json::value json_of(const value& content) {
     return number;
 }
 
+void add_creation(json::object& to, const keyspace& state, std::string_view key) {
+    if (const creation_store* made = state.creations_of(key))
+        to["document"] = to_string(made->all().front().at);
+}
+
 void add_expiry(json::object& to, const map_store& keys, std::string_view key, type_id type) {
     if (!keys.may_hold(type_kind::expiry) || type.kind == type_kind::bounded_counter) return;
     std::int64_t moment_ms = expiry_index::moment_of(keys, key);

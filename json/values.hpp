@@ -65,4 +65,7 @@ struct listed_object {
 // Adds "expires_at_ms", if the object of that key and type expires.
 void add_expiry(boost::json::object& to, const map_store& keys, std::string_view key, type_id type);
 
+// Adds "document", the name of a creation, if that key is a remove_wins_map.
+void add_creation(boost::json::object& to, const keyspace& state, std::string_view key);
+
 } // namespace weft

@@ -204,13 +204,25 @@ result<void> write_expiry(const untyped_handle& key, std::string_view what,
     return at ? key.expire_at(*ms) : key.expire_after(std::chrono::milliseconds(*ms));
 }
 
-// The keys of a transaction, where writes to fields need a remove_wins_map that is there.
-class documents final : public object_scope {
-public:
-    explicit documents(const object_scope& all) : object_scope(all) {
-        access_ = into_document(access_);
-    }
-};
+// `which` is true, or the name of a creation as the object was read with.
+result<void> expect_document(const untyped_handle& key, const json::value* which) {
+    auto name = which == nullptr ? std::nullopt : string_in(*which);
+    if (which != nullptr && !name && !which->is_bool())
+        return bad("\"document\" is true, or what the object was read with under that name");
+    bool is_there = false;
+    auto looked = key.look([&](const state_view& now, std::span<const std::string_view> path) {
+        const creation_store* made = now.objects.creations_of(path.front());
+        is_there = made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
+                       return !name || to_string(one.at) == *name;
+                   });
+    });
+    if (!looked || is_there) return looked;
+    return fail(
+        errc::not_found,
+        "the remove_wins_map " + key.place() +
+            (name ? " was removed meanwhile"
+                  : " was removed, or never put. Only a put of the whole object creates it"));
+}
 
 } // namespace
 
@@ -438,11 +450,14 @@ result<json::value> json_writer::apply(const json::value& given) {
     auto asked = type_of(*operation);
     if (!asked) return fail(asked.error());
     const json::value* document = operation->if_contains("document");
-    if (document != nullptr && !document->is_bool()) return bad("\"document\" is true or false");
+
     bool names_document = *asked && (*asked)->kind == type_kind::remove_wins_map;
     bool of_field = operation->contains("field");
-    bool in_document =
-        (document != nullptr && document->get_bool()) || (names_document && of_field);
+    bool in_document = (document != nullptr && *document != false) || (names_document && of_field);
+    if (in_document) {
+        if (auto there = expect_document(change_.untyped(*key), document); !there)
+            return fail(there.error());
+    }
     if (names_document && of_field) asked->reset(); // no field is of that type
 
     result<json::value> out = json::value();
@@ -450,14 +465,8 @@ result<json::value> json_writer::apply(const json::value& given) {
         const json::value* content = operation->if_contains("value");
         if (auto put = put_document(*key, content == nullptr ? json::value() : *content); !put)
             return fail(put.error());
-    } else if (in_document) {
-        if (!of_field && *what != "delete" && *what != "expect" && *what != "expire" &&
-            *what != "persist")
-            return bad("a remove_wins_map holds fields: name one");
-        if (*what != "expire" && *what != "persist")
-            out = write(documents(change_), *what, *key, *asked, *operation);
     } else if (*what != "expire" && *what != "persist") {
-        out = write(change_, *what, *key, *asked, *operation);
+        out = write(*what, *key, *asked, *operation);
     }
     if (!out) return out;
     if (auto set = write_expiry(change_.untyped(*key), *what, *operation); !set)
@@ -473,10 +482,10 @@ result<void> json_writer::put_document(std::string_view key, const json::value& 
     return put ? result<void>() : fail(put.error());
 }
 
-result<json::value> json_writer::write(const object_scope& in, std::string_view what,
-                                       std::string_view key, std::optional<type_id> asked,
+result<json::value> json_writer::write(std::string_view what, std::string_view key,
+                                       std::optional<type_id> asked,
                                        const json::object& operation) {
-    auto to = find_below(in, key, operation.if_contains("field"));
+    auto to = find_below(change_, key, operation.if_contains("field"));
     if (!to) return fail(to.error());
     untyped_handle target = to->at.as(asked);
     if (to->is_value && what != "set" && what != "put" && what != "delete")

@@ -42,9 +42,8 @@ public:
                                    bool arrays_to_lists = false, bool as_document = false);
 
 private:
-    // `in` has the key.
-    result<boost::json::value> write(const object_scope& in, std::string_view what,
-                                     std::string_view key, std::optional<type_id> asked,
+    result<boost::json::value> write(std::string_view what, std::string_view key,
+                                     std::optional<type_id> asked,
                                      const boost::json::object& operation);
     result<void> put_document(std::string_view key, const boost::json::value& content);
     result<void> transfer(const boost::json::object& operation);

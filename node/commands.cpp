@@ -190,7 +190,7 @@ json::object operation_on(const std::string& key, const write_options& to, std::
     operation["op"] = op;
     operation["key"] = key;
     if (!to.type.empty()) operation["type"] = to.type;
-    if (to.in_document) operation["document"] = true;
+    if (to.in_document) operation.emplace("document", true);
     if (to.expire_ms != 0) operation["expire_ms"] = to.expire_ms;
     return operation;
 }

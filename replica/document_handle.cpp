@@ -62,4 +62,9 @@ document_handle::put(std::initializer_list<std::pair<std::string_view, value>> f
     });
 }
 
+result<bool> document_handle::exists() const {
+    return look<bool>(
+        [](const object* there) { return there->as<map_store>().creations() != nullptr; }, false);
+}
+
 } // namespace weft

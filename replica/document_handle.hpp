@@ -30,6 +30,7 @@ public:
             return map_handle(all, path_).put(content);
         });
     }
+    [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count
     [[nodiscard]] type_id type() const { return {type_kind::remove_wins_map}; }
 };
 

@@ -129,6 +129,7 @@ void history::note_sums(const operation& op) {
 // ---- own changes
 
 result<void> history::apply_own(const operation& op) {
+    if (own_.has_pending()) apply_pending();
     if (auto room = own_.has_room(); !room) return room;
     dot at{ids_.id(), own_.next_counter()};
     readers_.close(); // until the change ends or is rolled back

@@ -87,7 +87,7 @@ public:
         readers_.add_pending(op.path.front());
         own_.add_pending(std::move(op));
     }
-    // Adds an operation and applies it. Nothing may be pending.
+    // Adds an operation and applies it, behind those that are pending.
     [[nodiscard]] result<void> apply_own(const operation& op);
     void apply_pending(bool at_end = false);
     // The open run spends rights on bounded counters, or states something else that must be said only once.

@@ -323,7 +323,7 @@ result<void> local_changes::write(operation&& op) {
                 if (there != nullptr)
                     return {}; // a second creation would outlive a remove of the first
                 if (history_.objects().find(op.path.first(1), {type_kind::map}) == nullptr)
-                    return history_.apply_own(op);
+                    return create_document(op);
                 return fail(errc::wrong_type, shown(op.path.first(1)) +
                                                   " holds a map, and a remove_wins_map is written; "
                                                   "delete what is there first");
@@ -382,7 +382,8 @@ result<void> local_changes::write(operation&& op) {
             }
             std::vector<owned_place> kept;
             bool is_document = shown_type(op.type, *there).kind == type_kind::remove_wins_map;
-            if (arbiter_.conflicts().rules().any_keeps_removes() && !is_document) {
+            if (arbiter_.conflicts().rules().any_keeps_removes() && !is_document &&
+                !ends_expired_) {
                 std::vector<std::string> at(op.path.begin(), op.path.end());
                 find_kept(*there, op.type, at, kept);
                 // A register leaves its mark, and a map those of the registers in it, once it is gone.

@@ -53,6 +53,7 @@ private:
     [[nodiscard]] result<void> prepare(operation& op);
     [[nodiscard]] result<void> take_sums(std::span<const std::string_view> path);
     [[nodiscard]] result<void> add_to_register(operation& op, const object* there);
+    [[nodiscard]] result<void> create_document(const operation& op);
     [[nodiscard]] result<void> change_expiry(const operation& op);
     [[nodiscard]] result<void> write_moment(std::string_view key, std::int64_t moment_ms);
     [[nodiscard]] result<void> end_expired(std::string_view key);
@@ -76,6 +77,7 @@ private:
     // Gives the URL of a configured peer that never answered; empty if there is none.
     std::function<std::string()> unmet_peer_;
     bool writes_reserved_ = false;
+    bool ends_expired_ = false; // such a remove is not kept, whatever rules say
     // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
     std::set<std::string, std::less<>> emptied_;
     byte_writer increment_; // of a register, while it is applied

@@ -3,6 +3,7 @@
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace weft {
 namespace {
@@ -25,6 +26,16 @@ bool only_takes_away(const operation& op) {
 bool has_expiry(const keyspace& state, std::string_view key) {
     return state.may_hold_expiries() &&
            state.find_record({&key, 1}, {type_kind::expiry}) != nullptr;
+}
+
+// What a rule makes of the concurrent values of a register, if that is one number.
+std::optional<double> ruled_number(const conflict_index& conflicts,
+                                   std::span<const std::string_view> path, const object* there) {
+    if (there == nullptr || there->writes()->size() < 2) return std::nullopt;
+    auto ruled = conflicts.read(path, {type_kind::lww_register}, *there->writes());
+    if (!ruled || ruled->values.size() != 1) return std::nullopt;
+    auto number = sum_of(ruled->values.front(), 0.0);
+    return number ? number->as_double() : std::nullopt;
 }
 
 // Whether readers see an object of that key that can expire.
@@ -111,7 +122,16 @@ result<void> local_changes::add_to_register(operation& op, const object* there) 
     encode(increment_, what);
     op.argument = value::lent(value_kind::binary, increment_.view());
     op.amount = what.by.whole;
-    return history_.apply_own(op);
+    std::optional<double> before = ruled_number(arbiter_.conflicts(), op.path, there);
+    if (auto applied = history_.apply_own(op); !applied || !before) return applied;
+    // The increment counts in each of the concurrent values. Most rules then give their result plus that.
+    double wanted = *before + by.as_double().value_or(static_cast<double>(op.amount));
+    auto after =
+        ruled_number(arbiter_.conflicts(), op.path, history_.objects().find(op.path, op.type));
+    if (!after || std::abs(*after - wanted) <= 1e-9 * std::abs(wanted)) return {};
+    return fail(errc::wrong_type,
+                "it holds concurrent values, and their rule would count the increment "
+                "otherwise than once; set it to one value first");
 }
 
 result<void> local_changes::forget(std::span<const std::string_view> path, replica_id whose) {
@@ -120,6 +140,15 @@ result<void> local_changes::forget(std::span<const std::string_view> path, repli
     op.extra = std::make_unique<operation_extra>();
     op.extra->to = whose;
     return history_.apply_own(op);
+}
+
+// ---- documents
+
+// It says that it never expires, so that a moment which is meant for an earlier document does not take it.
+result<void> local_changes::create_document(const operation& op) {
+    auto made = history_.apply_own(op);
+    if (!made || history_.objects().moment_of(op.path.front()) != never_ms) return made;
+    return write_moment(op.path.front(), never_ms);
 }
 
 // ---- expiry
@@ -134,7 +163,10 @@ result<void> local_changes::remove_objects(std::string_view key) {
         if (type.kind == type_kind::bounded_counter) continue;
         operation removal = operation_at({&key, 1}, type.kind, action::remove);
         removal.type = type;
-        if (auto done = write(std::move(removal)); !done) return done;
+        ends_expired_ = true;
+        auto done = write(std::move(removal));
+        ends_expired_ = false;
+        if (!done) return done;
     }
     return {};
 }
@@ -160,7 +192,7 @@ result<void> local_changes::remove_expired(std::string_view key) {
 }
 
 result<void> local_changes::drop_unused_moment(std::string_view key) {
-    const keyspace& state = history_.objects();
+    const keyspace& state = history_.state(); // a remove that is kept may be pending
     if (!has_expiry(state, key) || state.is_hidden(key) || has_object(state, key)) return {};
     return remove_moment(key);
 }

@@ -256,6 +256,10 @@ result<bool> sequence_handle::take_back(result<bool> (edit_history::*which)(sequ
     }
     result<bool> out = false;
     auto done = access_->together([&](store_access& all) -> result<void> {
+        bool has_expired = false; // then nothing is left to take back, and nothing of it returns
+        auto looked = all.read(
+            [&](const state_view& now) { has_expired = now.objects.is_hidden(path_.key()); });
+        if (!looked || has_expired) return looked;
         object_target to(all, path, type_);
         out = (history_->*which)(to);
         return out ? result<void>() : fail(out.error());

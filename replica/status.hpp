@@ -296,6 +296,7 @@ struct replica_status {
     std::string area;  // that this status is of; empty for the common one
     area_totals areas; // in the status of the common area
     presence_status presence;
+    std::uint64_t expired_objects = 0; // hidden, and not removed yet; `objects` does not count them
 };
 
 } // namespace weft

@@ -125,6 +125,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.sync = basics.options.sync;
     out.area = basics.options.area;
     out.objects = users_objects(data.history.objects());
+    out.expired_objects = data.history.objects().expiries().hidden_objects();
     out.vector = data.history.applied();
     out.durable = data.durability.durable();
     out.digest = data.history.objects().digest();

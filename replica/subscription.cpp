@@ -133,6 +133,8 @@ void object_changes::read_now(const state_view& state) const {
             bool is_hidden = first != all.end() && first->key.name() == key &&
                              first->key.type().kind != type_kind::expiry;
             o.type = !live.empty() ? live.front() : is_hidden ? first->key.type() : type_id{};
+            if (live.empty() && o.what == "persist")
+                o.what = "remove"; // the moment went with the object
         }
         o.now = value_at(state, o);
     }

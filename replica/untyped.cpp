@@ -205,8 +205,10 @@ std::string untyped_handle::place() const { return shown(object_path::parts(path
 result<std::vector<type_id>> untyped_handle::types() const {
     std::vector<type_id> out;
     object_path::parts path(path_);
-    auto looked = access_->read_locked(
-        path_.key(), [&](const state_view& now) { out = now.objects.types_at(path); });
+    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
+        if (!is_document_ || now.objects.creations_of(path_.key()) != nullptr)
+            out = now.objects.types_at(path);
+    });
     if (!looked) return fail(looked.error());
     if (asked_) std::erase_if(out, [&](type_id t) { return t != *asked_; });
     return out;
@@ -361,6 +363,13 @@ result<void> untyped_handle::edit_only(type_kind kind, const edit_history::edit&
 
 result<void> untyped_handle::merge(const std::vector<item_range>& shown,
                                    const std::vector<older_edit>& edits) const {
+    bool has_expired = false;
+    auto looked = look([&](const state_view& now, path_names) {
+        has_expired = now.objects.is_hidden(path_.key());
+    });
+    if (!looked) return looked;
+    if (has_expired && !shown.empty())
+        return fail(errc::not_found, place() + " has expired meanwhile");
     return edit_only(type_kind::text,
                      [&](sequence_target& to) { return merge_edits(to, shown, edits); });
 }
@@ -459,9 +468,12 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
         auto looked = all.read([&](const state_view& now) {
             const object* there = now.objects.find(path, *type);
             if (there == nullptr) return;
-            sum = is_summed ? latest(*there->writes())->payload.content
-                  : bounded ? there->as<bounded_store>().chosen()->read()
-                            : there->as<counter_store>().read();
+            auto ruled =
+                is_summed ? now.conflicts.read(path, *type, *there->writes()) : std::nullopt;
+            sum = ruled && ruled->values.size() == 1 ? ruled->values.front()
+                  : is_summed                        ? latest(*there->writes())->payload.content
+                  : bounded                          ? there->as<bounded_store>().chosen()->read()
+                                                     : there->as<counter_store>().read();
         });
         if (!looked || !whole || sum.kind() == value_kind::integer) return looked;
         return fail(errc::wrong_type, place() + " holds no integer of 64 bits: use add_number");
@@ -520,8 +532,11 @@ result<void> untyped_handle::not_found(store_access& all, std::optional<type_id>
 
 result<void> untyped_handle::remove() const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto there = untyped_handle(all, path_).as(asked_).types();
+        auto wanted = is_document_ ? std::optional(type_id{type_kind::remove_wins_map}) : asked_;
+        auto there = untyped_handle(all, path_).as(wanted).types();
         if (!there) return fail(there.error());
+        if (there->empty() && is_document_)
+            return fail(errc::not_found, "no remove_wins_map " + place());
         if (there->empty()) return not_found(all, asked_);
         object_path::parts path(path_);
         for (type_id type : *there) {

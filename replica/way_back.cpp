@@ -94,6 +94,7 @@ private:
         if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
         if (type.kind == type_kind::counter) return change_counter(type, of);
         if (is_sequence(type.kind)) return change_items(type, of);
+        if (type.kind == type_kind::lww_register) take_back_increments(type, of);
         ++out_.kept;
     }
 
@@ -141,13 +142,31 @@ private:
             if (settled && read(type, of.then) == read(type, of.now)) return;
             if (is_newer(*of.now)) {
                 ++out_.kept;
-                return;
+                return take_back_increments(type, of);
             }
         }
         if (auto content = read(type, of.then)) {
             add(type, action::write, std::move(*content));
         } else if (is_live(of.now)) {
             add(type, action::remove);
+        }
+    }
+
+    // Where a register was only incremented, later increments stay on top, as in a counter.
+    void take_back_increments(type_id type, const object_times& of) {
+        auto written = [](const object* one) {
+            if (!is_live(one)) return register_store<value>();
+            return one->summed() != nullptr ? one->summed()->writes() : *one->writes();
+        };
+        if (written(of.then) != written(of.begun) || written(of.then) != written(of.now)) return;
+        value then = read(type, of.then).value_or(0);
+        value begun = read(type, of.begun).value_or(0);
+        std::int64_t by = 0;
+        if (then.kind() == value_kind::integer && begun.kind() == value_kind::integer) {
+            if (__builtin_sub_overflow(*then.as_int(), *begun.as_int(), &by)) return refuse(type);
+            if (by != 0) add(type, action::increment, {}, by);
+        } else if (auto a = sum_of(then, 0.0), b = sum_of(begun, 0.0); a && b && *a != *b) {
+            add(type, action::increment, *a->as_double() - *b->as_double());
         }
     }
 

@@ -19,8 +19,8 @@ namespace {
 
 struct seen_text {
     std::string text;
-    json::value items; // which these are, for the node that merges
-    bool in_document = false;
+    json::value items;            // which these are, for the node that merges
+    json::value document = false; // the creation of the remove_wins_map around it, if there is one
 };
 
 result<seen_text> read_text(const edit_command& given) {
@@ -30,12 +30,20 @@ result<seen_text> read_text(const edit_command& given) {
     auto answer =
         node->ask("GET", target_of({"objects", given.to.key},
                                    {{"type", "text"}, {"items", "true"}, {"field", field}}));
+    auto document_of = [](const result<json::value>& read) {
+        const json::value* name = read ? read->as_object().if_contains("document") : nullptr;
+        return name == nullptr ? json::value(false) : *name;
+    };
     if (answer)
         return seen_text{std::string(answer->at("value").as_string()), answer->at("items"),
-                         answer->as_object().contains("document")};
+                         document_of(answer)};
     if (answer.error().code != errc::not_found) return fail(answer.error());
     auto other = node->ask("GET", target_of({"objects", given.to.key}, {{"field", field}}));
-    if (!other) return seen_text{"", ""};
+    if (!other) {
+        auto whole =
+            node->ask("GET", target_of({"objects", given.to.key}, {{"type", "remove_wins_map"}}));
+        return seen_text{"", "", document_of(whole)};
+    }
     return fail(errc::wrong_type, "'" + given.to.key + "' is a " + plain(other->at("type")) +
                                       ", no text. This makes a text of a register: weft convert " +
                                       word_for_shell(given.to.key) + " --type text" +
@@ -101,10 +109,10 @@ int run(const edit_command& given) {
                          {"text", after.substr(each.new_first, each.new_end - each.new_first)}});
     }
     if (!changes.empty()) {
-        write_options to = given.to;
-        to.in_document = to.in_document || before->in_document; // it may be deleted by now
-        auto merged = commit_operation(to, "edit",
-                                       {{"items", before->items}, {"changes", std::move(changes)}});
+        json::object edit{{"items", before->items}, {"changes", std::move(changes)}};
+        if (before->document.is_string())
+            edit["document"] = before->document; // it may be deleted by now
+        auto merged = commit_operation(given.to, "edit", std::move(edit));
         if (!merged) return keep(merged.error());
     } else {
         say_error("weft: nothing was changed");

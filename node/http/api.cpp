@@ -425,7 +425,7 @@ http_response api::object_at(const http_request& request) const {
         auto content =
             json_of(around, chosen, there.front(), {path.begin(), path.end()}, now.conflicts);
         (*out)["value"] = content ? std::move(*content) : json::value();
-        if (path.size() > 1 && state.creations_of(key) != nullptr) (*out)["document"] = true;
+        add_creation(*out, state, key);
         add_expiry(*out, state.root(), key, there.front());
         if (const json::value* moment = out->if_contains("expires_at_ms")) {
             std::int64_t left_ms = moment->get_int64() - now.now_ms;

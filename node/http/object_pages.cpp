@@ -23,7 +23,7 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
     auto content = json_of(all, there, type, {key}, state.conflicts);
     if (!content) return std::nullopt;
     out["value"] = std::move(*content);
-    if (shown_type(type, there) != type) out["document"] = true;
+    if (type.kind == type_kind::map) add_creation(out, state.objects, key);
     add_expiry(out, all, key, type);
     if (auto names = object_names(there, type)) out["objects"] = std::move(*names);
     return out;

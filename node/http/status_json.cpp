@@ -185,6 +185,7 @@ json::object json_of(const replica_status& status) {
         {"cluster", status.cluster},
         {"region", status.region},
         {"objects", status.objects},
+        {"expired_objects", status.expired_objects},
         {"version_vector", json_of(status.vector)},
         {"durable_vector", json_of(status.durable)},
         {"digest", to_string(status.digest)},

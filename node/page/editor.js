@@ -98,7 +98,7 @@ async function save() {
     if (await hasConflict())
         return say(byId("editor-problem"), "Not saved: members wrote different values here. Choose under Conflicts first.");
     try {
-        const body = JSON.stringify(object.document ? operations.map(one => ({...one, document: true})) : operations);
+        const body = JSON.stringify(object.document ? operations.map(one => ({...one, document: object.document})) : operations);
         await readText("/v1/ops", {method: "POST", body, signal: AbortSignal.timeout(saving_ms)});
         dialog.close();
     } catch (error) {

@@ -53,6 +53,13 @@ class Numbers(Values):
         for wrong in ("1,5", "nan", "1e999", "five"):
             self.refused(self.node.weft("incr", "n", wrong), USAGE, wrong)
 
+    def test_a_revert_leaves_later_increments(self):
+        self.do("set", "n", 5)
+        _, added = self.node.ops({"op": "incr", "key": "n", "by": 3})
+        self.do("incr", "n", 100)
+        self.do("revert", "--change", added["change"], "--yes")
+        self.assertEqual(self.node.value("n"), 105)
+
     def test_concurrent_increments_add_up(self):
         other = Node(self, "b", "--peer", self.node.url)
         self.do("set", "n", 10)
@@ -77,17 +84,22 @@ class Documents(Values):
         self.refused(self.node.weft("incr", "note", "--field", "views", "--document"), DATA, "was removed")
         self.assertEqual(self.do("keys"), "")
 
-    def test_an_open_editor_does_not_bring_it_back(self):
+    def test_an_open_editor_does_not_write_into_the_next_one(self):
         self.do("put", "note", "{}", *DOCUMENT)
-        self.do("set", "note", "Milk", "--field", "body", "--type", "text")
         editor = self.place / "editor"
-        editor.write_text(f'#!/bin/sh\n"{WEFT}" delete note --dir "{self.node.dir}"\n'
+        editor.write_text(f'#!/bin/sh\nexport WEFT_DIR="{self.node.dir}"\n"{WEFT}" delete note\n'
+                          f'"{WEFT}" put note "{{}}" --type remove_wins_map\n'
                           'echo Eggs >>"$1"\n')
         editor.chmod(0o755)
         edited = run("edit", "note", "--field", "body", "--dir", self.node.dir,
                      environment=clean_environment(VISUAL=str(editor), TMPDIR=str(self.place)))
         self.refused(edited, DATA, "was removed")
-        self.assertEqual(self.do("keys"), "")
+        self.assertEqual(self.node.value("note"), {})
+
+    def test_a_plain_map_is_not_taken_for_one(self):
+        self.do("put", "plain", "a", 1)
+        self.refused(self.node.weft("delete", "plain", *DOCUMENT), DATA, "remove_wins_map")
+        self.assertEqual(self.node.ops({"op": "delete", "key": "plain", "document": True})[0], 404)
 
     def test_import_makes_them_and_an_export_keeps_them(self):
         self.do("import", "-", "--prefix", "note:", *DOCUMENT, stdin=b'{"id":1,"title":"A"}\n')
@@ -135,6 +147,7 @@ class Expiry(Values):
         self.let_pass("gone")
         self.assertEqual((self.do("keys"), self.do("keys", "--count")), ("stays", "1"))
         self.assertEqual(self.node.status()["objects"], 1)
+        self.assertIn("expired_objects", self.node.status())
         self.assertEqual([(one["key"], "expires_at_ms" in one) for one in self.exported()], [("stays", True)])
         self.refused(self.node.weft("persist", "gone"), DATA, "no object")
         self.assertEqual(self.do("incr", "gone"), "1")

@@ -196,6 +196,8 @@ void value_world::write(host& at) {
     if (done->end() == done->id().counter) return;
     if (!is_there && model_.moment_ms(has, key))
         asked.insert(asked.begin(), {{verb::remove, key, ""}, {verb::expire, key, "", 0}});
+    auto created = std::ranges::find(asked, verb::create, &value_model::deed::what);
+    if (created != asked.end()) asked.insert(created + 1, {verb::expire, key, "", 0});
     model_.add(done->id(), done->stamp(), has, asked);
     ++changes_;
     if (!options_.print) return;

@@ -219,6 +219,62 @@ BOOST_FIXTURE_TEST_CASE(an_expired_text_is_written_anew, three) {
     BOOST_TEST(b->list("k").size().value() == 1U);
 }
 
+BOOST_FIXTURE_TEST_CASE(undo_brings_nothing_back_of_an_expired_text, three) {
+    edit_history history;
+    text_handle text = a->text("t");
+    text.remember(history);
+    BOOST_REQUIRE(text.append("secret words"));
+    run_ms(2'000);
+    BOOST_REQUIRE(text.erase(0, 7));
+    BOOST_REQUIRE(text.expire_after(1s));
+    run_ms(2'000);
+    BOOST_TEST(!text.undo().value());
+    BOOST_REQUIRE(text.append("x"));
+    BOOST_TEST(text.undo().value());
+    BOOST_TEST(text.str().value() == "");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_moment_for_a_deleted_document_leaves_the_new_one, three) {
+    BOOST_REQUIRE(a->remove_wins_map("note").put({}));
+    expect_equal();
+    cut_off(b);
+    BOOST_REQUIRE(b->remove_wins_map("note").expire_after(1s));
+    BOOST_REQUIRE(a->remove("note"));
+    BOOST_REQUIRE(a->remove_wins_map("note").put({{"title", "new"}}));
+    run_ms(2'000);
+    heal();
+    BOOST_TEST(b->remove_wins_map("note").exists().value());
+}
+
+BOOST_AUTO_TEST_CASE(a_remove_that_is_kept_and_takes_a_moment_is_the_same_everywhere) {
+    sim::story s;
+    host& a = s.add("a", {"b"});
+    host& b = s.add("b", {"a"});
+    for (host* one : {&a, &b}) {
+        one->options().conflict_rules = rules::make({{.key = "*", .keeps_removes = true}}).value();
+        s.start(*one);
+    }
+    s.run_ms(2'000);
+    BOOST_REQUIRE(a->map("draft").put("title", "x"));
+    BOOST_REQUIRE(a->map("draft").expire_after(1h));
+    s.expect_equal();
+    BOOST_REQUIRE(a->remove("draft"));
+    BOOST_REQUIRE(b->map("draft").put("title", "y"));
+    s.expect_equal();
+}
+
+BOOST_AUTO_TEST_CASE(of_two_clocks_that_differ_each_member_believes_its_own) {
+    sim::story s;
+    host& a = s.open("a", {"b"});
+    s.open("b", {"a"}).set_skew_ms(-3 * an_hour_ms);
+    s.run_ms(10'000);
+    BOOST_REQUIRE(a->lww_register("k").set(1));
+    BOOST_REQUIRE(a->lww_register("k").expire_after(30min));
+    s.at("b").kill(false);
+    s.run_ms(10'000);
+    BOOST_TEST(read_at(a) == "1");
+}
+
 BOOST_FIXTURE_TEST_CASE(the_first_member_removes_after_an_hour, three) {
     BOOST_REQUIRE(c->lww_register("k").set(1));
     BOOST_REQUIRE(c->lww_register("k").expire_after(1s));
