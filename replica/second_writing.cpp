@@ -85,9 +85,9 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
                                  replica_id writer, made_again& so_far) {
     // It would bring back a part of what has expired, or go into another document than its own.
     if (history_.state().is_hidden(op.path.front())) return false;
-    const creation_store* made = history_.state().creations_of(op.path.front());
-    if (op.in_document && made != nullptr &&
-        std::ranges::none_of(made->all(), [&](const auto& one) {
+    const creation_store* document = history_.state().creations_of(op.path.front());
+    if (op.in_document && document != nullptr &&
+        std::ranges::none_of(document->all(), [&](const auto& one) {
             return seen.covers(one.at) || one.at.replica == writer || one.at.replica == ids_.id();
         }))
         return false;

@@ -150,7 +150,8 @@ void keyspace::apply_lost(object& target, const path_hash& here, const operation
         store.join(counter_store({own.replica, 0, 0, own.last_op, own.sum}));
     } else {
         auto& store = target.as<sequence_store>();
-        (void)store.erase({{by, clock, store.items().next_clock(by)}}, nullptr, shown_.emplace());
+        std::uint64_t end = store.items().next_clock(by);
+        if (end > clock) (void)store.erase({{by, clock, end}}, nullptr, shown_.emplace());
         store.join({}, nothing_seen{}, only_seen{seen.at});
         store.tidy();
         shown_.emplace();

@@ -67,6 +67,34 @@ void keep_runs_of_format_3(corpus& out) {
     }
 }
 
+// Increments of registers, a document and an expiry, in runs and in a state.
+bool keep_values(corpus& out) {
+    sim::cluster world({.seed = 7});
+    sim::host& a = world.add("a", {"b"});
+    sim::host& b = world.add("b", {"a"});
+    if (!a.start() || !b.start()) return false;
+    for (sim::host* one : {&a, &b, &a}) {
+        world.run_ms(2'000);
+        auto done = (*one)->transact([](transaction& t) {
+            document_handle note = t.remove_wins_map("note");
+            (void)note.put({{"n", 1}});
+            (void)note.lww_register("n").increment(0.5);
+            (void)note.text("t").append("x");
+            (void)note.counter("c").increment();
+            (void)note.expire_after(std::chrono::hours(1));
+        });
+        if (!done) return false;
+    }
+    world.run_ms(2'000);
+    auto runs = a.read_log();
+    if (!runs) return false;
+    for (const bytes& run : runs->all) out.keep("run", "values", run);
+    auto keep_state = [&](const keyspace& state) {
+        out.keep("snapshot", "values", after(std::byte{2}, image_chunks(state, 4'000).next()));
+    };
+    return a->read(keep_state).has_value();
+}
+
 } // namespace
 
 int main(int count, char** words) {
@@ -129,6 +157,7 @@ int main(int count, char** words) {
         }
     }
     keep_runs_of_format_3(out);
+    if (!keep_values(out)) return 2;
     digests_message digests{7, {{"", "b", {1, 2}}, {"b", "", {3, 4}}}, false};
     out.keep("message", "digests", encode_message(digests));
     for (const area_frame& frame : std::vector<area_frame>{

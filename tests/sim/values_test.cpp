@@ -31,7 +31,7 @@ struct three : sim::story {
     host& c = open("c", {"a", "b"});
 
     three() { run_ms(2'000); }
-    void cut_off(host& one) { partition(std::array{one.name()}, sim::sim_partition::stall); }
+    void cut_off(host& one) { partition(std::array{one.name()}, sim_partition::stall); }
     void heal() {
         network().heal_all();
         expect_equal(60'000);
