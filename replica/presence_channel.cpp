@@ -172,13 +172,16 @@ void presence_channel::send_all(bool with_credit) {
     next_frames_ = {turn_.now.ns + pause_us * 1'000};
 }
 
-// Steps and messages each have their own room in a frame, so that neither holds the other up.
+// Steps come first. Messages fill no more than the link's credit, because the next steps wait behind them.
 bool presence_channel::send_frame(session_id id, peer_link& to) {
     byte_writer out;
     messages::position from = to.next_message;
     presence_.write(id, to.steps, out, limits::presence_batch_bytes);
-    messages_.write(id, to.linked_at, to.next_message, out,
-                    out.size() + limits::presence_batch_bytes);
+    std::size_t under_way = to.sent - to.sent_taken;
+    std::size_t room = under_way < limits::presence_credit_bytes
+                           ? limits::presence_credit_bytes - under_way
+                           : limits::presence_batch_bytes; // it leaves
+    messages_.write(id, to.linked_at, to.next_message, out, out.size() + room);
     if (out.size() == 0) return false;
     write_links(to, from, out);
     to.sent += out.size() + limits::presence_frame_cost_bytes;

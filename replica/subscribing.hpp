@@ -2,6 +2,7 @@
 #include "replica/driver.hpp"
 #include "replica/replica.hpp"
 
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -31,7 +32,15 @@ newest_only(driver& engine, std::function<void(const Event&)> whom,
             std::unique_lock hold(all->lock);
             auto events = std::exchange(all->events, {});
             hold.unlock();
-            for (const auto& [key, event] : events) whom(event);
+            std::exception_ptr thrown; // the other events are told all the same
+            for (const auto& [key, event] : events) {
+                try {
+                    whom(event);
+                } catch (...) {
+                    thrown = std::current_exception();
+                }
+            }
+            if (thrown) std::rethrow_exception(thrown);
         });
     return [=](const Event& event) {
         std::unique_lock hold(all->lock);

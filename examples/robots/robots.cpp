@@ -8,12 +8,13 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <random>
-#include <set>
 #include <thread>
 #include <unistd.h>
 #include <weft/weft.hpp>
@@ -27,6 +28,8 @@ constexpr int floor_height = 14;
 constexpr auto step_time = 100ms;
 constexpr auto task_time = 2s;
 constexpr int steps_between_tasks = 4;
+
+volatile std::sig_atomic_t interrupted = 0;
 
 template <class T>
 T must(weft::result<T> outcome) {
@@ -91,7 +94,7 @@ void drive(weft::replica& robot, spot at, const std::stop_token& stop) {
 }
 
 // Robots are their first letters, and tasks are stars.
-void draw(weft::replica& dispatcher) {
+void draw(weft::replica& dispatcher, const std::string& news) {
     std::vector<std::string> rows(floor_height, std::string(floor_width, '.'));
     auto mark = [&](spot at, char letter) {
         rows.at(static_cast<std::size_t>(at.y)).at(static_cast<std::size_t>(at.x)) = letter;
@@ -104,6 +107,7 @@ void draw(weft::replica& dispatcher) {
         legend += robot.member + ": " + (task.empty() ? "idle" : task) + "  ";
     }
     rows.push_back(legend);
+    rows.push_back(news);
     for (const std::string& row : rows) std::printf("%-79s\n", row.c_str());
 }
 
@@ -111,10 +115,20 @@ void run_robots(const std::filesystem::path& place, int task_count) {
     auto dispatcher = must(weft::open_replica((place / "dispatcher").string(),
                                               {.name = "dispatcher", .listen = {"inproc:floor"}}));
     std::mutex lock;
-    std::set<std::string> done;
-    auto heard = must(dispatcher->on_message("done", [&](const weft::message_event& said) {
+    std::map<std::string, bool> ended; // the tasks, and whether a robot did each
+    std::string news;
+    auto note = [&](const std::string& task, bool done, const std::string& what) {
         std::lock_guard hold(lock);
-        done.insert(said.text);
+        if (ended.emplace(task, done).second) news = what;
+    };
+    auto heard = must(dispatcher->on_message("done", [&](const weft::message_event& said) {
+        note(said.text, true, said.member + " has done " + said.text);
+    }));
+    // When a moment passes, subscribers are told the state of the key.
+    auto expiring = must(dispatcher->subscribe_prefix("task:", [&](const weft::change_event& e) {
+        for (const weft::object_change& one : e.objects) {
+            if (one.what == "state") note(one.key, false, one.key + " has expired");
+        }
     }));
 
     constexpr std::array names{"Ada", "Bob", "Cyd", "Dee"};
@@ -124,34 +138,37 @@ void run_robots(const std::filesystem::path& place, int task_count) {
         spot start{static_cast<int>(robots.size()) * floor_width / 4, floor_height / 2};
         weft::replica& robot = *robots.emplace_back(must(weft::open_replica(
             (place / name).string(), {.name = name, .peers = {"inproc:floor"}})));
-        must(robot.wait_for_peer("inproc:floor", weft::peer_wait::until_it_gave_all));
-        drivers.emplace_back(
-            [&robot, start](const std::stop_token& stop) { drive(robot, start, stop); });
+        drivers.emplace_back([&robot, start](const std::stop_token& stop) {
+            must(robot.wait_for_peer("inproc:floor", weft::peer_wait::until_it_gave_all));
+            drive(robot, start, stop);
+        });
     }
 
     bool on_terminal = isatty(STDOUT_FILENO) == 1;
     std::minstd_rand random(7);
     auto below = [&](int end) { return static_cast<int>(random() % static_cast<unsigned>(end)); };
-    auto is_over = [&] {
-        return open_tasks(*dispatcher).empty() &&
-               must(dispatcher->presence().everybody()).size() == names.size();
-    };
-    for (int step = 0, made = 0; made < task_count || !is_over(); ++step) {
-        if (made < task_count && step % steps_between_tasks == 0) {
+    for (int step = 0, made = 0; interrupted == 0; ++step) {
+        bool all_are_there = must(dispatcher->presence().everybody()).size() == names.size();
+        if (all_are_there && made < task_count && step % steps_between_tasks == 0) {
             std::string key = "task:" + std::to_string(++made);
             add_task(*dispatcher, key, {below(floor_width), below(floor_height)});
         }
-        if (on_terminal) {
-            draw(*dispatcher);
-            std::printf("\x1b[%dA", floor_height + 1); // the next picture replaces this one
-            std::fflush(stdout);
-        }
+        std::unique_lock hold(lock);
+        bool is_over = std::ssize(ended) == task_count;
+        std::string latest = news;
+        hold.unlock();
+        is_over = is_over && open_tasks(*dispatcher).empty();
+        if (on_terminal && step > 0)
+            std::printf("\x1b[%dA", floor_height + 2); // over the last picture
+        if (on_terminal || is_over) draw(*dispatcher, latest);
+        std::fflush(stdout);
+        if (is_over) break;
         std::this_thread::sleep_for(step_time);
     }
-    draw(*dispatcher);
+    dispatcher->unsubscribe(expiring);
     std::lock_guard hold(lock);
-    std::printf("%d tasks: %zu done, %zu expired\n", task_count, done.size(),
-                static_cast<std::size_t>(task_count) - done.size());
+    auto done = std::ranges::count_if(ended, [](const auto& task) { return task.second; });
+    std::printf("%zu tasks: %td done, %td expired\n", ended.size(), done, std::ssize(ended) - done);
 }
 
 } // namespace
@@ -165,6 +182,7 @@ int main(int argc, char** argv) {
     auto place =
         std::filesystem::temp_directory_path() / ("weft-robots-" + std::to_string(getpid()));
     std::filesystem::create_directories(place);
+    (void)std::signal(SIGINT, [](int) { interrupted = 1; });
     run_robots(place, task_count);
     std::filesystem::remove_all(place);
 }

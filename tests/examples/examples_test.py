@@ -131,8 +131,9 @@ class Examples(unittest.TestCase):
         self.assertEqual([again.stdout.readline().rstrip() for _ in said], said)
 
     def test_all_robots_show_and_no_task_is_left(self):
-        *floor, legend, counts = self.output("robots", "6")
+        *floor, legend, news, counts = self.output("robots", "6")
         self.assertRegex(legend, r"^Ada: \S+  Bob: \S+  Cyd: \S+  Dee: ")
+        self.assertRegex(news, r"has done task:|has expired")
         self.assertIn("D", "".join(floor))
         self.assertNotIn("*", "".join(floor))
         self.assertRegex(counts, r"^6 tasks: [0-6] done, [0-6] expired$")

@@ -117,6 +117,33 @@ BOOST_AUTO_TEST_CASE(a_slow_link_shows_fewer_steps_and_does_not_fall_behind) {
     BOOST_TEST(oldest_ms < 1'000);
 }
 
+BOOST_AUTO_TEST_CASE(messages_on_a_slow_link_let_nobody_vanish) {
+    open("a", {});
+    open("b", {"a"});
+    BOOST_REQUIRE(at("a")->presence().put("at", 1));
+    wait_until([&] { return present_at(at("b")) == "a=1"; });
+    network().slow("a", "b", 4);
+    for (int i = 0; i < 1'500; ++i) {
+        (void)at("a")->publish("door", std::string(200, 'x'));
+        run_ms(20);
+        BOOST_REQUIRE(present_at(at("b")) == "a=1");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_callback_that_throws_is_told_of_the_other_members) {
+    open("a", {});
+    open("b", {"a"});
+    for (const char* name : {"a", "b"}) BOOST_REQUIRE(at(name)->presence().put("at", 1));
+    wait_until([&] { return present_at(at("b")) == "a=1 b=1"; });
+    std::string told;
+    auto seen = at("b")->on_presence([&](const presence_event& now) {
+        told += now.member;
+        if (now.member == "a") throw std::runtime_error("by the test");
+    });
+    run_ms(100);
+    BOOST_TEST(told == "ab");
+}
+
 BOOST_AUTO_TEST_CASE(an_area_has_its_own_presence_and_messages_and_closes_after_them) {
     host& office = open("office", {});
     host& one = open_partial("one", "site");
