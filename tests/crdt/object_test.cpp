@@ -73,7 +73,9 @@ BOOST_AUTO_TEST_CASE(names_of_no_type_are_refused) {
 
 BOOST_AUTO_TEST_CASE(every_type_encodes_to_a_byte_of_its_own_and_other_bytes_are_refused) {
     std::array<bool, 256> used{};
-    for (type_id type : all_types()) {
+    std::vector<type_id> stored = all_types();
+    stored.insert(stored.end(), {{type_kind::expiry}, {type_kind::remove_wins_map}});
+    for (type_id type : stored) {
         byte_writer out;
         encode(out, type);
         BOOST_REQUIRE_EQUAL(out.size(), 1U);

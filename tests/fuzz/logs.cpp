@@ -65,6 +65,17 @@ bytes sealed(byte_view data) {
     return out.take();
 }
 
+// A text or list may take several chunks, so one chunk can leave holes in it.
+bool has_whole_sequences(const map_store& map) {
+    for (const auto& child : map.children()) {
+        const auto* items = std::get_if<sequence_store>(&child.value.data());
+        const auto* below = std::get_if<map_store>(&child.value.data());
+        if (items != nullptr && !items->items().is_whole()) return false;
+        if (below != nullptr && !has_whole_sequences(*below)) return false;
+    }
+    return true;
+}
+
 } // namespace
 
 void run(byte_view data) {
@@ -118,6 +129,7 @@ void snapshot(byte_view data) {
         return;
     } else {
         (void)read_image_chunk(data, load(state));
+        if (!has_whole_sequences(state.root())) return;
     }
     state.check_invariants();
     keyspace again;

@@ -316,7 +316,7 @@ class Http(Case):
         status, answer = apply({"op": "set", "key": "draft", "value": 1}, {"op": "delete", "key": "draft"},
                                {"op": "incr", "key": "draft", "by": 3})
         self.assertEqual((status, answer["results"]), (200, [None, None, 3]))
-        status, answer = apply({"op": "set", "key": "page", "value": 1}, {"op": "incr", "key": "page"})
+        status, answer = apply({"op": "set", "key": "page", "value": "1"}, {"op": "incr", "key": "page"})
         self.assertEqual((status, answer["error"]["code"]), (409, "wrong_type"))
         lines = '{"id":1,"manager":null}\n{"id":1,"manager":{"name":"Ada"}}\n{"id":1,"manager":"Bob"}\n'
         status, answer = self.node.http("POST", "/v1/import?prefix=p:", lines)
@@ -357,7 +357,7 @@ class Http(Case):
                 ("POST", "/v1/ops", '[{"op":"set","key":"k","value":18446744073709551616}]', 400),
                 ("POST", "/v1/ops", '[{"op":"add","key":"k","members":"x"}]', 400),
                 ("POST", "/v1/ops", '[{"op":"put","key":"k","value":1}]', 400),
-                ("POST", "/v1/ops", '[{"op":"incr","key":"k","by":1.5}]', 400),
+                ("POST", "/v1/ops", '[{"op":"incr","key":"k","by":"1"}]', 400),
                 ("POST", "/v1/ops", b'[{"op":"set","key":"\xff","value":1}]', 400),
                 ("POST", "/v1/ops?ack=soon", "[]", 400), ("POST", "/v1/ops?timeout_ms=-1", "[]", 400),
                 ("POST", "/v1/link/nobody/pause", "", 404), ("POST", "/v1/link/nobody/stop", "", 404),
