@@ -155,10 +155,7 @@ void creation_store::join(const creation_store& other, const any_seen& my_seen,
         all_, [&](const creation& one) { return their_seen.covers(one.at) && !other.has(one.at); });
     for (const creation& theirs : other.all_) {
         if (!my_seen.covers(theirs.at)) create(theirs.at);
-        struct only {
-            dot at;
-            [[nodiscard]] bool covers(dot d) const { return d == at; }
-        } this_one{theirs.at};
+        const only_seen this_one{theirs.at};
         for (const writer& one : theirs.writers) add(one, any_seen(this_one));
     }
 }

@@ -29,6 +29,11 @@ struct nothing_seen {
     [[nodiscard]] static bool covers(dot) { return false; }
 };
 
+struct only_seen {
+    dot at;
+    [[nodiscard]] bool covers(dot d) const { return d == at; }
+};
+
 struct no_payload {
     auto operator<=>(const no_payload&) const = default;
 };

@@ -49,7 +49,9 @@ constexpr std::uint32_t bit_of(type_kind kind) { return 1U << static_cast<unsign
 } // namespace
 
 child_key::child_key(const child_ref& of) {
-    std::string both(of.name);
+    std::string both;
+    both.reserve(of.name.size() + 2);
+    both = of.name;
     both += static_cast<char>(of.type.kind);
     both += static_cast<char>(of.type.element);
     name_and_type_ = short_bytes(as_bytes(both));

@@ -175,6 +175,15 @@ std::vector<sum_row> summed_register::taken_by(replica_id writer) const {
     return out;
 }
 
+const sum_row* summed_register::row(replica_id replica, std::uint64_t first_op) const {
+    return row_like(rows(), {replica, first_op, 0, {}, {}, 0, {}});
+}
+
+void summed_register::put(const sum_row& before) {
+    *row_like(body_->rows, before) = before;
+    settle();
+}
+
 void summed_register::add(dot fresh, hlc at, const register_increment& what) {
     bool begins = what.first_op == 0 || what.first_op >= fresh.counter;
     sum_row now{fresh.replica,
@@ -247,14 +256,14 @@ void summed_register::settle() {
         if (all[at].live() && (newest == nullptr || newest->at < all[at].at)) newest = &all[at];
         ++at;
     }
-    register_store<value> shown;
+    register_store<value>& shown = body_->shown;
+    shown = {};
     for (const auto& e : writes()) {
         const value& content = e.payload.content;
         shown.insert({e.at, {e.payload.at, newest == nullptr ? content : with_rows(content, all)}});
     }
     if (newest != nullptr && !any_present(writes()))
         shown.insert({{newest->replica, newest->last_op}, {newest->at, with_rows(0, all)}});
-    body_->shown = std::move(shown);
 }
 
 void summed_register::encode_to(byte_writer& out) const {

@@ -77,6 +77,10 @@ public:
     // What a write of `writer` says that it takes. Its own rows need no word: none of them goes on.
     [[nodiscard]] std::vector<sum_row> taken_by(replica_id writer) const;
 
+    // Null if there is no such row.
+    [[nodiscard]] const sum_row* row(replica_id replica, std::uint64_t first_op) const;
+
+    void put(const sum_row& before); // takes increments of that row back
     void add(dot fresh, hlc at, const register_increment& what);
     void take(std::span<const sum_row> taken);
     void write(register_store<value>::entry fresh, const any_seen& seen);

@@ -3,7 +3,6 @@
 #include "base/limits.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace weft {
 namespace {
@@ -31,7 +30,7 @@ std::int64_t expiry::removable_upto_ms(std::uint64_t wall_ms) const {
     std::size_t confirming = 1;
     bool neighbours_confirm = true;
     for (const peer_entry& p : peers_) {
-        if ((!p.configured && p.name.empty()) || membership_.listed().is_gone(p.name)) continue;
+        if (!peers_.is_member(p)) continue;
         ++members;
         const session* s = p.session ? &sessions_.at(*p.session) : nullptr;
         bool confirms = s != nullptr && clocks_.confirms(p.name, wall_ms);

@@ -32,6 +32,8 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
                         std::to_string(image.objects.objects()) + ", stated " +
                         to_string(header.digest) + " of " + std::to_string(header.objects));
     }
+    if (image.objects.has_holes())
+        return fail(errc::log_damaged, "a text or list of the snapshot lacks some of its items");
     applied_ = loaded_ = header.vector();
     floor_ = header.floor;
     for (const image_origin& o : header.origins) {

@@ -58,8 +58,7 @@ std::set<replica_id> leftovers::ended_ids() const {
 // Of a complete mesh only the first member by name answers true.
 bool leftovers::has_all_of(replica_id ended) const {
     return membership_.knows_members() && std::ranges::all_of(peers_, [&](const peer_entry& p) {
-               if ((!p.configured && p.name.empty()) || membership_.listed().is_gone(p.name))
-                   return true;
+               if (!peers_.is_member(p)) return true;
                const session* s = p.session ? &sessions_.at(*p.session) : nullptr;
                bool goes_first = p.listed && membership_.complete_mesh() && p.name < options_.name;
                return s != nullptr && s->caught_up && !(goes_first && s->is_full()) &&

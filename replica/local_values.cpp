@@ -23,6 +23,10 @@ bool only_takes_away(const operation& op) {
            (op.what == action::remove_element && op.type.kind == type_kind::add_wins_set);
 }
 
+type_id root_type(const operation& op) {
+    return op.path.size() == 1 ? op.type : container_of(op.path[1]);
+}
+
 bool has_expiry(const keyspace& state, std::string_view key) {
     return state.may_hold_expiries() &&
            state.find_record({&key, 1}, {type_kind::expiry}) != nullptr;
@@ -40,6 +44,9 @@ std::optional<double> ruled_number(const conflict_index& conflicts,
 
 // Whether readers see an object of that key that can expire.
 bool has_object(const keyspace& state, std::string_view key) {
+    for (type_kind usual : {type_kind::lww_register, type_kind::map}) { // found without a search
+        if (state.root().may_hold(usual) && state.find({&key, 1}, {usual}) != nullptr) return true;
+    }
     const auto& all = state.root().children();
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
@@ -57,8 +64,8 @@ result<void> local_changes::prepare(operation& op) {
     if (op.type.kind != type_kind::bounded_counter && state.moment_of(key) != never_ms) {
         if (only_takes_away(op)) {
             emptied_.emplace(key);
-        } else if (auto ended = end_expired(key); !ended) {
-            return ended;
+        } else if (state.find(op.path.first(1), root_type(op)) == nullptr) { // else it is shown
+            if (auto ended = end_expired(key); !ended) return ended;
         }
     }
     bool is_field = op.path.size() > 1 && op.type.kind != type_kind::remove_wins_map;
@@ -79,12 +86,9 @@ result<void> local_changes::prepare(operation& op) {
 // ---- registers
 
 result<void> local_changes::take_sums(std::span<const std::string_view> path) {
-    auto taken = [&] {
-        const object* there = history_.objects().find_record(path, {type_kind::lww_register});
-        const summed_register* sums = there == nullptr ? nullptr : there->summed();
-        return sums == nullptr ? std::vector<sum_row>() : sums->taken_by(ids_.id());
-    };
-    std::vector<sum_row> rows = taken();
+    const object* there = history_.objects().find_record(path, {type_kind::lww_register});
+    if (there == nullptr || there->summed() == nullptr) return {};
+    std::vector<sum_row> rows = there->summed()->taken_by(ids_.id());
     if (rows.empty()) return {};
     history_.apply_pending();
     byte_writer out;

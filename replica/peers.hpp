@@ -56,6 +56,10 @@ public:
     [[nodiscard]] result<peer_id> find(std::string_view name_url_or_id) const;
     // See replica::id_of.
     [[nodiscard]] result<replica_id> replica_of(std::string_view member) const;
+    // Whether the entry stands for a member that was not removed, or for a peer that may be one.
+    [[nodiscard]] bool is_member(const peer_entry& p) const {
+        return (p.configured || !p.name.empty()) && !membership_.listed().is_gone(p.name);
+    }
     // By name.
     [[nodiscard]] std::vector<std::string> other_members() const;
     // The URL of a configured peer that never answered; empty if there is none.

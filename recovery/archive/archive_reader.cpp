@@ -515,6 +515,8 @@ result<state_image> archive_reader::load_state(const backup_manifest& full,
         if (!read) return fail(read.error());
         if (on_bytes) on_bytes(part.raw_bytes);
     }
+    if (out.objects.has_holes())
+        return fail(errc::log_damaged, "a text or list of that backup lacks some of its items");
     if (!wanted && out.objects.digest() != out.header.digest) {
         return fail(errc::log_damaged,
                     "the state of that backup is not the one that it states: digest " +

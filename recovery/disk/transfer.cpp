@@ -127,6 +127,10 @@ private:
                                    to_string(objects.digest()) + ", stated " +
                                    to_string(stated.digest)));
         }
+        if (objects.has_holes()) {
+            return finish(fail(errc::log_damaged,
+                               "a text or list of the state that came lacks some of its items"));
+        }
         auto header = join_headers(job_->mine.header, stated);
         if (!header) return finish(fail(header.error()));
         if (job_->mine.header.origins.empty()) { // nothing was ever here

@@ -1,6 +1,7 @@
 #pragma once
 #include "crdt/object.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -46,9 +47,8 @@ public:
     bool change(map_store& root, std::string_view key, const std::function<void()>& change);
 
     [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
-    [[nodiscard]] std::size_t hidden_objects() const {
-        return hidden_objects_;
-    } // that would be live
+    // Those that would be live.
+    [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
     [[nodiscard]] std::int64_t next_ms() const { return next_ms_; } // of the keys that are shown
     [[nodiscard]] std::size_t size() const { return order_.size(); }
@@ -58,10 +58,16 @@ public:
     bool release(std::size_t& left); // see ordered_map
 
 private:
+    struct due_less : std::less<> { // see ordered_map
+        static std::uint64_t head(const due_key& of) {
+            return static_cast<std::uint64_t>(std::max<std::int64_t>(of.moment_ms, 0));
+        }
+    };
+
     void hide(map_store& root, std::string_view key, bool hidden);
     void find_next();
 
-    ordered_map<due_key, no_payload> order_;
+    ordered_map<due_key, no_payload, due_less> order_;
     std::int64_t hidden_upto_ms_ = 0;
     std::int64_t next_ms_ = never_ms;
     std::size_t hidden_keys_ = 0;

@@ -14,11 +14,6 @@ struct all_seen {
     static bool covers(dot) { return true; }
 };
 
-struct only_seen {
-    dot at;
-    [[nodiscard]] bool covers(dot d) const { return d == at; }
-};
-
 // Writes one entry into a leaf store. Its dot is new, and a local operation has seen all that is here: the
 // old store is moved to `undo` instead of being joined away.
 template <class Store>
@@ -163,15 +158,29 @@ void keyspace::apply_to_sums(object& target, const path_hash& here, const operat
                              value&& argument, const operation_seen& seen, hlc stamp,
                              undo_step* undo) {
     had_sums_ = true;
-    if (undo != nullptr) undo->before = target;
+    std::optional<register_increment> increment;
+    if (op.what == action::increment) {
+        byte_reader in(*argument.as_binary());
+        increment = decode_register_increment(in);
+    }
+    if (undo != nullptr) { // most increments change one row, and nothing else
+        const sum_row* row = increment && target.summed() != nullptr
+                                 ? target.summed()->row(seen.at.replica, increment->first_op)
+                                 : nullptr;
+        if (row != nullptr) {
+            undo->before = *row;
+        } else {
+            undo->before = target;
+        }
+    }
     weight_.subtract(weigh(here, target));
     auto change = [&](summed_register& sums) {
+        if (increment) return sums.add(seen.at, stamp, *increment);
         if (op.what == action::forget) return sums.forget(op.extra->to);
-        if (op.what != action::increment && op.what != action::reset)
+        if (op.what != action::reset)
             return sums.write({seen.at, {stamp, value(argument)}}, any_seen(seen));
         byte_reader in(*argument.as_binary());
-        if (op.what == action::reset) return sums.take(decode_taken(in));
-        sums.add(seen.at, stamp, decode_register_increment(in));
+        sums.take(decode_taken(in));
     };
     target.change_sums(std::ref(change));
     weight_.add(weigh(here, target));
@@ -403,6 +412,8 @@ void keyspace::note_types(const object& fresh) {
 
 void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
     note_types(fragment);
+    const auto* items = std::get_if<sequence_store>(&fragment.data());
+    may_have_holes_ = may_have_holes_ || (items != nullptr && !items->items().is_whole());
     auto into = [&](object& child, const path_hash& here) {
         load_into(child, here, std::move(fragment));
     };
@@ -433,6 +444,7 @@ void keyspace::load_into(object& child, const path_hash& here, object&& fragment
         auto& store = child.as<sequence_store>();
         weight_.subtract(weigh(here, store));
         store.append(*items);
+        may_have_holes_ = true;
         weight_.add(weigh(here, store));
     } else {
         weight_.subtract(weigh(here, child));
@@ -520,6 +532,8 @@ void keyspace::restore(map_store& parent, const path_hash& parent_hash, std::siz
         child.as<register_store<value>>() = std::move(*writes);
     } else if (auto* row = std::get_if<counter_store::row>(&step.before)) {
         child.as<counter_store>().put(*row);
+    } else if (auto* sums = std::get_if<sum_row>(&step.before)) {
+        child.as<summed_register>().put(*sums);
     } else if (auto* adds = std::get_if<dot_set>(&step.before)) {
         auto& set = child.as<add_wins_store<value>>();
         set.join_at(*step.element, {}, nothing_seen{}, all_seen{});
@@ -584,7 +598,18 @@ void check_sequences(const object& here) {
     }
 }
 
+bool has_holes_below(const map_store& map) {
+    return std::ranges::any_of(map.children(), [](const auto& child) {
+        const object::data_type& data = child.value.unhidden().data();
+        if (const auto* below = std::get_if<map_store>(&data)) return has_holes_below(*below);
+        const auto* items = std::get_if<sequence_store>(&data);
+        return items != nullptr && !items->items().is_whole();
+    });
+}
+
 } // namespace
+
+bool keyspace::has_holes() const { return may_have_holes_ && has_holes_below(root_); }
 
 void keyspace::check_invariants() const {
     object_weight recounted;

@@ -56,6 +56,10 @@ public:
     // Adds a fragment of an object of a state image to the fragments before it.
     void load(std::span<const std::string_view> path, type_id type, object&& fragment);
 
+    // After the last `load`: whether a text or list lacks items that its other items name. Such a state is
+    // refused. One pass over the state if a text or list came in parts.
+    [[nodiscard]] bool has_holes() const;
+
     // Puts a whole object, not empty, where there is none. Gives its weight.
     object_weight put(const child_ref& where, object&& whole);
 
@@ -146,6 +150,7 @@ private:
     expiry_index expiries_;
     bool had_sums_ = false;
     bool had_documents_ = false;
+    bool may_have_holes_ = false;
     bool is_lost_ = false; // the operation that is being applied saw no creation that lives
     std::optional<std::vector<shown_change>> shown_;
 };

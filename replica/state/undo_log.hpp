@@ -18,7 +18,7 @@ struct undo_step {
     type_id type;
     std::optional<value> element; // of a set
     std::variant<std::monostate, register_store<value>, flag_store, dot_set, counter_store::row,
-                 object, sequence_undo>
+                 sum_row, object, sequence_undo>
         before;
 };
 struct undo_log {

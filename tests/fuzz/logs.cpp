@@ -65,17 +65,6 @@ bytes sealed(byte_view data) {
     return out.take();
 }
 
-// A text or list may take several chunks, so one chunk can leave holes in it.
-bool has_whole_sequences(const map_store& map) {
-    for (const auto& child : map.children()) {
-        const auto* items = std::get_if<sequence_store>(&child.value.data());
-        const auto* below = std::get_if<map_store>(&child.value.data());
-        if (items != nullptr && !items->items().is_whole()) return false;
-        if (below != nullptr && !has_whole_sequences(*below)) return false;
-    }
-    return true;
-}
-
 } // namespace
 
 void run(byte_view data) {
@@ -129,8 +118,8 @@ void snapshot(byte_view data) {
         return;
     } else {
         (void)read_image_chunk(data, load(state));
-        if (!has_whole_sequences(state.root())) return;
     }
+    if (state.has_holes()) return; // as all who load a state
     state.check_invariants();
     keyspace again;
     for (image_chunks chunks(state, 100); !chunks.done();)
