@@ -27,6 +27,14 @@ foreach(layer base clock crdt resolve election topology transport replica recove
   list(APPEND weft_sources ${found})
 endforeach()
 
+file(GLOB found CONFIGURE_DEPENDS find/*.cpp)
+pkg_check_modules(weft_sqlite IMPORTED_TARGET sqlite3>=3.38)
+if(weft_sqlite_FOUND)
+  list(FILTER found EXCLUDE REGEX "/without_sqlite\\.cpp$")
+  file(GLOB with_sqlite CONFIGURE_DEPENDS find/sqlite/*.cpp)
+endif()
+list(APPEND weft_sources ${found} ${with_sqlite})
+
 # An object of its own: json/meson.build says why.
 set_source_files_properties(${PROJECT_SOURCE_DIR}/json/boost_json.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
@@ -71,6 +79,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU) # why: meson.build
     -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage)
 endif()
 set(weft_needs Boost::url OpenSSL::SSL ZLIB::ZLIB PkgConfig::weft_found Threads::Threads)
+if(weft_sqlite_FOUND)
+  list(APPEND weft_needs PkgConfig::weft_sqlite)
+endif()
 target_link_libraries(weft_objects PRIVATE ${weft_needs})
 
 add_library(weft $<TARGET_OBJECTS:weft_objects>) # static, or as BUILD_SHARED_LIBS says

@@ -102,6 +102,7 @@ subdir('recovery')
 subdir('simulator')
 subdir('health')
 subdir('json')
+subdir('find')
 subdir('include/weft')
 
 # Before 1.0 versions with the same minor number are compatible, then those with the same major number.
@@ -113,8 +114,8 @@ endif
 
 weft_static = static_library('weft',
   base_sources, clock_sources, crdt_sources, resolve_sources, election_sources, topology_sources, transport_sources,
-  replica_sources, recovery_sources, simulator_sources, health_sources,
-  link_whole: json_layer,
+  replica_sources, recovery_sources, simulator_sources, health_sources, find_sources,
+  link_whole: [json_layer, sql_layer],
   include_directories: root,
   dependencies: needs,
   pic: true,
@@ -144,7 +145,7 @@ import('pkgconfig').generate(
   libraries: ['-L${libdir}', '-lweft'],
   # By name: what stands in Requires.private must be installed even where only the shared library is used.
   libraries_private: ['-lboost_url', '-lcapnp', '-lkj', '-lzstd', '-llz4', '-lz', '-lxxhash', '-lssl', '-lcrypto',
-                      '-pthread'])
+                      '-pthread'] + (sqlite.found() ? ['-lsqlite3'] : []))
 subdir('include/weft/cmake')
 
 if not alone

@@ -273,6 +273,22 @@ inline constexpr std::size_t tasks_elsewhere_max = 1'000;
 inline constexpr std::size_t state_keys_told_max = 1'000;
 inline constexpr std::int64_t state_keys_ms = 10;
 
+// Indexes, live results and SQL.
+inline constexpr std::size_t indexes_max = 64;             // in one area
+inline constexpr std::size_t keys_indexed_at_once = 1'000; // writers wait that long
+inline constexpr std::int64_t follower_pause_ms = 10;      // between two looks of a live result
+// Of the keys that a live result has not looked at. Beyond it the result reads its collection anew.
+inline constexpr std::size_t touched_keys_bytes_max = 4U << 20U;
+inline constexpr std::size_t sql_bytes_max = 100'000; // of a query
+inline constexpr std::int64_t sql_ms_max = 10'000;
+inline constexpr std::size_t sql_memory_bytes_max = 256U << 20U;
+inline constexpr std::size_t sql_value_bytes_max = 8U << 20U;
+inline constexpr int sql_pattern_bytes_max = 500;         // of LIKE and GLOB
+inline constexpr std::size_t sql_objects_sampled = 1'000; // their fields are a table's columns
+inline constexpr std::size_t sql_columns_max = 1'000;
+inline constexpr std::size_t sql_tables_searched = 10'000; // for a name with other capitals
+inline constexpr std::size_t sql_watches_max = 64;         // at a node; each has a thread
+
 // The memory budget for data on its way: the one that a replica starts with, and the least, which lets a
 // frame, a run and a transaction of every legal size pass. The newest runs of the log get log_tail_bytes_max
 // of it. Five other uses get an equal share of the rest, so that one that is full takes nothing from the
@@ -296,6 +312,7 @@ inline constexpr std::uint32_t http_silence_ms_max = 5'000;          // before i
 inline constexpr std::uint32_t http_stall_ms_max = 10'000;
 inline constexpr std::size_t http_keys_max = 100'000; // in one answer
 inline constexpr std::size_t http_keys_bytes_max = 4U << 20U;
+inline constexpr std::size_t http_readers = 3; // threads that count keys and answer SQL
 inline constexpr std::size_t keys_counted_at_once = 20'000; // writers wait that long
 // Objects of one page. The last of them may exceed this.
 inline constexpr std::size_t http_page_bytes = 1U << 20U;

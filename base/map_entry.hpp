@@ -1,5 +1,7 @@
 #pragma once
 #include <cstddef>
+#include <cstring>
+#include <memory>
 #include <type_traits>
 #include <utility>
 
@@ -11,6 +13,22 @@ namespace weft {
 template <class T>
 inline constexpr bool trivially_relocatable =
     std::is_trivially_copyable_v<T> || requires { requires T::trivially_relocatable; };
+
+// Moves items to places that hold none. The two ranges may overlap.
+template <class Item>
+void relocate(Item* from, std::size_t count, Item* to) {
+    if constexpr (trivially_relocatable<Item>) {
+        if (count > 0)
+            std::memmove(static_cast<void*>(to), static_cast<const void*>(from),
+                         count * sizeof(Item));
+    } else {
+        for (std::size_t step = 0; step < count; ++step) {
+            std::size_t at = to < from ? step : count - 1 - step;
+            std::construct_at(to + at, std::move(from[at]));
+            std::destroy_at(from + at);
+        }
+    }
+}
 
 // An entry of an ordered_map. The value lies first, and the key begins in the bytes that the value's
 // alignment leaves free. Of a keyspace's entries that saves 8 of 64 bytes. `auto& [key, value]` names both

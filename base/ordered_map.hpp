@@ -220,8 +220,29 @@ public:
     }
     template <class K>
     [[nodiscard]] const Value* find(const K& key) const {
+        const entry* found = find_entry(key);
+        return found == nullptr ? nullptr : &found->value;
+    }
+    template <class K>
+    [[nodiscard]] const entry* find_entry(const K& key) const {
         place where = seek(key);
-        return where.found ? &items<entry>(where.leaf)[where.at[0]].value : nullptr;
+        return where.found ? &items<entry>(where.leaf)[where.at[0]] : nullptr;
+    }
+    // The last entry, and the last one that is less than `key`. Null if there is none.
+    [[nodiscard]] const entry* last() const { return last_in(root_.get()); }
+    template <class K>
+    [[nodiscard]] const entry* last_below(const K& key) const {
+        place where = descend(key);
+        if (where.leaf == nullptr) return nullptr;
+        if (std::size_t at = lower_bound(where.leaf, key); at > 0)
+            return items<entry>(where.leaf) + at - 1;
+        const node* before = nullptr;
+        for (const node* in = root_.get(); in != where.leaf;) {
+            const fence* down = items<fence>(in) + where.at[in->height];
+            if (down != items<fence>(in)) before = (down - 1)->below.get();
+            in = down->below.get();
+        }
+        return last_in(before);
     }
 
 private:
@@ -343,6 +364,10 @@ public:
     }
 
 private:
+    static const entry* last_in(const node* of) {
+        while (of != nullptr && of->height > 0) of = items<fence>(of)[of->count - 1].below.get();
+        return of == nullptr ? nullptr : items<entry>(of) + of->count - 1;
+    }
     // The leaf that holds or would hold `key`.
     template <class K>
     [[nodiscard]] place descend(const K& key) const {
@@ -478,24 +503,6 @@ private:
         }
         out->count = static_cast<std::uint16_t>(count);
         return out;
-    }
-    // Moves items to places that hold none. The two ranges may overlap.
-    template <class Item>
-    static void relocate(Item* from, std::size_t count, Item* to) {
-        if constexpr (Item::trivially_relocatable) {
-            if (count > 0)
-                std::memmove(static_cast<void*>(to), static_cast<const void*>(from),
-                             count * sizeof(Item));
-        } else if (to < from) {
-            for (std::size_t i = 0; i < count; ++i) relocate_one(from + i, to + i);
-        } else {
-            for (std::size_t i = count; i > 0; --i) relocate_one(from + i - 1, to + i - 1);
-        }
-    }
-    template <class Item>
-    static void relocate_one(Item* from, Item* to) {
-        std::construct_at(to, std::move(*from));
-        std::destroy_at(from);
     }
     // The room for a node of `count` items and at least one more. The node fills a block of a size that
     // allocators keep: they have four for each power of two. So few bytes are unused, and few holes stay in

@@ -11,6 +11,8 @@ example_programs += executable('example_sites', 'sites/office.cpp', dependencies
 
 example_programs += executable('example_robots', 'robots/robots.cpp', dependencies: weft, install: false)
 
+example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, install: false)
+
 # The twenty lines of the README, as they stand there but for the directory of their data.
 example_programs += executable('example_readme',
   custom_target('readme_cpp',

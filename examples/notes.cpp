@@ -1,5 +1,5 @@
 // Two people in one note and one shopping list, at the same time: what both write stays, and undo takes back
-// one's own edits only.
+// one's own edits only. Then one of them finds notes by their tags.
 //
 //   notes DIR    keeps two replicas in DIR/ann and DIR/bob
 #include <cstdio>
@@ -56,5 +56,24 @@ int main(int argc, char** argv) {
     if (auto met = meet(); !met) return complain(met.error());
     std::printf("%s\n", anns.str()->c_str());
     std::printf("both have %zu things to buy\n", *(*bob)->list<std::string>("shopping").size());
+
+    // A note is a map with a title and a set of tags. SQL reads the set as JSON.
+    auto write_note = [](weft::replica& at, const char* key, const char* title, const char* tag) {
+        (void)at.transact([&](weft::transaction& t) {
+            (void)t.map(key).put("title", title);
+            (void)t.map(key).set<std::string>("tags").add(tag);
+        });
+    };
+    write_note(**ann, "note:1", "Boat", "trip");
+    write_note(**ann, "note:2", "Tax", "home");
+    write_note(**bob, "note:2", "Tax", "trip");
+    write_note(**bob, "note:3", "Roof", "home");
+    if (auto met = meet(); !met) return complain(met.error());
+    auto found = (*ann)->sql("select title from note, json_each(note.tags) tag where tag.value = ? "
+                             "order by title",
+                             {.parameters = {"trip"}});
+    if (!found) return complain(found.error());
+    for (const auto& row : found->rows)
+        std::printf("tagged trip: %s\n", weft::to_string(row[0]).c_str());
     return *anns.str() == *bobs.str() ? 0 : 2;
 }

@@ -226,7 +226,8 @@ int run_operation(const write_options& to, std::string_view op, json::object ope
 
 int follow(client& node, std::string_view target) { return follow(node, target, say_content); }
 
-int follow(client& node, std::string_view target, void (*print)(std::string_view line)) {
+int follow(client& node, std::string_view target,
+           const std::function<void(std::string_view line)>& print) {
     // A node that hangs, or that the network no longer reaches, ends no connection. Older nodes give no sign
     // of life, so silence counts from the first one on.
     constexpr std::chrono::seconds silence_max{20};

@@ -34,6 +34,8 @@ int run(const put_command& given);
 int run(const delete_command& given);
 int run(const get_command& given);
 int run(const keys_command& given);
+int run(const sql_command& given);
+int run(const index_command& given);
 int run(const export_command& given);
 int run(const watch_command& given);
 int run(const presence_command& given);
@@ -132,6 +134,7 @@ int run_operation(const write_options& to, std::string_view op, boost::json::obj
 // Prints what the node streams at `target`, line by line, for as long as it does; gives the exit status.
 int follow(client& node, std::string_view target);
 // The same; `print` prints each line.
-int follow(client& node, std::string_view target, void (*print)(std::string_view line));
+int follow(client& node, std::string_view target,
+           const std::function<void(std::string_view line)>& print);
 
 } // namespace weft

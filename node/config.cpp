@@ -45,6 +45,7 @@ public:
         describe_reading();
         describe_writing();
         auto chosen = [this](std::function<command()> make) { make_ = std::move(make); };
+        describe_finding(app_, chosen);
         describe_watching(app_, chosen);
         describe_areas(app_, chosen);
         describe_conflicts(app_, chosen);
@@ -582,7 +583,7 @@ void command_line::group_commands() {
     };
     group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "reload", "stop",
                    "repair", "completion"});
-    group("Read", {"get", "keys", "watch", "export"});
+    group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});
     group("Presence and messages", {"presence", "publish", "listen"});

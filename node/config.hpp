@@ -280,6 +280,28 @@ struct keys_command {
     bool json = false;
 };
 
+struct sql_command {
+    std::string dir;
+    std::string area;
+    std::optional<std::string> query; // nothing: queries come from standard input
+    std::vector<std::string> values;  // of its parameters
+    bool as_string = false;
+    bool csv = false;
+    bool json = false;
+    bool plan = false;
+    bool watch = false;
+};
+
+struct index_command {
+    enum class what : std::uint8_t { list, add, remove };
+    what asked{};
+    std::string dir;
+    std::string area;
+    std::string prefix;
+    std::string field;
+    bool json = false;
+};
+
 struct export_command {
     std::string dir;
     std::string area;
@@ -411,16 +433,18 @@ struct completion_command {
     std::string script;
 };
 
-using command = std::variant<
-    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
-    incr_command, expire_command, transfer_command, add_command, remove_command, put_command,
-    delete_command, get_command, keys_command, export_command, watch_command, import_command,
-    completion_command, conflicts_command, audit_command, verify_command, claim_command,
-    scenario_command, topology_command, members_command, backup_command, backups_command,
-    restore_command, revert_command, primary_command, primary_run_command, health_command,
-    stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
-    apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
-    areas_command, area_move_command, presence_command, publish_command, listen_command>;
+using command =
+    std::variant<serve_command, repair_command, link_command, snapshot_command, status_command,
+                 set_command, incr_command, expire_command, transfer_command, add_command,
+                 remove_command, put_command, delete_command, get_command, keys_command,
+                 export_command, watch_command, import_command, completion_command,
+                 conflicts_command, audit_command, verify_command, claim_command, scenario_command,
+                 topology_command, members_command, backup_command, backups_command,
+                 restore_command, revert_command, primary_command, primary_run_command,
+                 health_command, stop_command, dr_command, secret_command, token_command,
+                 reload_command, bundle_command, apply_command, insert_command, convert_command,
+                 edit_command, hold_command, release_command, areas_command, area_move_command,
+                 presence_command, publish_command, listen_command, sql_command, index_command>;
 
 // The command, or the exit status if help was asked for (0) or the usage is wrong (1); then all is
 // said.

@@ -119,6 +119,13 @@ void say_lines(std::string_view text) {
 }
 
 void print_table(const std::vector<std::vector<std::string>>& rows, std::size_t to_the_left) {
+    std::vector<bool> to_the_right(to_the_left, false);
+    to_the_right.resize(rows.front().size(), true);
+    print_table(rows, to_the_right);
+}
+
+void print_table(const std::vector<std::vector<std::string>>& rows,
+                 const std::vector<bool>& to_the_right) {
     std::vector<std::size_t> widths(rows.front().size());
     std::vector<std::vector<std::string>> shown;
     for (const auto& row : rows) {
@@ -131,7 +138,7 @@ void print_table(const std::vector<std::vector<std::string>>& rows, std::size_t 
     for (const auto& row : shown) {
         std::string line;
         for (std::size_t at = 0; at < row.size(); ++at) {
-            bool left = at < to_the_left;
+            bool left = !to_the_right[at];
             bool ends = left && at + 1 == row.size();
             std::string space(ends ? 0 : widths[at] - width_of(row[at]), ' ');
             line += (at == 0 ? "" : "  ") + (left ? row[at] + space : space + row[at]);

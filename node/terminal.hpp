@@ -47,6 +47,8 @@ void say_as_is(std::string_view text);
 
 // Columns as wide as their widest cell; the first ones to the left, the rest to the right.
 void print_table(const std::vector<std::vector<std::string>>& rows, std::size_t to_the_left = 2);
+void print_table(const std::vector<std::vector<std::string>>& rows,
+                 const std::vector<bool>& to_the_right);
 
 // Content that was asked for, or JSON, and a newline: one_line of it for a terminal, as it is for a pipe or a
 // file.

@@ -2,6 +2,7 @@
 #include <atomic>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace weft {
 
@@ -12,15 +13,24 @@ public:
     void pass(Call call) {
         std::lock_guard hold(calling_);
         struct caller {
-            std::atomic<std::thread::id>& who;
-            explicit caller(std::atomic<std::thread::id>& of) : who(of) {
-                who = std::this_thread::get_id();
+            call_gate& gate;
+            const call_gate* outer;
+            explicit caller(call_gate& of) : gate(of), outer(std::exchange(running, &of)) {
+                gate.caller_ = std::this_thread::get_id();
             }
             caller(const caller&) = delete;
             caller& operator=(const caller&) = delete;
-            ~caller() { who = std::thread::id(); }
-        } here(caller_);
+            ~caller() {
+                gate.caller_ = std::thread::id();
+                running = outer;
+            }
+        } here(*this);
         if (!ended_) call();
+    }
+    // For a callback that calls the application several times: whether the application has ended the call
+    // that this thread is in.
+    [[nodiscard]] static bool has_ended_this_call() {
+        return running != nullptr && running->ended_;
     }
     void end() { ended_ = true; } // no call begins any more
     // For the call that runs; inside of that at once.
@@ -29,6 +39,8 @@ public:
     }
 
 private:
+    static inline thread_local const call_gate* running = nullptr;
+
     std::mutex calling_;
     std::atomic<std::thread::id> caller_;
     std::atomic<bool> ended_{false};

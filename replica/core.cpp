@@ -99,6 +99,8 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.exchange.tend();
     if (is_area()) links.area_holders.look_for_first_state();
     links.digests.tend();
+    data.indexes.tend();
+    basics.subscribers.following().tend(basics.turn);
     basics.subscribers.tell_states(basics.turn, view());
     links.presence_channel.tend(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
@@ -126,7 +128,8 @@ instant core::deadline() const {
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.watchdog.due(), links.claims.due(),
                      links.expiry.due(), links.leftovers.due(), links.presence_channel.due(),
-                     links.progress.deadline(), of_members});
+                     links.progress.deadline(), data.indexes.due(),
+                     basics.subscribers.following().due(), of_members});
 }
 
 std::vector<effect> core::close() {

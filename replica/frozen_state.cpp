@@ -6,13 +6,12 @@
 
 namespace weft {
 
-const object* frozen_object::other_field(const map_store& fields, std::string_view name) {
-    const auto& all = fields.children();
-    for (auto at = all.lower_bound(child_ref{name, before_all_types});
-         at != all.end() && at->key.name() == name; ++at) {
-        if (at->value.live()) return &at->value;
-    }
-    return nullptr;
+const object* frozen_object::field_for(const map_store& fields, std::string_view name,
+                                       bool is_struct) {
+    const object* map = is_struct ? fields.find({name, {type_kind::map}}) : nullptr;
+    if (map != nullptr) return map;
+    const child_entry* first = first_live(fields, name);
+    return first == nullptr ? nullptr : &first->value;
 }
 
 const value* frozen_object::by_rules(const object& there, const place& at, value& made) const {
@@ -82,9 +81,10 @@ struct frozen_state::content final : store_access, std::enable_shared_from_this<
         return fail(errc::read_only, "a transaction on a frozen state: write to the replica");
     }
     result<void> read(const std::function<void(const state_view&)>& look) const override {
-        look({objects, self, conflicts, rights});
+        look(view());
         return {};
     }
+    [[nodiscard]] state_view view() const { return {objects, self, conflicts, rights}; }
 
     keyspace objects;
     replica_id self;
@@ -115,6 +115,15 @@ frozen_range frozen_state::objects(std::string_view prefix, std::string_view aft
 frozen_range frozen_state::between(std::string_view first, std::string_view end) const {
     return {part({}, end), first, {}};
 }
+
+std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
+    const child_entry* found =
+        content_->objects.root().children().find_entry(child_ref{key, {type_kind::map}});
+    if (found == nullptr || !found->value.live() || is_reserved(key)) return std::nullopt;
+    return frozen_object(std::make_shared<const frozen_part>(part({}, {})), found);
+}
+
+state_view frozen_state::view() const { return content_->view(); }
 
 std::size_t frozen_state::size() const {
     std::size_t reserved = 0;

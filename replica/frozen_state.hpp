@@ -47,6 +47,7 @@ public:
 
 private:
     friend class frozen_range;
+    friend class frozen_state;
     using entry = map_store::children_type::entry;
     struct place { // a field, or with nothing above the object itself
         const place* above;
@@ -56,7 +57,8 @@ private:
     frozen_object(std::shared_ptr<const frozen_part> of, const entry* which)
         : of_(std::move(of)), entry_(which) {}
 
-    [[nodiscard]] static const object* other_field(const map_store& fields, std::string_view name);
+    [[nodiscard]] static const object* field_for(const map_store& fields, std::string_view name,
+                                                 bool is_struct);
     [[nodiscard]] const value* by_rules(const object& there, const place& at, value& made) const;
 
     template <class T>
@@ -64,9 +66,7 @@ private:
                                               std::string_view name) const {
         const auto* fields = std::get_if<map_store>(&map.data());
         if (fields == nullptr) return std::nullopt;
-        type_kind usual = has_fields<T> ? type_kind::map : type_kind::lww_register;
-        const object* there = fields->find({name, {usual}});
-        if (there == nullptr) there = other_field(*fields, name);
+        const object* there = field_for(*fields, name, has_fields<T>);
         return there == nullptr ? std::nullopt : read<T>(*there, {&at, name});
     }
     template <class T>
@@ -162,6 +162,10 @@ public:
     }
     // Those with keys from `first` on, up to and without `end`; an empty `end` has no end.
     [[nodiscard]] frozen_range between(std::string_view first, std::string_view end) const;
+    // The map of that key; nothing if there is none.
+    [[nodiscard]] std::optional<frozen_object> find_map(std::string_view key) const;
+    // For who reads the objects by himself. It borrows this state.
+    [[nodiscard]] state_view view() const;
     [[nodiscard]] std::size_t size() const; // how many objects there are
     // All changes that are in it, and no others.
     [[nodiscard]] const version_vector& applied() const& WEFT_BORROWED;

@@ -115,8 +115,10 @@ void history::hide_expired() {
     std::vector<std::string> keys;
     state_.hide_upto(now_ms_, [&](std::string_view key, bool hidden) {
         arbiter_.touch_key(state_, key, hidden);
+        subscribers_.following().note(key, {});
         if (subscribers_.of_changes()) keys.emplace_back(key);
     });
+    if (subscribers_.following().has_news()) turn_.again();
     if (arbiter_.is_touched()) arbiter_.settle_unrecorded(state_, turn_.wall_ms);
     if (keys.empty()) return;
     subscribers_.add_state({}, std::move(keys));
@@ -137,6 +139,7 @@ result<void> history::apply_own(const operation& op) {
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);
     contested found = own_.apply(op, state_, applied_);
+    subscribers_.following().note(op, found.came_or_went);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
 }
@@ -150,6 +153,7 @@ void history::apply_pending(bool at_end) {
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
             reserved_changed_ = reserved_changed_ || is_reserved(op.path.front());
+            subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, stamp, where);
         },
         [this](hlc stamp) {
@@ -341,6 +345,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             contested where = left.take(at, change.stamp, seen, nullptr);
             if (said && (op.what == action::insert || op.what == action::erase))
                 said->show(static_cast<std::size_t>(at.counter - change.first), state_.shown());
+            subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, change.stamp, where);
         }
         if (arbiter_.is_touched())
@@ -463,6 +468,7 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     turn_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
     reserved_changed_ = rights_came_ = taken_sums_.anywhere = true;
     formats_.hold_other_state();
+    subscribers_.following().note_all();
     for (const image_origin& o : joined.header.origins) {
         known_origin& known = origins_[o.id];
         known.last = o.last;

@@ -150,6 +150,7 @@ public:
     }
     // The state without what is pending. Inside a step nothing is.
     [[nodiscard]] const keyspace& objects() const { return state_; }
+    [[nodiscard]] std::vector<field_index>& indexes() { return state_.indexes(); }
     [[nodiscard]] std::uint64_t state_bytes() const { // as in status
         return state_.state_bytes() + arbiter_.conflicts().state_bytes();
     }

@@ -21,6 +21,7 @@ history_parts::history_parts(basic_parts& basics, std::function<std::string()> u
       marks(basics.turn, basics.clocks, durability, history),
       changes(basics.options, basics.formats, ids, durability, arbiter, history, first_state,
               std::move(unmet_peer)),
+      indexes(basics.turn, arbiter, history, changes),
       resolutions(basics.options, ids, arbiter, history, changes),
       transfer(basics.turn, basics.readers, basics.clocks, basics.subscribers, ids, durability,
                arbiter, history, snapshots) {}

@@ -4,6 +4,7 @@
 #include "replica/expiry.hpp"
 #include "replica/holders.hpp"
 #include "replica/inbox.hpp"
+#include "replica/indexes.hpp"
 #include "replica/leftovers.hpp"
 #include "replica/neighbours.hpp"
 #include "replica/progress_watch.hpp"
@@ -47,6 +48,7 @@ struct history_parts {
     weft::snapshots snapshots;
     weft::marks marks;
     local_changes changes;
+    weft::indexes indexes;
     weft::resolutions resolutions;
     state_transfer transfer;
 };

@@ -30,6 +30,10 @@ class driver;
 class elector;
 struct catalogue_write;
 struct primary_wish;
+template <has_fields Struct>
+class collection_handle; // find/collection.hpp
+struct sql_answer;       // find/sql.hpp
+struct sql_options;
 
 // A committed change and what can be waited for. Copies name the same change. Of a change in several areas,
 // `id` is that of the part in the first area by name, and a wait is for all parts.
@@ -204,6 +208,18 @@ public:
         return keys(one_text(several));
     }
 
+    // Answers one query in SQLite's SQL about the state as it is now: find/sql.hpp.
+    [[nodiscard]] result<sql_answer> sql(std::string_view query) const;
+    [[nodiscard]] result<sql_answer> sql(std::string_view query, const sql_options& how) const;
+    // The maps whose keys begin so, as structs; with questions and live results: find/collection.hpp.
+    template <has_fields Struct>
+    [[nodiscard]] collection_handle<Struct> collection(std::string prefix) const;
+    // Has every member that holds this area keep the keys with that prefix in the order of one field. Each
+    // builds the index beside its other work; `status` says when it is ready. Answers are the same with and
+    // without it. add_index does nothing if the index is there; remove_index is not_found if it is not.
+    result<commit> add_index(std::string_view prefix, std::string_view field);
+    result<commit> remove_index(std::string_view prefix, std::string_view field);
+
     // What waits for a person, in the order of paths; with `all` also what a rule has resolved.
     [[nodiscard]] result<std::vector<open_conflict>> conflicts(std::string_view prefix = "",
                                                                bool all = false) const;
@@ -240,6 +256,10 @@ public:
     [[nodiscard]] result<change_position> position() const;
     void changes_since(change_position since, std::string prefix,
                        std::function<void(result<missed_changes>)> done) const;
+    // Calls back once at first, and then soon after objects with that prefix have changed or expired. One
+    // call stands for any number of changes, so this costs writers far less than a subscription.
+    [[nodiscard]] result<scoped_subscription> on_touch(std::string prefix,
+                                                       std::function<void()> whom);
     // Calls back when a conflict opens, changes or closes, one that a rule resolves among them.
     [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback whom);
     // Ends a subscription; scoped_subscription calls it by itself. From any thread. Once it has returned, the
@@ -430,6 +450,7 @@ private:
     friend class area_set;
     friend class presence_handle;
     friend class scoped_subscription;
+    friend class weak_replica;
 
     // What `area` gives. It keeps another replica, and its handles use `objects`.
     replica(const std::shared_ptr<replica>& kept, const access_ref& objects);

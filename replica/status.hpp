@@ -233,6 +233,15 @@ struct presence_status {
     std::vector<std::string> older_members;
 };
 
+// An index, as this member keeps it.
+struct index_status {
+    std::string prefix;
+    std::string field;
+    bool ready = false; // else it is being built, and queries do without it
+    std::uint64_t entries = 0;
+    std::uint64_t memory_bytes = 0; // about; keys and values share their bytes with the state
+};
+
 struct replica_status {
     std::string name;
     replica_id id{};
@@ -297,6 +306,7 @@ struct replica_status {
     area_totals areas; // in the status of the common area
     presence_status presence;
     std::uint64_t expired_objects = 0; // hidden, and not removed yet; `objects` does not count them
+    std::vector<index_status> indexes;
 };
 
 } // namespace weft

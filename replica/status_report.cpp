@@ -175,6 +175,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.rules_version = data.arbiter.conflicts().rules().version();
     basics.clocks.describe(out, now);
     out.older_members = basics.formats.unable_to_read(types_level);
+    out.indexes = data.indexes.status();
     out.presence = presence_of(basics, links);
     for (const peer_entry& p : links.peers) {
         // Merged into a configured entry, or an address to join by that is not needed now.

@@ -13,7 +13,7 @@ constexpr std::size_t key_bytes = 64; // that a kept key takes beside its text
 } // namespace
 
 result<subscription_id> subscribers::new_id() {
-    std::size_t there = of_changes_.size() + of_conflicts_.size();
+    std::size_t there = of_changes_.size() + of_conflicts_.size() + following_.size();
     if (there < limits::subscriptions_max) return subscription_id{next_id_++};
     return fail(errc::over_limit, "there are " + std::to_string(there) +
                                       " subscriptions already; end one of them first");
@@ -35,7 +35,20 @@ result<subscription_id> subscribers::add(conflict_callback whom) {
     return fresh;
 }
 
+result<subscription_id> subscribers::add(std::string prefix, std::function<void()> wake) {
+    auto fresh = new_id();
+    if (fresh) following_.add(*fresh, std::move(prefix), std::move(wake));
+    return fresh;
+}
+
+result<std::shared_ptr<touched_keys>> subscribers::collect(std::string prefix,
+                                                           std::vector<std::string> fields) {
+    if (auto room = new_id(); !room) return fail(room.error());
+    return following_.collect(std::move(prefix), std::move(fields));
+}
+
 void subscribers::remove(subscription_id id) {
+    following_.remove(id);
     auto who = of_changes_.find(id);
     if (who != of_changes_.end()) {
         std::erase_if(beginnings_, [&](const beginning& one) { return one.whom == who->second; });

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/followers.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/subscription.hpp"
@@ -28,6 +29,12 @@ public:
     [[nodiscard]] result<subscription_id> add(subscription_filter filter, change_callback whom,
                                               told_first first = told_first::changes);
     [[nodiscard]] result<subscription_id> add(conflict_callback whom);
+    // Both as in followers.
+    [[nodiscard]] result<subscription_id> add(std::string prefix, std::function<void()> wake);
+    [[nodiscard]] result<std::shared_ptr<touched_keys>> collect(std::string prefix,
+                                                                std::vector<std::string> fields);
+    [[nodiscard]] followers& following() { return following_; }
+    [[nodiscard]] const followers& following() const { return following_; }
     void remove(subscription_id id);
     // Whether somebody asked for changes, or for conflicts. Where nobody did, no event need be made.
     [[nodiscard]] bool of_changes() const { return !of_changes_.empty(); }
@@ -80,6 +87,7 @@ private:
 
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
     std::map<subscription_id, std::shared_ptr<const conflict_callback>> of_conflicts_;
+    followers following_;
     std::uint64_t next_id_ = 1;
     std::vector<object_changes> unread_; // events that are told with this step
     std::deque<changed_state> changed_states_;

@@ -76,6 +76,11 @@ public:
         return (bounded_kinds_ >> static_cast<unsigned>(type.kind) & 1U) != 0 && !path.empty() &&
                (bounded_keys_.holds(path.front()) || bounds_field(path));
     }
+    // Whether a register with so many concurrent writes may read otherwise than without rules.
+    [[nodiscard]] bool may_decide(std::span<const std::string_view> path, type_id type,
+                                  std::size_t writes) const {
+        return !empty() && (writes > 1 || may_bound(path, type));
+    }
     [[nodiscard]] std::span<const rule> all() const; // most specific first
     // Differs where the rules do; 0 for none. Strategies count by their names.
     [[nodiscard]] std::uint64_t version() const { return version_; }

@@ -8,7 +8,7 @@ test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cp
 # One program per folder; each folder names its sources.
 subdir('sim')
 modules = ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'replica', 'recovery', 'health',
-  'sim']
+  'find', 'sim']
 foreach module : modules
   if module != 'sim'
     subdir(module)
@@ -33,7 +33,7 @@ endforeach
 foreach part : ['node', 'identity', 'bounds', 'conflicts', 'members', 'released', 'system', 'topology', 'network',
               'archive', 'primary', 'import', 'watch', 'export', 'access', 'bundle', 'service', 'page',
               'text', 'terminal', 'http', 'users', 'memory', 'commands', 'values', 'areas', 'area_archive',
-              'presence']
+              'presence', 'sql']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: 'node')

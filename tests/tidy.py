@@ -35,7 +35,8 @@ LAYERS = {
     "simulator": ["recovery", "transport"],
     "health": ["replica"],
     "json": ["replica"],
-    "node": ["health", "json", "recovery", "simulator", "transport"],
+    "find": ["json"],
+    "node": ["find", "health", "json", "recovery", "simulator", "transport"],
     # The library's own builder of real doors: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
@@ -78,6 +79,8 @@ FOREIGN = [
                  "topology/*.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
                    "node/token_text.cpp", "node/main.cpp"]),
+    (r"sqlite3", ["find/sqlite/*.cpp"]),
+    (r"editline/", ["node/prompt.cpp"]),
     (r"tl/expected", ["base/result.hpp"]),
     (r"CLI/", ["node/*.cpp"]),
     (r"toml\+\+/", ["node/toml_reader.hpp"]),

@@ -17,6 +17,8 @@
 #include "crdt/object.hpp"
 #include "crdt/text.hpp"
 #include "crdt/value.hpp"
+#include "find/collection.hpp"
+#include "find/sql.hpp"
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
 #include "recovery/open_replica.hpp"

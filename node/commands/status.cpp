@@ -223,6 +223,15 @@ void print_status(const json::object& status) {
     add_backup(status, lines);
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
                                     bytes_of(status.at("state_bytes_max")));
+    if (const json::value* indexes = status.if_contains("indexes")) { // an older node has none
+        for (const json::value& one : indexes->as_array()) {
+            lines.emplace_back("index",
+                               plain(one.at("prefix")) + " " + plain(one.at("field")) + ", " +
+                                   counted(one.at("entries").to_number<std::uint64_t>(), "key") +
+                                   ", " + bytes_of(one.at("memory_bytes")) +
+                                   (one.at("ready") == true ? "" : "; it is being built"));
+        }
+    }
     lines.emplace_back("buffers", buffers_of(status));
     if (status.at("conflicts").to_number<std::uint64_t>() > 0 ||
         status.at("rules").to_number<std::uint64_t>() > 0) {

@@ -8,6 +8,7 @@
 #include "node/http/object_pages.hpp"
 #include "node/http/presence_api.hpp"
 #include "node/http/routes.hpp"
+#include "node/http/sql_api.hpp"
 #include "node/http/status_json.hpp"
 #include "node/listen_places.hpp"
 
@@ -188,7 +189,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         return reply(
             refusal(404, {errc::not_found,
                           "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                          "watch, import, snapshot, backup, revert, verify, claim, conflicts, "
+                          "watch, sql, tables, indexes, import, snapshot, backup, revert, verify, "
+                          "claim, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
                           "presence, presence/NAME, messages, bundle, apply, reload, stop and "
@@ -219,6 +221,9 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "presence") return reply(answer_presence(area_of(request), request));
     if (path[1] == "messages") return reply(answer_publish(area_of(request), request));
     if (path[1] == "keys") return reply(keys(request));
+    if (path[1] == "sql") return reply(answer_sql(area_of(request), request, queries_.get_token()));
+    if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
+    if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "link") return reply(link(request));
     if (path[1] == "snapshot") return snapshot(request, reply);
     if (path[1] == "backup") return backup(request, reply);
@@ -311,9 +316,24 @@ http_response api::keys(const http_request& request) const {
     return ok(json::object{{"keys", std::move(found)}, {"next", std::move(next)}});
 }
 
-bool api::is_count(const http_request& request) {
-    return request.method == "GET" && request.query.contains("count") &&
-           request.path == std::vector<std::string>{"v1", "keys"};
+bool api::reads_long(const http_request& request) {
+    if (request.path.size() != 2) return false;
+    const std::string& name = request.path[1];
+    return name == "sql" || name == "tables" || (name == "keys" && request.query.contains("count"));
+}
+
+void api::indexes(const http_request& request, const reply_function& reply) {
+    std::optional<commit> made;
+    if (request.method != "GET") {
+        auto changed = change_index(area_of(request), request);
+        if (!changed) return reply(refusal(changed.error()));
+        made = *changed;
+    }
+    auto now = area_of(request).status();
+    if (!now) return reply(refusal(now.error()));
+    http_response list = ok(json::object{{"indexes", json_of(now->indexes)}});
+    if (!made) return reply(std::move(list));
+    acknowledge(request, made, {ack_level::disk()}, std::move(list), reply);
 }
 
 // Some keys at a time: writers get their turn in between.
@@ -537,13 +557,13 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
     http_request& request = *allowed;
     if (request.path[1] == "primary") return watching{run_on_primary(request, tell_line), nullptr};
     std::string area(request.parameter("area"));
-    if (area.empty()) return watch_area(request, std::move(tell), std::move(tell_line));
+    if (area.empty()) return watch_area(request, std::move(tell), std::move(tell_line), tell_end);
     // Before the area is opened, so that no release comes between the two.
-    auto ends = on_end_of(std::move(area), std::move(tell_end));
+    auto ends = on_end_of(std::move(area), tell_end);
     if (!ends) return fail(ends.error());
     std::string_view from = request.parameter("from");
     auto entered = enter_area(request, !from.empty() && from != "now");
-    auto made = entered ? watch_area(request, std::move(tell), std::move(tell_line))
+    auto made = entered ? watch_area(request, std::move(tell), std::move(tell_line), tell_end)
                         : result<watching>(fail(entered.error()));
     if (!made) {
         node_.unsubscribe(*ends);
@@ -557,7 +577,8 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
 }
 
 result<api::watching> api::watch_area(const http_request& request, change_callback tell,
-                                      std::function<void(std::string line)> tell_line) {
+                                      std::function<void(std::string line)> tell_line,
+                                      const std::function<void(error why)>& tell_end) {
     replica& area = area_of(request);
     constexpr std::uint32_t alive_s_max = 3'600;
     auto alive_s = number<std::uint32_t>(request, "alive", 0);
@@ -572,6 +593,16 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         if (!made) return fail(made.error());
         return watching{[&area, id = *made] { area.unsubscribe(id); }, std::move(feed), alive_s};
     };
+    if (request.given("sql")) {
+        if (sql_watches_.use_count() > static_cast<long>(limits::sql_watches_max)) {
+            return fail(errc::over_limit, std::to_string(limits::sql_watches_max) +
+                                              " queries are watched here already: end one first");
+        }
+        auto end = watch_sql(area, request, std::move(tell_line), tell_end);
+        if (!end) return fail(end.error());
+        return watching{[end = std::move(*end), counted = sql_watches_] { end(); }, nullptr,
+                        *alive_s};
+    }
     auto of_presence = flag(request, "presence");
     if (!of_presence) return fail(of_presence.error());
     if (*of_presence || request.path[1] == "messages") {

@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -85,10 +86,14 @@ public:
     // /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys. That may take a second, so `answer` may be called from another thread.
-    [[nodiscard]] static bool is_count(const http_request& request);
+    // Whether the request counts keys or asks in SQL. That may take seconds, so `answer` may be called from
+    // another thread.
+    [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.
     [[nodiscard]] static bool is_supervisor(const http_request& request);
+
+    // Ends the queries that run, and all later ones. From any thread.
+    void stop_queries() { queries_.request_stop(); }
 
     // Calls `reply` once, perhaps before it returns, perhaps later and from another thread.
     void answer(const http_request& request, const reply_function& reply);
@@ -128,7 +133,8 @@ private:
     [[nodiscard]] result<subscription_id> on_end_of(std::string area,
                                                     std::function<void(error why)> tell);
     [[nodiscard]] result<watching> watch_area(const http_request& request, change_callback tell,
-                                              std::function<void(std::string line)> tell_line);
+                                              std::function<void(std::string line)> tell_line,
+                                              const std::function<void(error why)>& tell_end);
     void dispatch(const http_request& request, const reply_function& reply);
 
     [[nodiscard]] http_response areas(const http_request& request) const;
@@ -140,6 +146,7 @@ private:
     [[nodiscard]] http_response keys(const http_request& request) const;
     [[nodiscard]] static result<std::uint64_t>
     count_keys(const replica& area, std::string_view prefix, std::string_view after);
+    void indexes(const http_request& request, const reply_function& reply);
     void objects(const http_request& request, const reply_function& reply) const;
     [[nodiscard]] http_response object_at(const http_request& request) const;
     [[nodiscard]] http_response link(const http_request& request);
@@ -190,6 +197,8 @@ private:
     replica& node_;
     health* health_ = nullptr;
     dr_settings dr_;
+    std::stop_source queries_;
+    std::shared_ptr<void> sql_watches_ = std::make_shared<bool>(); // each of them has a copy
     std::shared_ptr<job_runs> job_runs_ = std::make_shared<job_runs>();
     std::shared_ptr<write_history> history_ = std::make_shared<write_history>(node_);
     // The newest change made here in the common area: once it is safe, all before it are. Those of other

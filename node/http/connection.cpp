@@ -259,9 +259,9 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
     api::reply_function reply = [promised = std::exchange(promised, {})](http_response response) {
         promised->give(std::move(response));
     };
-    // Probes may wait for the loop, and counting takes time; the others are answered meanwhile.
-    auto& elsewhere = probe ? server_.lookers : server_.counters;
-    if (elsewhere && (probe || api::is_count(request))) {
+    // Probes may wait for the loop, and counting and SQL take time; the others are answered meanwhile.
+    auto& elsewhere = probe ? server_.lookers : server_.readers;
+    if (elsewhere && (probe || api::reads_long(request))) {
         net::post(*elsewhere, [&server = server_, request, reply, probe] {
             try {
                 if (probe) {

@@ -70,8 +70,8 @@ struct http_server::state {
     std::shared_ptr<buffers> counted;
     std::shared_ptr<newest_change> newest = std::make_shared<newest_change>();
     bool threaded;
-    std::optional<net::thread_pool> lookers;  // for probes
-    std::optional<net::thread_pool> counters; // of keys
+    std::optional<net::thread_pool> lookers; // for probes
+    std::optional<net::thread_pool> readers; // for api::reads_long
     std::thread thread;
     std::thread watching_thread;
 };

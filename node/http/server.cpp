@@ -101,7 +101,7 @@ http_server::state::state(api& to, const places& where)
       threaded(where.threads) {
     if (!threaded) return;
     lookers.emplace(1);
-    counters.emplace(1);
+    readers.emplace(limits::http_readers);
 }
 
 // The socket is open already: this only tells people.
@@ -239,6 +239,7 @@ result<std::unique_ptr<http_server>> http_server::open(api& routes, const places
 http_server::http_server(std::unique_ptr<state> owned) : state_(std::move(owned)) {}
 
 http_server::~http_server() {
+    state_->routes.stop_queries();
     state_->context.stop();
     state_->watched.stop();
     if (state_->threaded) state_->thread.join();
@@ -265,7 +266,8 @@ void http_server::on_each_thread(const std::function<void()>& what) {
     net::post(state_->context, what);
     net::post(state_->watched, what);
     if (state_->lookers) net::post(*state_->lookers, what);
-    if (state_->counters) net::post(*state_->counters, what);
+    for (std::size_t left = state_->readers ? limits::http_readers : 0; left > 0; --left)
+        net::post(*state_->readers, what);
 }
 
 std::size_t http_server::clients() const {

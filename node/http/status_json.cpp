@@ -4,6 +4,7 @@
 #include "crdt/json_array.hpp"
 #include "node/http/archive_json.hpp"
 #include "node/http/presence_api.hpp"
+#include "node/http/sql_api.hpp"
 
 #include <cmath>
 
@@ -235,6 +236,7 @@ json::object json_of(const replica_status& status) {
         {"peers", std::move(peers)},
         {"older_members", json::array(status.older_members.begin(), status.older_members.end())},
         {"presence", json_of(status.presence)},
+        {"indexes", json_of(status.indexes)},
         {"area", status.area},
         {"areas", status.area.empty() ? json::value(json_of(status.areas)) : nullptr},
     };

@@ -76,5 +76,5 @@ byId("areas-more").onclick = () => {
 if (area) {
     say(byId("area-shown"), "Keys and conflicts are those of ", make("bdi", {}, name(area)), ". ",
         linkTo("", "Show the common area"));
-    for (const title of ["keys-title", "conflicts-title"]) byId(title).append(" in ", make("bdi", {}, name(area)));
+    for (const title of ["keys-title", "conflicts-title", "ask-title"]) byId(title).append(" in ", make("bdi", {}, name(area)));
 }

@@ -1,5 +1,6 @@
 // Asks the node how it is while somebody looks, and shows the answers.
 import * as areas from "./areas.js";
+import "./ask.js";
 import * as conflicts from "./conflicts.js";
 import {askForRights} from "./editor.js";
 import {byId, say} from "./elements.js";

@@ -76,7 +76,8 @@ bool is_in_use(const core& decisions) {
     auto brings = [&](const auto& e) { return e.first == incoming->from; };
     bool has_link = incoming && std::any_of(links.sessions.begin(), links.sessions.end(), brings);
     bool takes_state = has_link || (incoming && incoming->at != transfer_phase::receiving);
-    return serves || decisions.basics.subscribers.of_changes() ||
+    return serves || decisions.basics.subscribers.following().size() > 0 ||
+           decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||

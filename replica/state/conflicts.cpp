@@ -190,8 +190,7 @@ conflict_index conflict_index::of_same_rules() const {
 
 std::optional<reading> conflict_index::read(path_view path, type_id type,
                                             const register_store<value>& writes) const {
-    bool plain = rules_.empty() || (writes.size() < 2 && !rules_.may_bound(path, type));
-    if (plain) return std::nullopt;
+    if (!rules_.may_decide(path, type, writes.size())) return std::nullopt;
     auto found = look(path, type, writes);
     return found ? std::move(found->made.read) : std::nullopt;
 }

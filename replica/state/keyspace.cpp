@@ -68,6 +68,8 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
                           const glimpse* found) {
     contested where;
     const operation_seen seen{dependencies, at};
+    for (field_index& one : indexes_)
+        one.before_change(root_, op.path[0], op.path.size() > 1 ? op.path[1] : "");
     if (op.type.kind == type_kind::expiry || is_hidden(op.path[0])) [[unlikely]] {
         auto change = [&] { apply_shown(op, std::move(argument), seen, stamp, undo, where); };
         where.flipped = expiries_.change(root_, op.path[0], std::ref(change));
@@ -77,6 +79,7 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
         if (undo != nullptr) undo->add(op);
         apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, found, where);
     }
+    for (field_index& one : indexes_) one.after_change(root_, op.path[0], where.came_or_went);
     return where;
 }
 
@@ -248,6 +251,7 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
     }
     bool came_or_went = parent.settle(name, child, was_live);
     count_entry(here, entries, parent);
+    where.came_or_went = came_or_went; // the top level is the last to say it
     if (came_or_went && !alone && parent.lives_beside(name)) where.names |= 1U << depth;
 }
 
@@ -411,6 +415,7 @@ void keyspace::note_types(const object& fresh) {
 }
 
 void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
+    indexes_.clear();
     note_types(fragment);
     const auto* items = std::get_if<sequence_store>(&fragment.data());
     may_have_holes_ = may_have_holes_ || (items != nullptr && !items->items().is_whole());
@@ -461,6 +466,7 @@ object_weight keyspace::put(const child_ref& where, object&& whole) {
         load({&where.name, 1}, where.type, std::move(whole));
         return weight;
     }
+    indexes_.clear();
     note_types(whole);
     object& child = root_.find_or_insert(where);
     WEFT_CHECK(child.empty() && !whole.empty());
@@ -474,11 +480,13 @@ void keyspace::roll_back(undo_log&& undo) {
     for (auto step = undo.steps.rbegin(); step != undo.steps.rend(); ++step) {
         auto change = [&] { restore(root_, {}, 0, *step, undo); };
         std::string_view key = undo.name(step->path_at);
+        for (field_index& one : indexes_) one.before_change(root_, key, {});
         if (step->type.kind == type_kind::expiry || is_hidden(key)) {
             (void)expiries_.change(root_, key, std::ref(change));
         } else {
             change();
         }
+        for (field_index& one : indexes_) one.after_change(root_, key, false);
     }
 }
 
@@ -633,6 +641,7 @@ void keyspace::check_invariants() const {
     WEFT_CHECK(stored == stored_objects() && expiring == expiries_.size());
     WEFT_CHECK(live == root_.live_children());
     WEFT_CHECK(recounted == weight_);
+    for (const field_index& one : indexes_) one.check_invariants(root_);
 }
 
 } // namespace weft

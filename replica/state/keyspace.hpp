@@ -2,6 +2,7 @@
 #include "replica/read_gate.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/expiry_index.hpp"
+#include "replica/state/field_index.hpp"
 #include "replica/state/state_digest.hpp"
 
 #include <array>
@@ -28,7 +29,8 @@ struct contested {
     std::uint32_t names =
         0; // bit d: one came or went under the first d + 1 parts of its path, and others live there
 
-    bool flipped = false; // the objects of its key were hidden, or are shown again
+    bool flipped = false;      // the objects of its key were hidden, or are shown again
+    bool came_or_went = false; // an object of its key; that alone is no conflict
 
     explicit operator bool() const { return object || names != 0 || flipped; }
 };
@@ -99,6 +101,11 @@ public:
     // The creations of the remove_wins_map `key`; null if there is none.
     [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
 
+    // The keyspace keeps them current from one operation to the next. replica/indexes decides which there
+    // are. `load` and `put` end them.
+    [[nodiscard]] const std::vector<field_index>& indexes() const { return indexes_; }
+    [[nodiscard]] std::vector<field_index>& indexes() { return indexes_; }
+
     // False if the state never held such a thing. These are the types of format level 4.
     [[nodiscard]] bool may_hold_expiries() const { return root_.may_hold(type_kind::expiry); }
     [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
@@ -112,6 +119,9 @@ public:
     // Frees about so many entries of a state that nobody needs any more: objects, elements of sets, fields of
     // maps. True once nothing is left; before, it is only to be released further.
     bool release(std::size_t entries) {
+        for (field_index& one : indexes_) {
+            if (!one.release(entries)) return false;
+        }
         return expiries_.release(entries) && root_.release(entries);
     }
 
@@ -148,6 +158,7 @@ private:
     map_store root_;
     object_weight weight_;
     expiry_index expiries_;
+    std::vector<field_index> indexes_;
     bool had_sums_ = false;
     bool had_documents_ = false;
     bool may_have_holes_ = false;

@@ -76,7 +76,15 @@ class Examples(unittest.TestCase):
 
     def test_two_people_write_one_note(self):
         self.assertEqual(self.output("notes", self.place),
-                         ["Meet at the harbour at one.", "Meet at the harbour at noon.", "both have 2 things to buy"])
+                         ["Meet at the harbour at one.", "Meet at the harbour at noon.", "both have 2 things to buy",
+                          'tagged trip: "Boat"', 'tagged trip: "Tax"'])
+
+    def test_the_task_board_follows_both_members(self):
+        self.assertEqual([line for line in self.output("tasks", self.place) if line.startswith("board")], [
+            "board: Charge (day 1), Sweep (day 3), Paint (day 5)",
+            "board: Paint (day 0), Charge (day 1), Sweep (day 3)",
+            "board: Paint (day 0), Sweep (day 3), Weld (day 8)",
+            "board: Paint (day 0), Count bolts (day 2), Weld (day 8)"])
 
     def test_conflicts_under_each_strategy(self):
         lines = self.output("conflicts")

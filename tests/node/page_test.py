@@ -559,6 +559,23 @@ class Keys(Page):
             self.clean()
 
 
+class Ask(Page):
+    def test_an_answer_a_slip_and_text_of_users(self):
+        a = self.node("berlin")
+        a.do("put", "task:1", "title", "<img src=x>")
+        a.do("put", "task:1", "n", "9007199254740993")
+        for width in (1280, 375):
+            self.browser.open(a.http_url, width=width)
+            self.browser.write("#query", "select title, n, due from task")
+            self.browser.click("#ask button")
+            self.reads("#ask", "<img src=x>", "9007199254740993", "null", "1 row", "field 'due'")
+            self.clean()
+        self.browser.write("#query", "selec")
+        self.browser.click("#ask button")
+        self.reads("#ask-problem", "syntax error")
+        self.assertEqual(self.browser.text("#answer"), "")
+
+
 class Edit(Page):
     def edit(self, key):
         self.browser.click(f'button[aria-label="Edit {key}"]')

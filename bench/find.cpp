@@ -1,0 +1,239 @@
+#include "bench/support/support.hpp"
+#include "find/collection.hpp"
+#include "find/sql.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+#include <sqlite3.h>
+
+// What do questions, indexes and live results cost?
+using namespace weft;
+
+namespace {
+
+struct job {
+    std::string owner;
+    std::int64_t due = 0;
+    std::int64_t seen = 0;
+};
+
+} // namespace
+
+template <>
+struct weft::fields<job> {
+    static constexpr auto list =
+        std::tuple(field("owner", &job::owner), field("due", &job::due), field("seen", &job::seen));
+};
+
+namespace {
+
+constexpr int rounds = 7;
+
+std::string job_key(std::size_t i) { return "job:" + bench::key(i); }
+std::string owner_of(std::size_t i, std::size_t jobs) {
+    return "u" + std::to_string(i % std::max<std::size_t>(jobs / 10, 1));
+}
+
+// Each owner has ten of them.
+void add_jobs(replica& r, std::size_t jobs) {
+    for (std::size_t first = 0; first < jobs; first += 100) {
+        r.transact([&](transaction& t) {
+             for (std::size_t i = first; i < std::min(first + 100, jobs); ++i) {
+                 map_handle one = t.map(job_key(i));
+                 (void)one.put("owner", owner_of(i, jobs));
+                 (void)one.put("due", i);
+                 (void)one.put("seen", 0);
+             }
+         }).value();
+    }
+}
+
+void add_index(replica& r, const char* field) {
+    r.add_index("job:", field).value();
+    bench::wait_until([&] { return r.status()->indexes.at(0).ready; });
+}
+
+void report_rounds(benchmark::State& state, const std::string& name,
+                   const std::vector<double>& all) {
+    state.counters[name] = bench::quantile(all, 0.5);
+    state.counters[name + "_least"] = bench::quantile(all, 0);
+    state.counters[name + "_most"] = bench::quantile(all, 1);
+}
+
+// The places of examples/data, which SQLite reads, as a table of its own and as maps.
+void load_places(sqlite3* own, replica& r) {
+    std::FILE* lines = ::popen("gzip -dc examples/data/cities.jsonl.gz", "r");
+    sqlite3_exec(
+        own, "create table place(key text, name, country, admin, feature, population, lon, lat)",
+        nullptr, nullptr, nullptr);
+    sqlite3_stmt* insert = nullptr;
+    sqlite3_prepare_v2(own,
+                       "insert into place select 'place:' || (?1->>'id'), ?1->>'name', "
+                       "?1->>'country', ?1->>'admin', ?1->>'feature', ?1->>'population', "
+                       "?1->>'lon', ?1->>'lat' returning *",
+                       -1, &insert, nullptr);
+    auto text_at = [&](int at) {
+        return reinterpret_cast<const char*>(sqlite3_column_text(insert, at));
+    };
+    std::array<char, 1'000> line{};
+    for (std::size_t left = bench::sized(140'000);
+         left > 0 && std::fgets(line.data(), line.size(), lines) != nullptr; --left) {
+        sqlite3_bind_text(insert, 1, line.data(), -1, SQLITE_STATIC);
+        if (sqlite3_step(insert) != SQLITE_ROW) std::abort();
+        r.transact([&](transaction& t) {
+             for (int at = 1; at < sqlite3_column_count(insert); ++at) {
+                 int type = sqlite3_column_type(insert, at);
+                 value content = type == SQLITE_INTEGER ? value(sqlite3_column_int64(insert, at))
+                                 : type == SQLITE_FLOAT ? value(sqlite3_column_double(insert, at))
+                                                        : value(text_at(at));
+                 (void)t.map(text_at(0)).put(sqlite3_column_name(insert, at), content);
+             }
+         }).value();
+        sqlite3_reset(insert);
+    }
+    sqlite3_finalize(insert);
+    ::pclose(lines);
+}
+
+void places_grouped(benchmark::State& state, const char* query) {
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    (void)r->sql("select 1").value(); // as in a node: weft is the first to use SQLite
+    sqlite3* own = nullptr;
+    sqlite3_open(":memory:", &own);
+    load_places(own, *r);
+    for (auto _ : state) {
+        std::vector<double> times_ms;
+        std::vector<double> ratios;
+        for (int round = 0; round < rounds; ++round) {
+            auto began = bench::clock::now();
+            benchmark::DoNotOptimize(r->sql(query).value());
+            times_ms.push_back(bench::seconds_since(began) * 1e3);
+            began = bench::clock::now();
+            if (sqlite3_exec(own, query, nullptr, nullptr, nullptr) != SQLITE_OK) std::abort();
+            ratios.push_back(times_ms.back() / (bench::seconds_since(began) * 1e3));
+        }
+        state.counters["weft_ms"] = bench::quantile(times_ms, 0.5);
+        report_rounds(state, "ratio", ratios);
+    }
+    sqlite3_close(own);
+}
+BENCHMARK_CAPTURE(places_grouped, all,
+                  "select country, count(*), max(population) from place group by country")
+    ->Iterations(1);
+BENCHMARK_CAPTURE(
+    places_grouped, one_country,
+    "select admin, count(*), max(population) from place where country = 'PL' group by "
+    "admin order by 3 desc limit 10")
+    ->Iterations(1);
+
+// Each question is about another owner, and follows a write.
+void indexed_question(benchmark::State& state) {
+    std::size_t jobs = bench::sized(1'000'000);
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    add_jobs(*r, jobs);
+    r->snapshot().value(); // memory that the writes have freed is not counted for the index
+    double before = bench::rss_bytes();
+    auto began = bench::clock::now();
+    add_index(*r, "owner");
+    state.counters["build_s"] = bench::seconds_since(began);
+    state.counters["rss_entry_bytes"] = (bench::rss_bytes() - before) / static_cast<double>(jobs);
+    auto median_us = [&](auto ask) {
+        std::vector<double> times;
+        for (std::size_t i = 0; i < 1'000; ++i) {
+            (void)r->map(job_key(i % jobs)).put("seen", i);
+            std::string owner = owner_of(i * 7'919, jobs);
+            auto asked = bench::clock::now();
+            if (ask(owner) != 10) std::abort();
+            times.push_back(bench::seconds_since(asked) * 1e6);
+        }
+        return bench::quantile(times, 0.5);
+    };
+    for (auto _ : state) {
+        state.counters["parameter_us"] = median_us([&](const std::string& owner) {
+            return r->sql("select key, due from job where owner = ?", {.parameters = {owner}})
+                ->rows.size();
+        });
+        state.counters["new_text_us"] = median_us([&](const std::string& owner) {
+            return r->sql("select key, due from job where owner = '" + owner + "'")->rows.size();
+        });
+        state.counters["find_us"] = median_us([&](const std::string& owner) {
+            return r->collection<job>("job:").find(where(&job::owner) == owner)->size();
+        });
+    }
+}
+BENCHMARK(indexed_question)->Iterations(1);
+
+// One field of jobs all over the state, a change each. Gives the seconds of one.
+double write_jobs(replica& r, std::size_t jobs, const char* field, random_generator& random) {
+    std::size_t writes = bench::sized(200'000);
+    auto began = bench::clock::now();
+    for (std::size_t i = 0; i < writes; ++i)
+        r.map(job_key(random.below(jobs))).put(field, random.below(jobs)).value();
+    r.last_commit()->wait().value();
+    return bench::seconds_since(began) / static_cast<double>(writes);
+}
+
+// Two replicas with the same jobs, one of them with the index, take the same writes in turn.
+void writes_beside_index(benchmark::State& state) {
+    std::size_t jobs = bench::sized(1'000'000);
+    bench::scratch place;
+    durable_replica plain = bench::open(place, "plain", bench::plain());
+    durable_replica indexed = bench::open(place, "indexed", bench::plain());
+    add_jobs(*plain, jobs);
+    add_jobs(*indexed, jobs);
+    add_index(*indexed, "due");
+    random_generator random(1);
+    for (auto _ : state) {
+        std::vector<double> more_us;
+        std::vector<double> more_shares;
+        for (int round = 0; round < rounds; ++round) {
+            more_us.push_back(1e6 * (write_jobs(*indexed, jobs, "due", random) -
+                                     write_jobs(*plain, jobs, "due", random)));
+            more_shares.push_back(write_jobs(*indexed, jobs, "seen", random) /
+                                      write_jobs(*plain, jobs, "seen", random) -
+                                  1);
+        }
+        report_rounds(state, "its_field_more_us", more_us);
+        report_rounds(state, "other_field_more", more_shares);
+    }
+}
+BENCHMARK(writes_beside_index)->Iterations(1);
+
+// How much of the rate of writes is lost while a live result of ten is told? The writes go as fast as they
+// can to other objects of its collection: to a field that it does not ask for, or to the one of its order.
+void writes_beside_live_result(benchmark::State& state) {
+    std::size_t jobs = bench::sized(1'000'000);
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    add_jobs(*r, jobs);
+    add_index(*r, "owner");
+    random_generator random(1);
+    auto lost_share = [&](const char* field) {
+        double without = write_jobs(*r, jobs, field, random);
+        auto mine = r->collection<job>("job:").live(where(&job::owner) == "u7", order_by(&job::due),
+                                                    first(10));
+        std::atomic<int> told = 0;
+        auto hold = mine.on_change([&](const live_change&) { ++told; }).value();
+        bench::wait_until([&] { return told == 10; });
+        state.counters["writes/s"] = 1 / without;
+        return 1 - without / write_jobs(*r, jobs, field, random);
+    };
+    for (auto _ : state) {
+        std::vector<double> other;
+        std::vector<double> ordered;
+        for (int round = 0; round < rounds; ++round) {
+            other.push_back(lost_share("seen"));
+            ordered.push_back(lost_share("due"));
+        }
+        report_rounds(state, "other_field_lost", other);
+        report_rounds(state, "its_field_lost", ordered);
+    }
+}
+BENCHMARK(writes_beside_live_result)->Iterations(1);
+
+} // namespace

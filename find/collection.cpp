@@ -1,0 +1,159 @@
+#include "find/collection.hpp"
+
+#include "find/matches.hpp"
+#include "replica/driver.hpp"
+
+#include <exception>
+#include <mutex>
+
+namespace weft {
+namespace {
+
+void visit_rows(const frozen_state& state, const shown_rows& rows, const object_visitor& visit) {
+    for (const shown_row& row : rows) visit(state.find_map(row.place.key.name()).value());
+}
+
+std::vector<std::string> fields_read_by(const object_query& asked) {
+    std::vector<std::string> out = asked.test.fields;
+    for (const member_order& by : asked.order) out.push_back(by.member.field);
+    return out;
+}
+
+} // namespace
+
+result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit) {
+    auto open = in.lock();
+    if (!open) return fail(open.error());
+    auto state = (*open)->freeze();
+    if (!state) return fail(state.error());
+    matches found(std::move(asked));
+    found.read_all(*state);
+    found.show(*state);
+    visit_rows(*state, *found.shown(), visit);
+    return {};
+}
+
+class live_objects::state {
+public:
+    // The result, and the state that it is of.
+    struct moment {
+        std::shared_ptr<const shown_rows> rows;
+        frozen_state objects;
+    };
+
+    state(weak_replica of, object_query asked) : of_(std::move(of)), found_(std::move(asked)) {}
+
+    [[nodiscard]] const weak_replica& of() const { return of_; }
+    [[nodiscard]] const std::string& prefix() const { return found_.asked().prefix; }
+
+    // Nothing if `known` is still the result.
+    [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) {
+        auto open = of_.lock();
+        if (!open) return fail(open.error());
+        driver& engine = (*open)->engine();
+        if (engine.inside() || driver::entered_area() != nullptr) {
+            return fail(errc::nested_transaction,
+                        "a live result holds whole changes only: read it outside of the "
+                        "transaction, or use `find` inside");
+        }
+        std::lock_guard hold(mutex_);
+        // A frozen state costs writers, so the keys are looked at first: mostly none is of interest.
+        auto taken = engine.with_open_core([&](core& c) { return take_keys(c); });
+        if (!taken) return fail(taken.error());
+        sift(*taken);
+        if (!reads_all_ && unread_.empty() && known == found_.shown().get()) return std::nullopt;
+
+        std::optional<frozen_state> objects;
+        taken = engine.with_open_core([&](core& c) -> result<touched_keys> {
+            auto frozen = (*open)->freeze();
+            if (!frozen) return fail(frozen.error());
+            objects.emplace(*frozen);
+            return take_keys(c);
+        });
+        if (!objects) return fail(taken.error());
+        sift(*taken);
+        read(*objects);
+        return moment{found_.shown(), *objects};
+    }
+
+private:
+    [[nodiscard]] result<touched_keys> take_keys(core& locked) {
+        if (!touched_) {
+            auto made = locked.basics.subscribers.collect(prefix(), fields_read_by(found_.asked()));
+            if (!made) return fail(made.error());
+            touched_ = std::move(*made);
+        }
+        return std::exchange(*touched_, {});
+    }
+    void sift(const touched_keys& keys) {
+        reads_all_ = reads_all_ || keys.is_all();
+        if (reads_all_) return;
+        keys.for_each([this](std::string_view key, bool matters) {
+            if (!unread_.empty() && unread_.back() == key) return;
+            if (matters || found_.shows(key)) unread_.emplace_back(key);
+        });
+    }
+    void read(const frozen_state& objects) {
+        // If a value_traits of the application throws, the next call begins anew.
+        bool all = std::exchange(reads_all_, true);
+        std::vector<std::string> keys = std::exchange(unread_, {});
+        if (all) {
+            found_.read_all(objects);
+        } else {
+            for (const std::string& key : keys) found_.read_again(objects, key);
+        }
+        found_.show(objects);
+        reads_all_ = false;
+    }
+
+    const weak_replica of_;
+    std::mutex mutex_; // of the rest; taken before the replica's lock
+    matches found_;
+    std::shared_ptr<touched_keys> touched_;
+    std::vector<std::string> unread_;
+    bool reads_all_ = true;
+};
+
+// The first reading may take long, so it is the caller's and no callback's. Later calls tell an error.
+live_objects::live_objects(const weak_replica& of, object_query asked)
+    : state_(std::make_shared<state>(of, std::move(asked))) {
+    (void)state_->now();
+}
+
+result<void> live_objects::for_each(const object_visitor& visit) const {
+    auto now = state_->now();
+    if (!now) return fail(now.error());
+    visit_rows(now->value().objects, *now->value().rows, visit);
+    return {};
+}
+
+result<scoped_subscription> live_objects::on_change(live_callback whom) const {
+    auto open = state_->of().lock();
+    if (!open) return fail(open.error());
+    // An area whose state has not come is told when it comes.
+    if (auto now = state_->now(); !now && now.error().code != errc::not_here_yet)
+        return fail(now.error());
+    auto told = std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());
+    auto tell = [kept = state_, told, whom = std::move(whom)] {
+        auto still = kept->of().lock();
+        auto now = kept->now(told->get());
+        if (!still || !now || !*now) return;
+        auto before = std::exchange(*told, (*now)->rows);
+        std::exception_ptr thrown; // the other differences are told all the same
+        for (live_change& one : differences(*before, **told)) {
+            if (call_gate::has_ended_this_call() || (*still)->engine().calls().events_ended())
+                break;
+            if (one.what != live_change::kind::removed)
+                one.object = (*now)->objects.find_map(one.key);
+            try {
+                whom(one);
+            } catch (...) {
+                thrown = std::current_exception();
+            }
+        }
+        if (thrown) std::rethrow_exception(thrown);
+    };
+    return (*open)->on_touch(state_->prefix(), std::move(tell));
+}
+
+} // namespace weft

@@ -1,0 +1,146 @@
+#pragma once
+#include "find/live_change.hpp" // IWYU pragma: export
+#include "find/query.hpp"       // IWYU pragma: export
+#include "replica/replica.hpp"
+#include "replica/weak_replica.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+using object_visitor = std::function<void(const frozen_object&)>;
+
+// A live result without its struct.
+class live_objects {
+public:
+    live_objects(const weak_replica& of, object_query asked);
+
+    [[nodiscard]] result<void> for_each(const object_visitor& visit) const;
+    [[nodiscard]] result<scoped_subscription> on_change(live_callback whom) const;
+
+private:
+    class state;
+    std::shared_ptr<state> state_;
+};
+
+// The answer to a question, kept current. Copies share it. It may outlive its replica: then calls answer
+// `closed`.
+//
+//   cost    making one reads the collection, or what an index names. Then only changed objects are read, and
+//           never under the replica's lock. It keeps the keys that match, and no content
+//   threads every call from any thread, also from callbacks; not inside a transaction
+template <has_fields Struct>
+class live_result {
+public:
+    explicit live_result(live_objects of) : objects_(std::move(of)) {}
+
+    // The result now, with all changes that were committed before this call.
+    [[nodiscard]] result<std::vector<keyed<Struct>>> items() const {
+        std::vector<keyed<Struct>> out;
+        auto read = objects_.for_each([&](const frozen_object& one) {
+            out.push_back({std::string(one.key()), one.get<Struct>().value()});
+        });
+        if (!read) return fail(read.error());
+        return out;
+    }
+
+    // Tells each object of the result as `inserted`, and from then on the differences. It ends with what it
+    // gives, and this object need not live that long. Nothing waits for a slow callback: it is told the
+    // differences between what it saw last and what is there when its turn comes.
+    [[nodiscard]] result<scoped_subscription> on_change(live_callback whom) const {
+        return objects_.on_change(std::move(whom));
+    }
+
+private:
+    live_objects objects_;
+};
+
+// Gives the objects of one state to `visit`, in the order of the query.
+[[nodiscard]] result<void> find_objects(const weak_replica& in, object_query asked,
+                                        const object_visitor& visit);
+
+// The maps whose keys begin with a prefix, as structs. Given by replica::collection. It holds no objects:
+// each call reads the replica. Keys are whole keys, with the prefix.
+//
+//   auto tasks = r.collection<task>("task:");
+//   tasks.put("task:7", {.title = "Charge", .owner = "r2d2"});
+//   auto mine = tasks.live(weft::where(&task::owner) == "r2d2", weft::order_by(&task::due), weft::first(10));
+//
+//   errors  invalid_argument for a key without the prefix; else as map_handle
+template <has_fields Struct>
+class collection_handle {
+public:
+    // Nothing if there is no such map.
+    [[nodiscard]] result<std::optional<Struct>> get(std::string_view key) const {
+        if (auto good = check(key); !good) return fail(good.error());
+        return map_at(key).template get<Struct>();
+    }
+    // Writes the members that differ. Into a transaction: t.map(key).put(content).
+    result<void> put(std::string_view key, const Struct& content) const {
+        auto good = check(key);
+        return good ? map_at(key).put(content) : good;
+    }
+    result<void> remove(std::string_view key) const {
+        auto good = check(key);
+        return good ? map_at(key).remove() : good;
+    }
+
+    // Both take any number of conditions, which must all hold, and of orders; and `first`. Without any they
+    // give all objects, in the order of their keys.
+    template <class... Parts>
+    [[nodiscard]] result<std::vector<keyed<Struct>>> find(Parts... parts) const {
+        std::vector<keyed<Struct>> out;
+        auto read = find_objects(of_, query_of(std::move(parts)...), [&](const frozen_object& one) {
+            out.push_back({std::string(one.key()), one.get<Struct>().value()});
+        });
+        if (!read) return fail(read.error());
+        return out;
+    }
+    template <class... Parts>
+    [[nodiscard]] live_result<Struct> live(Parts... parts) const {
+        return live_result<Struct>({of_, query_of(std::move(parts)...)});
+    }
+
+private:
+    friend class replica;
+    collection_handle(const replica& of, access_ref access, std::string prefix)
+        : of_(of), access_(std::move(access)), prefix_(std::move(prefix)) {}
+
+    [[nodiscard]] result<void> check(std::string_view key) const {
+        if (key.starts_with(prefix_)) return {};
+        return fail(errc::invalid_argument, "the keys of this collection begin with '" + prefix_ +
+                                                "': give '" + prefix_ + std::string(key) + "'");
+    }
+    [[nodiscard]] map_handle map_at(std::string_view key) const {
+        return {access_, object_path().child(key)};
+    }
+
+    static void add(object_query& to, condition<Struct> part) {
+        to.test = object_test::both(std::move(to.test), std::move(part.test));
+    }
+    static void add(object_query& to, ordering<Struct> part) {
+        to.order.push_back(std::move(part.by));
+    }
+    static void add(object_query& to, first_objects part) { to.count = part.count; }
+    template <class... Parts>
+    [[nodiscard]] object_query query_of(Parts... parts) const {
+        object_query out{prefix_};
+        (add(out, std::move(parts)), ...);
+        return out;
+    }
+
+    weak_replica of_;
+    access_ref access_;
+    std::string prefix_;
+};
+
+template <has_fields Struct>
+collection_handle<Struct> replica::collection(std::string prefix) const {
+    return {*this, access_, std::move(prefix)};
+}
+
+} // namespace weft

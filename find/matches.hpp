@@ -1,0 +1,43 @@
+#pragma once
+#include "find/query.hpp"
+#include "find/shown_rows.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace weft {
+
+// All objects that a query's condition holds for, in the query's order; and the first ones, which are shown.
+// So the next object is known at once when a shown one leaves.
+//
+//   cost    a key that is read again: O(log m) for m matches; some 80 bytes a match
+class matches {
+public:
+    explicit matches(object_query asked) : asked_(std::move(asked)) {}
+
+    [[nodiscard]] const object_query& asked() const { return asked_; }
+    // Reads the collection, or the part of it that an index names.
+    void read_all(const frozen_state& state);
+    void read_again(const frozen_state& state, std::string_view key);
+    // After the reads of one state. Costs O(shown rows) if a read has met one of them.
+    void show(const frozen_state& state);
+
+    // Another list after each change, so that who keeps one sees whether it is the newest.
+    [[nodiscard]] const std::shared_ptr<const shown_rows>& shown() const { return shown_; }
+    [[nodiscard]] bool shows(std::string_view key) const;
+
+private:
+    void add(const frozen_object& one);
+    [[nodiscard]] bool is_in_view(const rank_probe& place) const;
+
+    object_query asked_;
+    ranked_keys order_;
+    ordered_map<child_key, value, child_less> ranks_;
+    std::shared_ptr<const shown_rows> shown_ = std::make_shared<const shown_rows>();
+    std::vector<std::string> stale_; // keys that were read again, and are or were in view
+    bool all_stale_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,142 @@
+#pragma once
+#include "replica/frozen_state.hpp"
+#include "replica/state/field_value.hpp"
+
+#include <compare>
+#include <cstddef>
+#include <functional>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+// What is asked of a collection: which objects, in which order, and how many. docs/finding.md explains it.
+//
+//   tasks.find(weft::where(&task::owner) == "ada" && weft::where(&task::done) == false,
+//              weft::order_by(&task::due), weft::first(10));
+//
+// Members are compared as the struct has them: one without a field has its default. Numbers are ordered by
+// size, and texts by their bytes. An empty optional equals only std::nullopt, is neither less nor greater
+// than a value, and comes first in an order.
+namespace weft {
+
+// One member of a struct with weft::fields.
+struct struct_member {
+    std::string field;
+    value absent;          // what `read` gives of a map without the field
+    bool is_exact = false; // `read` gives the field's own value, or `absent`
+    std::function<value(const frozen_object&)> read;
+};
+
+template <class T>
+inline constexpr bool is_exact_member =
+    std::same_as<T, std::string> || std::is_integral_v<T> || std::is_enum_v<T>;
+template <class T>
+inline constexpr bool is_exact_member<std::optional<T>> = is_exact_member<T>;
+
+// Throws std::invalid_argument if weft::fields does not list the member.
+template <has_fields Struct, keepable T>
+[[nodiscard]] struct_member member_of(T Struct::* member) {
+    struct_member out;
+    auto take_name = [&]<class Listed>(const Listed& one) {
+        if constexpr (std::same_as<Listed, field_of<Struct, T>>) {
+            if (one.member == member) out.field = one.name;
+        }
+    };
+    std::apply([&](const auto&... all) { (take_name(all), ...); }, fields<Struct>::list);
+    if (out.field.empty())
+        throw std::invalid_argument("where and order_by take a member that weft::fields lists");
+    out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(Struct{}.*member));
+    out.is_exact = is_exact_member<T>;
+    out.read = [name = out.field, absent = out.absent](const frozen_object& of) {
+        std::optional<T> found = of.field<T>(name);
+        return found ? comparable(value_traits<T>::wrap(*found)) : absent;
+    };
+    return out;
+}
+
+// A condition without its struct.
+struct object_test {
+    std::function<bool(const frozen_object&)> holds; // empty: for all objects
+    std::vector<std::string> fields = {};            // that it reads
+    // Fields that have these values wherever it holds, so that an index finds the objects.
+    std::vector<std::pair<std::string, value>> equal = {};
+
+    enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
+    [[nodiscard]] static object_test of(struct_member member, relation how, const value& wanted);
+    [[nodiscard]] static object_test both(object_test a, object_test b);
+    [[nodiscard]] static object_test either(object_test a, object_test b);
+    [[nodiscard]] static object_test opposite(object_test a);
+};
+
+template <class Struct>
+struct condition {
+    object_test test;
+
+    friend condition operator&&(condition a, condition b) {
+        return {object_test::both(std::move(a.test), std::move(b.test))};
+    }
+    friend condition operator||(condition a, condition b) {
+        return {object_test::either(std::move(a.test), std::move(b.test))};
+    }
+    friend condition operator!(condition a) { return {object_test::opposite(std::move(a.test))}; }
+};
+
+// What `where` gives. A comparison makes a condition of it.
+template <class Struct, class T>
+class compared_member {
+    using relation = object_test::relation;
+
+public:
+    explicit compared_member(T Struct::* member) : member_(member_of(member)) {}
+
+    condition<Struct> operator==(const T& to) const { return is(relation::equal, to); }
+    condition<Struct> operator!=(const T& to) const { return is(relation::unequal, to); }
+    condition<Struct> operator<(const T& to) const { return is(relation::less, to); }
+    condition<Struct> operator<=(const T& to) const { return is(relation::at_most, to); }
+    condition<Struct> operator>(const T& to) const { return is(relation::greater, to); }
+    condition<Struct> operator>=(const T& to) const { return is(relation::at_least, to); }
+
+private:
+    [[nodiscard]] condition<Struct> is(relation how, const T& to) const {
+        return {object_test::of(member_, how, comparable(value_traits<T>::wrap(to)))};
+    }
+
+    struct_member member_;
+};
+
+template <class Struct, class T>
+[[nodiscard]] compared_member<Struct, T> where(T Struct::* member) {
+    return compared_member<Struct, T>(member);
+}
+
+struct member_order {
+    struct_member member;
+    bool descends = false;
+};
+template <class Struct>
+struct ordering {
+    member_order by;
+    [[nodiscard]] ordering descending() const { return {{by.member, true}}; }
+};
+
+// Of several orders the first decides first. The keys decide last.
+template <class Struct, class T>
+[[nodiscard]] ordering<Struct> order_by(T Struct::* member) {
+    return {{member_of(member)}};
+}
+
+struct first_objects {
+    std::size_t count;
+};
+[[nodiscard]] constexpr first_objects first(std::size_t count) { return {count}; }
+
+// A whole question without its struct.
+struct object_query {
+    std::string prefix;
+    object_test test = {};
+    std::vector<member_order> order = {};
+    std::size_t count = SIZE_MAX;
+};
+
+} // namespace weft

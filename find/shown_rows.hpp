@@ -1,0 +1,22 @@
+#pragma once
+#include "find/live_change.hpp"
+#include "replica/state/field_index.hpp"
+#include "replica/state/state_digest.hpp"
+
+#include <vector>
+
+namespace weft {
+
+// An object of a live result.
+struct shown_row {
+    ranked_key place;
+    state_digest content;
+};
+using shown_rows = std::vector<shown_row>; // in the order of rank_less
+
+// What turns one list into the other, without the objects: first the removals, then the rest from the top.
+//
+//   cost    O(n + d log n) for n rows and d differences
+[[nodiscard]] std::vector<live_change> differences(const shown_rows& before, const shown_rows& now);
+
+} // namespace weft

@@ -1,0 +1,162 @@
+// Runs a prepared query, and gathers its answer.
+#include "find/sql.hpp"
+#include "find/sqlite/statements.hpp"
+
+#include <algorithm>
+#include <sqlite3.h>
+
+namespace weft {
+namespace {
+
+result<void> bind_parameters(sqlite3_stmt* code, const std::vector<value>& given, bool may_lack) {
+    auto wanted = static_cast<std::size_t>(sqlite3_bind_parameter_count(code));
+    if (given.size() > wanted || (given.size() < wanted && !may_lack)) {
+        return fail(errc::invalid_argument, "the query has " + std::to_string(wanted) +
+                                                " parameters, and values for " +
+                                                std::to_string(given.size()) + " are given");
+    }
+    int number = 0;
+    for (const value& each : given) {
+        value one = comparable(each);
+        int status = SQLITE_OK;
+        ++number;
+        if (auto whole = one.as_int()) {
+            status = sqlite3_bind_int64(code, number, *whole);
+        } else if (auto text = one.as_text()) {
+            status = sqlite3_bind_text64(code, number, text->data(), text->size(), SQLITE_TRANSIENT,
+                                         SQLITE_UTF8);
+        } else if (auto data = one.as_binary()) {
+            status =
+                sqlite3_bind_blob64(code, number, data->data(), data->size(), SQLITE_TRANSIENT);
+        } else if (auto real = one.as_double()) {
+            status = sqlite3_bind_double(code, number, *real);
+        }
+        if (status != SQLITE_OK)
+            return fail(errc::over_limit, "parameter " + std::to_string(number) + " is too large");
+    }
+    return {};
+}
+
+// A text that is not UTF-8 becomes binary.
+value column_value(sqlite3_stmt* code, int column) {
+    int type = sqlite3_column_type(code, column);
+    if (type == SQLITE_NULL) return {};
+    if (type == SQLITE_INTEGER) return sqlite3_column_int64(code, column);
+    if (type == SQLITE_FLOAT) return sqlite3_column_double(code, column);
+    const auto* first = static_cast<const std::byte*>(sqlite3_column_blob(code, column));
+    byte_view data(first, static_cast<std::size_t>(sqlite3_column_bytes(code, column)));
+    return type == SQLITE_TEXT && is_utf8(as_text(data)) ? value(as_text(data))
+                                                         : value::of_bytes(data);
+}
+
+result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds) {
+    constexpr std::size_t row_bytes = 64; // beside its values
+    sql_answer out;
+    int status = sqlite3_step(code); // it may prepare the statement again
+    int columns = sqlite3_column_count(code);
+    for (int at = 0; at < columns; ++at) {
+        const char* name = sqlite3_column_name(code, at);
+        out.columns.emplace_back(name == nullptr ? "" : name);
+    }
+    for (; status == SQLITE_ROW; status = sqlite3_step(code)) {
+        std::vector<value>& row = out.rows.emplace_back();
+        row.reserve(out.columns.size());
+        std::size_t size = row_bytes;
+        for (int at = 0; at < columns; ++at)
+            size += sizeof(value) + row.emplace_back(column_value(code, at)).allocated_bytes();
+        if (!bounds.take(static_cast<std::int64_t>(size))) break;
+    }
+    if (status == SQLITE_DONE) return out;
+    return fail(status == SQLITE_TOOBIG ? errc::over_limit : errc::invalid_argument,
+                sqlite3_errmsg(sqlite3_db_handle(code)));
+}
+
+// SQLite's rows are id, parent, nothing, and text. A step below another one is indented.
+void word_plan(sql_answer& plan) {
+    std::map<value, std::size_t> depths;
+    for (std::vector<value>& row : plan.rows) {
+        auto above = depths.find(row[1]);
+        std::size_t depth = depths[row[0]] = above == depths.end() ? 0 : above->second + 1;
+        std::string text(row[3].as_text().value_or(""));
+        constexpr std::string_view ours = " VIRTUAL TABLE INDEX ";
+        if (std::size_t at = text.find(ours); at != text.npos) {
+            std::size_t words = text.find(':', at) + 1;
+            text.replace(at, words - at, words < text.size() ? ": " : "");
+        }
+        row = {value(std::string(2 * depth, ' ') + text)};
+    }
+    plan.columns = {"plan"};
+}
+
+std::string note_on_empty(const sql_table& table, const frozen_state& of, std::string_view scope) {
+    constexpr std::size_t named_max = 10;
+    std::string out = "no key begins with '" + table.prefix + "'";
+    if (!scope.empty()) out += " among those that begin with '" + std::string(scope) + "'";
+    std::vector<std::string> others = table_names(of, scope, limits::sql_tables_searched);
+    for (std::size_t at = 0; at < std::min(others.size(), named_max); ++at)
+        out += (at == 0 ? "; tables with rows: " : ", ") + others[at];
+    return out + (others.size() > named_max ? " and more" : "");
+}
+
+void add_notes(sql_answer& to, const prepared_statements::statement& asked, const frozen_state& of,
+               const query_run& run) {
+    for (const sql_table* table : asked.tables) {
+        if (table->is_function()) continue;
+        if (!table->has_rows) to.notes.push_back(note_on_empty(*table, of, run.scope));
+        for (const auto& [column, is_met] : run.met) {
+            if (column.first != table || is_met) continue;
+            to.notes.push_back("no object of " + table->name + " that was read has a field '" +
+                               table->field_at(column.second) +
+                               "', so it is null; a text stands in single quotes");
+        }
+    }
+}
+
+// A table without rows may get them under a name with other capitals.
+std::string prefix_of(const prepared_statements::statement& asked, std::string_view scope) {
+    const sql_table* only = asked.tables.size() == 1 ? asked.tables.front() : nullptr;
+    bool is_narrower = only != nullptr && only->has_rows && only->prefix.starts_with(scope);
+    return is_narrower ? only->prefix : std::string(scope);
+}
+
+result<sql_answer> answer_query(const std::string& text, const sql_options& how,
+                                const frozen_state& of, query_run& run) {
+    thread_local prepared_statements prepared;
+    auto asked = prepared.prepare(text, of, run);
+    if (!asked) return fail(asked.error());
+    // The statement lets go of the state, however this function ends.
+    auto let_go = [](sqlite3_stmt* code) {
+        sqlite3_reset(code);
+        sqlite3_clear_bindings(code);
+    };
+    std::unique_ptr<sqlite3_stmt, decltype(let_go)> code((*asked)->code.get(), let_go);
+    if (auto bound = bind_parameters(code.get(), how.parameters, how.plan); !bound)
+        return fail(bound.error());
+    auto out = gather_rows(code.get(), run.bounds);
+    if (!out) return out;
+    if (how.plan) word_plan(*out);
+    add_notes(*out, **asked, of, run);
+    out->prefix = prefix_of(**asked, how.prefix);
+    return out;
+}
+
+} // namespace
+
+result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql_options& how) {
+    if (query.size() > limits::sql_bytes_max) {
+        return fail(errc::over_limit, "a query of " + std::to_string(query.size()) +
+                                          " bytes, limit " + std::to_string(limits::sql_bytes_max) +
+                                          "; give long values as parameters");
+    }
+    if (!is_utf8(query) || query.find('\0') != query.npos)
+        return fail(errc::invalid_argument, "the query is not UTF-8; convert it with iconv");
+    query_bounds bounds(how);
+    const state_view state = of.view();
+    query_run run{state, how.prefix, bounds};
+    auto out =
+        answer_query((how.plan ? "explain query plan " : "") + std::string(query), how, of, run);
+    if (!out && !bounds.may_go_on()) return fail(*bounds.crossed());
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,198 @@
+#include "find/sqlite/query_bounds.hpp"
+
+#include <array>
+#include <sqlite3.h>
+#include <string>
+
+namespace weft {
+namespace {
+
+thread_local query_bounds* running_query = nullptr;
+
+// ---- memory
+
+sqlite3_mem_methods plain_allocator; // NOLINT(*-avoid-non-const-global-variables): SQLite has one
+
+bool may_take(std::int64_t size) { return running_query == nullptr || running_query->take(size); }
+
+// Puts a counter in front of SQLite's allocator. False if somebody has used SQLite already.
+bool count_allocations() {
+    if (sqlite3_config(SQLITE_CONFIG_GETMALLOC, &plain_allocator) != SQLITE_OK) return false;
+    sqlite3_mem_methods counting = plain_allocator;
+    counting.xMalloc = [](int size) {
+        return may_take(size) ? plain_allocator.xMalloc(size) : nullptr;
+    };
+    counting.xFree = [](void* block) {
+        (void)may_take(-plain_allocator.xSize(block));
+        plain_allocator.xFree(block);
+    };
+    counting.xRealloc = [](void* block, int size) {
+        bool may = may_take(size - plain_allocator.xSize(block));
+        return may ? plain_allocator.xRealloc(block, size) : nullptr;
+    };
+    return sqlite3_config(SQLITE_CONFIG_MALLOC, &counting) == SQLITE_OK;
+}
+
+bool counts_allocations() {
+    static const bool counts = count_allocations();
+    return counts;
+}
+
+// ---- functions whose time is the product of two lengths
+
+// SQLite cannot interrupt a function. So these look at the lengths first, and then have another database,
+// which still has SQLite's own function, do the work.
+struct guarded_function {
+    const char* name;
+    int arguments;
+    database_pointer database = nullptr;
+    sqlite3_stmt* call = nullptr;
+
+    guarded_function(const char* of, int count) : name(of), arguments(count) {}
+    guarded_function(const guarded_function&) = delete;
+    guarded_function& operator=(const guarded_function&) = delete;
+    ~guarded_function() { sqlite3_finalize(call); }
+};
+
+database_pointer open_in_memory() {
+    (void)counts_allocations();
+    sqlite3* opened = nullptr;
+    int status =
+        sqlite3_open_v2(":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
+    database_pointer out(opened);
+    if (status != SQLITE_OK) return nullptr;
+    sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(limits::sql_value_bytes_max));
+    return out;
+}
+
+std::int64_t length_of(sqlite3_value* argument) {
+    int type = sqlite3_value_type(argument);
+    return type == SQLITE_TEXT || type == SQLITE_BLOB ? sqlite3_value_bytes(argument) : 0;
+}
+
+void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments) {
+    constexpr std::int64_t product_max = 1'000'000'000;
+    auto& function = *static_cast<guarded_function*>(sqlite3_user_data(context));
+    if (length_of(arguments[0]) * length_of(arguments[1]) > product_max) {
+        std::string why =
+            std::string(function.name) + "() of two such long texts would take too long";
+        return sqlite3_result_error(context, why.c_str(), -1);
+    }
+    if (function.call == nullptr) {
+        function.database = open_in_memory();
+        std::string text =
+            std::string("select ") + function.name + (count == 2 ? "(?,?)" : "(?,?,?)");
+        sqlite3_prepare_v2(function.database.get(), text.c_str(), -1, &function.call, nullptr);
+        if (function.call == nullptr) return sqlite3_result_error_nomem(context);
+    }
+    int status = SQLITE_OK;
+    for (int at = 0; at < count && status == SQLITE_OK; ++at)
+        status = sqlite3_bind_value(function.call, at + 1, arguments[at]);
+    if (status == SQLITE_OK && sqlite3_step(function.call) == SQLITE_ROW) {
+        sqlite3_result_value(context, sqlite3_column_value(function.call, 0));
+    } else {
+        sqlite3_result_error(context, sqlite3_errmsg(function.database.get()), -1);
+    }
+    sqlite3_reset(function.call);
+    sqlite3_clear_bindings(function.call);
+}
+
+bool guard_functions(sqlite3* database) {
+    constexpr std::array<std::pair<const char*, int>, 6> all{
+        {{"instr", 2}, {"replace", 3}, {"trim", 2}, {"ltrim", 2}, {"rtrim", 2}, {"json_patch", 2}}};
+    return std::ranges::all_of(all, [&](const auto& one) {
+        return sqlite3_create_function_v2(
+                   database, one.first, one.second, SQLITE_UTF8 | SQLITE_DETERMINISTIC,
+                   new guarded_function(one.first, one.second), call_guarded, nullptr, nullptr,
+                   [](void* own) { delete static_cast<guarded_function*>(own); }) == SQLITE_OK;
+    });
+}
+
+// ---- what a query may do
+
+// Statements that write are refused once they are prepared: declaring a table asks for writes here, too.
+int authorize(void* /*own*/, int action, const char* /*first*/, const char* second,
+              const char* /*database*/, const char* /*view*/) {
+    switch (action) {
+        case SQLITE_ATTACH:
+        case SQLITE_DETACH:
+        case SQLITE_PRAGMA:
+        case SQLITE_TRANSACTION:
+        case SQLITE_SAVEPOINT: return SQLITE_DENY;
+        case SQLITE_FUNCTION:
+            return sqlite3_stricmp(second, "load_extension") == 0 ||
+                           sqlite3_stricmp(second, "fts3_tokenizer") == 0
+                       ? SQLITE_DENY
+                       : SQLITE_OK;
+        default: return SQLITE_OK;
+    }
+}
+
+} // namespace
+
+void close_database::operator()(sqlite3* database) const { sqlite3_close_v2(database); }
+
+database_pointer open_closed_database() {
+    database_pointer out = open_in_memory();
+    sqlite3* database = out.get();
+    if (!out || !guard_functions(database) ||
+        sqlite3_exec(database, "pragma temp_store = memory", nullptr, nullptr, nullptr) !=
+            SQLITE_OK)
+        return nullptr;
+    std::array<const char*, 3> kept{"json_each", "json_tree", nullptr};
+    sqlite3_drop_modules(database, kept.data());
+    sqlite3_limit(database, SQLITE_LIMIT_ATTACHED, 0);
+    sqlite3_limit(database, SQLITE_LIMIT_WORKER_THREADS, 0);
+    sqlite3_limit(database, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limits::sql_pattern_bytes_max);
+    sqlite3_db_config(database, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
+    // Else a field in double quotes that no object has yet would be a text.
+    sqlite3_db_config(database, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
+    sqlite3_set_authorizer(database, authorize, nullptr);
+    constexpr int steps_between_looks = 200;
+    sqlite3_progress_handler(
+        database, steps_between_looks,
+        [](void*) { return running_query == nullptr || running_query->may_go_on() ? 0 : 1; },
+        nullptr);
+    return out;
+}
+
+query_bounds::query_bounds(const sql_options& given)
+    : given_(given),
+      end_(std::chrono::steady_clock::now() +
+           std::chrono::milliseconds(std::min<std::int64_t>(given.time_ms_max, INT32_MAX))),
+      used_before_(counts_allocations() ? 0 : sqlite3_memory_used()) {
+    running_query = this;
+}
+
+query_bounds::~query_bounds() { running_query = nullptr; }
+
+// SQLite calls this with its own lock, so the error is made later.
+bool query_bounds::take(std::int64_t size) {
+    bool fits = size <= 0 || std::cmp_less_equal(taken_ + size, given_.memory_bytes_max);
+    taken_ += fits ? size : 0;
+    is_full_ = is_full_ || !fits;
+    return fits;
+}
+
+bool query_bounds::may_go_on() {
+    if (crossed_) return false;
+    if (!counts_allocations()) {
+        std::int64_t now = sqlite3_memory_used();
+        (void)take(now - std::exchange(used_before_, now));
+    }
+    if (is_full_) {
+        crossed_ =
+            error{errc::over_limit,
+                  "the query needs more than " + std::to_string(given_.memory_bytes_max >> 20U) +
+                      " MiB of memory; ask for fewer rows or columns, or sort and group less"};
+    } else if (given_.stop.stop_requested()) {
+        crossed_ = error{errc::aborted, "the query was stopped"};
+    } else if (std::chrono::steady_clock::now() > end_) {
+        crossed_ = error{errc::timed_out,
+                         "the query took more than " + std::to_string(given_.time_ms_max) +
+                             " ms; a condition on key, or an index, makes it read less"};
+    }
+    return !crossed_;
+}
+
+} // namespace weft

@@ -1,0 +1,48 @@
+#pragma once
+#include "find/sql.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+struct sqlite3;
+
+namespace weft {
+
+struct close_database {
+    void operator()(sqlite3* database) const;
+};
+using database_pointer = std::unique_ptr<sqlite3, close_database>;
+
+// A database in memory that reaches nothing else: no file, extension, pragma or other database. Its only
+// tables are json_each and json_tree. Null if there is no memory for it.
+[[nodiscard]] database_pointer open_closed_database();
+
+// Bounds the time and the memory of what SQLite does in this thread, for as long as it lives.
+//
+// Memory is counted exactly if weft is the first in the process to use SQLite. Otherwise all that SQLite
+// takes in the process meanwhile counts, and is looked at only between the steps of a query.
+class query_bounds {
+public:
+    explicit query_bounds(const sql_options& given);
+    query_bounds(const query_bounds&) = delete;
+    query_bounds& operator=(const query_bounds&) = delete;
+    ~query_bounds();
+
+    // Counts memory that is taken, or given back. False if it is too much.
+    [[nodiscard]] bool take(std::int64_t size);
+    // False once a bound is crossed.
+    [[nodiscard]] bool may_go_on();
+    [[nodiscard]] const std::optional<error>& crossed() const { return crossed_; }
+
+private:
+    const sql_options& given_;
+    std::chrono::steady_clock::time_point end_;
+    std::int64_t taken_ = 0;
+    std::int64_t used_before_ = 0; // by SQLite in the process
+    bool is_full_ = false;
+    std::optional<error> crossed_;
+};
+
+} // namespace weft

@@ -1,0 +1,208 @@
+#include "find/sqlite/statements.hpp"
+
+#include <algorithm>
+#include <sqlite3.h>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t statements_kept = 32;
+constexpr std::size_t tables_kept = 64;
+// A new field can change the meaning of a query that does not name it, by hiding an alias.
+constexpr std::chrono::seconds columns_trusted{1};
+
+// What stands between `before` and the end of an error, or `behind`.
+std::optional<std::string_view> named_in(const error& why, std::string_view before,
+                                         std::string_view behind = {}) {
+    std::string_view text = why.detail;
+    if (!text.starts_with(before) || !text.ends_with(behind)) return std::nullopt;
+    return text.substr(before.size(), text.size() - before.size() - behind.size());
+}
+
+bool may_take_all_columns(const std::string& text) {
+    for (std::size_t at = text.find('*'); at != text.npos; at = text.find('*', at + 1)) {
+        if (at == 0 || text[at - 1] != '(') return true; // count(*) takes none
+    }
+    return lower_case(text).find("natural") != text.npos;
+}
+
+bool some_row_has(const sql_table& table, std::string_view field, const query_run& run) {
+    key_range keys;
+    keys.only_prefix(table.prefix);
+    keys.only_prefix(run.scope);
+    row_reader rows;
+    rows.begin(run.state.objects.root(), std::move(keys), false);
+    while (rows.row() != nullptr && field_like(*rows.row(), field) == nullptr) rows.next();
+    return rows.row() != nullptr;
+}
+
+error only_reads() {
+    return {errc::invalid_argument,
+            "SQL only reads here, and only the tables of keys: a query begins with select, with or "
+            "values. 'weft set', 'put' and 'delete' write; 'weft index add' makes an index"};
+}
+
+} // namespace
+
+void prepared_statements::finalize_statement::operator()(sqlite3_stmt* statement) const {
+    sqlite3_finalize(statement);
+}
+
+void prepared_statements::close() {
+    statements_.clear();
+    database_.reset();
+}
+
+void prepared_statements::forget() {
+    close();
+    tables_.clear();
+}
+
+bool prepared_statements::is_current(const sql_table& table, const frozen_state& of, bool exactly) {
+    if (table.is_function()) return true;
+    const keyspace& state = run_->state.objects;
+    if (table.indexed != sql_table::indexed_fields(state, table.prefix)) return false;
+    known_table& known = *std::ranges::find(tables_, &table, [](auto& one) { return &one.table; });
+    if (known.digest == state.digest() && known.objects == state.objects()) return true;
+    auto now = std::chrono::steady_clock::now();
+    if (!exactly && table.has_rows && now < known.found_at + columns_trusted) return true;
+    sql_table fresh = sql_table::find(of, table.name, scope_);
+    if (fresh.prefix != table.prefix || fresh.has_rows != table.has_rows ||
+        !std::ranges::equal(fresh.fields, std::span(table.fields).first(table.found_fields)))
+        return false;
+    known.digest = state.digest();
+    known.objects = state.objects();
+    known.found_at = now;
+    return true;
+}
+
+result<const prepared_statements::statement*>
+prepared_statements::prepare(const std::string& text, const frozen_state& of, query_run& run) {
+    run_ = &run;
+    if (of_replica_ != run.state.self || scope_ != run.scope) forget();
+    of_replica_ = run.state.self;
+    scope_ = run.scope;
+    auto fits = [&](const statement& one, bool exactly) {
+        return std::ranges::all_of(one.tables,
+                                   [&](const sql_table* t) { return is_current(*t, of, exactly); });
+    };
+    if (auto kept = statements_.find(text); kept != statements_.end()) {
+        if (fits(kept->second, kept->second.takes_all_columns)) return &kept->second;
+        forget();
+    }
+    // The names that one query has added would change the meaning of another.
+    auto has_added_names = [](const known_table& one) {
+        return one.table.fields.size() > one.table.found_fields;
+    };
+    if (std::ranges::any_of(tables_, has_added_names) || tables_.size() > tables_kept) forget();
+    if (statements_.size() == statements_kept) statements_.clear();
+    auto made = compile(text);
+    if (!made || !fits(*made, made->takes_all_columns)) {
+        made = fail(errc::outdated, {}); // its code goes before its database
+        made = prepare_anew(text, of);
+    }
+    if (!made) return fail(made.error());
+    return &(statements_[text] = std::move(*made));
+}
+
+result<prepared_statements::statement> prepared_statements::prepare_anew(const std::string& text,
+                                                                         const frozen_state& of) {
+    bool are_current = std::ranges::all_of(
+        tables_, [&](const known_table& one) { return is_current(one.table, of, true); });
+    if (!are_current) forget();
+    for (;;) {
+        auto made = compile(text);
+        if (made || !run_->bounds.may_go_on()) return made;
+        const error& why = made.error();
+        bool learned = false;
+        if (auto table = named_in(why, "no such table: ")) {
+            learned = learn_table(*table, of);
+        } else if (auto column = named_in(why, "no such column: ")) {
+            learned = learn_column(*column, text, why);
+        } else if (auto shared = named_in(why, "cannot join using column ",
+                                          " - column not present in both tables")) {
+            for (known_table& one : tables_) {
+                if (one.table.is_function() || one.table.has_column(*shared)) continue;
+                one.table.fields.emplace_back(*shared);
+                learned = true;
+            }
+            close();
+        }
+        if (!learned) return made;
+    }
+}
+
+bool prepared_statements::learn_table(std::string_view name, const frozen_state& of) {
+    if (name.starts_with("main.")) name.remove_prefix(5);
+    auto is_it = [&](const known_table& one) {
+        return lower_case(one.table.name) == lower_case(name);
+    };
+    if (std::ranges::any_of(tables_, is_it)) return false;
+    const keyspace& state = run_->state.objects;
+    tables_.push_back({sql_table::find(of, std::string(name), scope_), state.digest(),
+                       state.objects(), std::chrono::steady_clock::now()});
+    return add_table(database_.get(), tables_.back().table, &run_);
+}
+
+// The error does not say of which table the column is, nor whether a dot is part of its name. So each is
+// tried, until the error is another one.
+bool prepared_statements::learn_column(std::string_view name, const std::string& text,
+                                       const error& why) {
+    // SQLite 3.41 and later add a hint to a name in double quotes.
+    constexpr std::string_view hint = "\" - should this be a string literal in single-quotes?";
+    if (name.ends_with(hint)) name = name.substr(1, name.size() - hint.size() - 1);
+    std::vector<sql_table*> tables;
+    for (known_table& one : tables_) {
+        if (!one.table.is_function()) tables.push_back(&one.table);
+    }
+    if (tables.size() > 1 && name.find('.') == name.npos)
+        std::ranges::stable_partition(tables,
+                                      [&](auto* one) { return some_row_has(*one, name, *run_); });
+    for (std::size_t dot = 0; dot != name.npos; dot = name.find('.', dot + 1)) {
+        std::string_view field = name.substr(dot == 0 ? 0 : dot + 1);
+        for (sql_table* one : tables) {
+            if (field.empty() || one->has_column(field)) continue;
+            close();
+            one->fields.emplace_back(field);
+            auto again = compile(text);
+            if (again || again.error() != why) return true;
+            one->fields.pop_back();
+        }
+    }
+    close();
+    return false;
+}
+
+result<prepared_statements::statement> prepared_statements::compile(const std::string& text) {
+    if (!database_) {
+        database_ = open_closed_database();
+        for (known_table& one : tables_) {
+            one.table.accesses.clear();
+            if (database_ && !add_table(database_.get(), one.table, &run_)) database_.reset();
+        }
+        if (!database_) return fail(errc::over_limit, "no memory for SQLite");
+    }
+    for (known_table& one : tables_) one.table.is_planned = false;
+    statement out;
+    for (const char* rest = text.c_str(); *rest != '\0';) {
+        sqlite3_stmt* code = nullptr;
+        int status = sqlite3_prepare_v2(database_.get(), rest, -1, &code, &rest);
+        statement next{decltype(out.code)(code)};
+        if (out.code && (next.code || status != SQLITE_OK))
+            return fail(errc::invalid_argument, "one query at a time: more follows behind a ';'");
+        std::string_view why = status == SQLITE_OK ? "" : sqlite3_errmsg(database_.get());
+        if (status == SQLITE_AUTH || why.ends_with(" may not be modified") ||
+            why.ends_with(" may not be indexed") || sqlite3_stmt_readonly(code) == 0)
+            return fail(only_reads());
+        if (status != SQLITE_OK) return fail(errc::invalid_argument, std::string(why));
+        if (next.code) out = std::move(next);
+    }
+    if (!out.code) return fail(errc::invalid_argument, "the query is empty");
+    for (const known_table& one : tables_) {
+        if (one.table.is_planned) out.tables.push_back(&one.table);
+    }
+    out.takes_all_columns = may_take_all_columns(text);
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,58 @@
+#pragma once
+#include "find/sqlite/table.hpp"
+
+#include <chrono>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+struct sqlite3_stmt;
+
+namespace weft {
+
+// Owns one database, the tables that it was told of, and the statements that are prepared in it. SQLite's
+// errors say which tables and columns a query names: they are added, and the query is prepared again.
+class prepared_statements {
+public:
+    struct finalize_statement {
+        void operator()(sqlite3_stmt* statement) const;
+    };
+    struct statement {
+        std::unique_ptr<sqlite3_stmt, finalize_statement> code;
+        std::vector<const sql_table*> tables = {};
+        // Its answer depends on which fields the tables have, and not only on the fields that it names.
+        bool takes_all_columns = false;
+    };
+
+    // Valid until the next call. `run` has to outlive each step of the statement.
+    [[nodiscard]] result<const statement*> prepare(const std::string& text, const frozen_state& of,
+                                                   query_run& run);
+
+private:
+    struct known_table {
+        sql_table table;
+        state_digest digest; // with `objects`: of the state in which its columns were found
+        std::size_t objects = 0;
+        std::chrono::steady_clock::time_point found_at;
+    };
+
+    [[nodiscard]] bool is_current(const sql_table& table, const frozen_state& of, bool exactly);
+    [[nodiscard]] result<statement> prepare_anew(const std::string& text, const frozen_state& of);
+    [[nodiscard]] result<statement> compile(const std::string& text);
+    [[nodiscard]] bool learn_table(std::string_view name, const frozen_state& of);
+    [[nodiscard]] bool learn_column(std::string_view name, const std::string& text,
+                                    const error& why);
+    void close();
+    void forget();
+
+    replica_id of_replica_{};
+    std::string scope_;
+    query_run* run_ = nullptr;
+    std::list<known_table> tables_;
+    database_pointer database_;
+    std::map<std::string, statement> statements_;
+};
+
+} // namespace weft

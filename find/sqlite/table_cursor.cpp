@@ -1,0 +1,276 @@
+// The functions through which SQLite reads a table.
+#include "find/sqlite/table.hpp"
+
+#include <algorithm>
+#include <new>
+#include <sqlite3.h>
+
+namespace weft {
+namespace {
+
+// A loop that comes more often than this gets an index of the query's own.
+constexpr int loops_without_index = 4;
+
+struct table_source {
+    sql_table& table;
+    query_run* const* run;
+};
+struct virtual_table : sqlite3_vtab {
+    table_source source;
+};
+struct table_cursor : sqlite3_vtab_cursor {
+    const sql_table& table;
+    query_run& run;
+    row_reader rows = {};
+    std::string argument = {}; // of the function
+};
+
+// No exception may pass through SQLite.
+template <class Work>
+int guarded(Work work) noexcept {
+    try {
+        return work();
+    } catch (const std::bad_alloc&) {
+        return SQLITE_NOMEM;
+    } catch (...) {
+        return SQLITE_INTERNAL;
+    }
+}
+
+std::string_view text_of(sqlite3_value* given) {
+    const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(given));
+    return {text == nullptr ? "" : text, static_cast<std::size_t>(sqlite3_value_bytes(given))};
+}
+
+value rank_of(sqlite3_value* given) {
+    switch (sqlite3_value_type(given)) {
+        case SQLITE_INTEGER: return sqlite3_value_int64(given);
+        case SQLITE_FLOAT: return sqlite3_value_double(given);
+        case SQLITE_TEXT: return text_of(given);
+        case SQLITE_BLOB: {
+            const auto* first = static_cast<const std::byte*>(sqlite3_value_blob(given));
+            return value::of_bytes({first, static_cast<std::size_t>(sqlite3_value_bytes(given))});
+        }
+        default: return {};
+    }
+}
+
+// The keys that begin as the pattern does, before its first sign. LIKE knows no capitals.
+void narrow_by_pattern(key_range& keys, std::string_view pattern, bool is_like,
+                       const std::string& prefix) {
+    std::string_view begin = pattern.substr(0, pattern.find_first_of(is_like ? "%_" : "*?["));
+    begin = begin.substr(0, begin.find('\0'));
+    if (!is_like) return keys.only_prefix(begin);
+    std::string highest = lower_case(begin);
+    std::string lowest = highest;
+    for (char& c : lowest) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    if (highest.starts_with(lower_case(prefix))) {
+        lowest.replace(0, prefix.size(), prefix);
+        highest.replace(0, prefix.size(), prefix);
+    }
+    keys.only_from(lowest);
+    keys.only_before(highest + '\xFF');
+}
+
+// SQLite checks each row again, so a range may hold too much.
+void narrow(key_range& keys, int relation, sqlite3_value* given, const std::string& prefix) {
+    int type = sqlite3_value_type(given);
+    if (type == SQLITE_NULL || relation == SQLITE_INDEX_CONSTRAINT_ISNULL)
+        return keys.only_before("");
+    if (relation == SQLITE_INDEX_CONSTRAINT_EQ || relation == SQLITE_INDEX_CONSTRAINT_IS) {
+        if (type != SQLITE_TEXT)
+            return keys.only_before(prefix.empty() ? "\xFF" : ""); // ':' is in no number
+        keys.only_from(text_of(given));
+        return keys.only_upto(text_of(given));
+    }
+    if (type != SQLITE_TEXT) return;
+    switch (relation) {
+        case SQLITE_INDEX_CONSTRAINT_GT:
+        case SQLITE_INDEX_CONSTRAINT_GE: return keys.only_from(text_of(given));
+        case SQLITE_INDEX_CONSTRAINT_LT:
+        case SQLITE_INDEX_CONSTRAINT_LE: return keys.only_upto(text_of(given));
+        default:
+            return narrow_by_pattern(keys, text_of(given), relation == SQLITE_INDEX_CONSTRAINT_LIKE,
+                                     prefix);
+    }
+}
+
+void narrow(rank_range& ranks, int relation, sqlite3_value* given) {
+    value rank = relation == SQLITE_INDEX_CONSTRAINT_ISNULL ? value() : rank_of(given);
+    bool takes_null =
+        relation == SQLITE_INDEX_CONSTRAINT_IS || relation == SQLITE_INDEX_CONSTRAINT_ISNULL;
+    if (!takes_null) ranks.only_above({value(), false});
+    if (!takes_null && rank.kind() == value_kind::null) return ranks.only_below({value(), false});
+    if (relation != SQLITE_INDEX_CONSTRAINT_LT && relation != SQLITE_INDEX_CONSTRAINT_LE)
+        ranks.only_above({rank, relation != SQLITE_INDEX_CONSTRAINT_GT});
+    if (relation != SQLITE_INDEX_CONSTRAINT_GT && relation != SQLITE_INDEX_CONSTRAINT_GE)
+        ranks.only_below({rank, relation != SQLITE_INDEX_CONSTRAINT_LT});
+}
+
+// The index for that access; null if it goes by key.
+const ranked_keys* order_for(table_cursor& at, const table_access& access, const key_range& whole) {
+    if (access.how == table_access::way::by_key) return nullptr;
+    query_run::field_order& order = at.run.orders[{&at.table, access.column}];
+    if (order.keys) return &*order.keys;
+    const std::string& field = at.table.field_at(access.column);
+    const cell_reader cells{at.run.state};
+    if (access.how == table_access::way::by_index) {
+        order.keys =
+            cells.complete(*index_for(at.run.state.objects.indexes(), at.table.prefix, field));
+    } else if (++order.loops > loops_without_index) {
+        order.keys = cells.order_by(whole, field);
+        (void)at.run.bounds.take(
+            static_cast<std::int64_t>(order.keys->size() * field_index::entry_bytes));
+    }
+    return order.keys ? &*order.keys : nullptr;
+}
+
+int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** given) {
+    key_range whole;
+    whole.only_prefix(at.table.prefix);
+    whole.only_prefix(at.run.scope);
+    key_range keys = whole;
+    rank_range ranks;
+    for (const auto& [column, relation] : access.conditions) {
+        sqlite3_value* one = *given++;
+        if (column == sql_table::key_column) {
+            narrow(keys, relation, one, at.table.prefix);
+        } else if (!at.table.is_function()) {
+            narrow(ranks, relation, one);
+        } else {
+            at.argument = text_of(one);
+            keys.only_prefix(sqlite3_value_type(one) == SQLITE_NULL ? "\xFF" : at.argument);
+        }
+    }
+    const map_store& root = at.run.state.objects.root();
+    if (const ranked_keys* order = order_for(at, access, whole)) {
+        at.rows.begin(root, std::move(keys), access.backwards, *order, std::move(ranks));
+    } else {
+        at.rows.begin(root, std::move(keys), access.backwards, at.table.is_function());
+    }
+    return at.run.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
+}
+
+void give_text(sqlite3_context* to, std::string_view text, bool stays) {
+    sqlite3_result_text64(to, text.data(), text.size(), stays ? SQLITE_STATIC : SQLITE_TRANSIENT,
+                          SQLITE_UTF8);
+}
+
+// `stays`: the content lies in the state, which outlives the query.
+void give(sqlite3_context* to, const value& content, bool stays) {
+    switch (content.kind()) {
+        case value_kind::null: return;
+        case value_kind::text: return give_text(to, content.as_text().value_or(""), stays);
+        case value_kind::integer: return sqlite3_result_int64(to, content.as_int().value_or(0));
+        case value_kind::real: return sqlite3_result_double(to, content.as_double().value_or(0));
+        case value_kind::binary: {
+            byte_view data = content.as_binary().value_or(byte_view());
+            return sqlite3_result_blob64(to, data.data(), data.size(), SQLITE_TRANSIENT);
+        }
+        default: return give(to, comparable(content), false);
+    }
+}
+
+const child_entry* field_for(table_cursor& at, const child_entry& row, int column) {
+    const std::string& name = at.table.field_at(column);
+    if (at.table.is_found(column)) return field_in(row, name);
+    // An index has the field of exactly that name.
+    bool is_indexed = std::ranges::count(at.table.indexed, name) > 0;
+    const child_entry* out = is_indexed ? field_in(row, name) : field_like(row, name);
+    bool& met = at.run.met[{&at.table, column}];
+    met = met || out != nullptr;
+    return out;
+}
+
+int give_cell(table_cursor& at, sqlite3_context* to, int column) {
+    const child_entry& row = *at.rows.row();
+    const cell_reader cells{at.run.state};
+    value made;
+    const value* content = &made;
+    if (column == sql_table::key_column) {
+        give_text(to, row.key.name(), true);
+        return SQLITE_OK;
+    }
+    if (!at.table.is_function() && column >= sql_table::first_field) {
+        if (const child_entry* field = field_for(at, row, column))
+            content = cells.content(row, *field, made);
+    } else if (at.table.is_function() && column == sql_table::type_column) {
+        made = to_string(shown_type(row.key.type(), row.value));
+    } else if (column == sql_table::prefix_column) {
+        made = at.argument;
+    } else {
+        content = cells.json(row, made);
+    }
+    if (content != nullptr) {
+        give(to, *content, content != &made);
+        return SQLITE_OK;
+    }
+    std::string why = "'" + std::string(row.key.name()) + "' has more than " +
+                      std::to_string(limits::sql_value_bytes_max) +
+                      " bytes as JSON; ask for single fields of it";
+    sqlite3_result_error(to, why.c_str(), -1);
+    return SQLITE_ERROR;
+}
+
+table_cursor& cursor_of(sqlite3_vtab_cursor* of) { return *static_cast<table_cursor*>(of); }
+table_source& source_of(sqlite3_vtab* of) { return static_cast<virtual_table*>(of)->source; }
+
+sqlite3_module table_module() {
+    sqlite3_module out{};
+    out.xConnect = [](sqlite3* database, void* own, int, const char* const*, sqlite3_vtab** made,
+                      char**) {
+        return guarded([&] {
+            const auto& source = *static_cast<table_source*>(own);
+            int status = sqlite3_declare_vtab(database, source.table.declaration().c_str());
+            if (status == SQLITE_OK) *made = new virtual_table{{}, source};
+            return status;
+        });
+    };
+    out.xDisconnect = [](sqlite3_vtab* table) {
+        delete static_cast<virtual_table*>(table);
+        return SQLITE_OK;
+    };
+    out.xBestIndex = [](sqlite3_vtab* table, sqlite3_index_info* asked) {
+        return guarded([&] { return source_of(table).table.plan(*asked); });
+    };
+    out.xOpen = [](sqlite3_vtab* table, sqlite3_vtab_cursor** made) {
+        return guarded([&] {
+            *made = new table_cursor{{}, source_of(table).table, **source_of(table).run};
+            return SQLITE_OK;
+        });
+    };
+    out.xClose = [](sqlite3_vtab_cursor* at) {
+        delete &cursor_of(at);
+        return SQLITE_OK;
+    };
+    out.xFilter = [](sqlite3_vtab_cursor* at, int number, const char*, int, sqlite3_value** given) {
+        table_cursor& cursor = cursor_of(at);
+        const table_access& access = cursor.table.accesses[static_cast<std::size_t>(number)];
+        return guarded([&] { return begin_loop(cursor, access, given); });
+    };
+    out.xNext = [](sqlite3_vtab_cursor* at) {
+        cursor_of(at).rows.next();
+        return SQLITE_OK;
+    };
+    out.xEof = [](sqlite3_vtab_cursor* at) { return cursor_of(at).rows.row() == nullptr ? 1 : 0; };
+    out.xColumn = [](sqlite3_vtab_cursor* at, sqlite3_context* to, int column) {
+        return guarded([&] { return give_cell(cursor_of(at), to, column); });
+    };
+    // The tables have no row ids. But SQLite asks for one to tell rows apart in a right join.
+    out.xRowid = [](sqlite3_vtab_cursor* at, sqlite3_int64* id) {
+        *id = reinterpret_cast<std::intptr_t>(cursor_of(at).rows.row());
+        return SQLITE_OK;
+    };
+    return out;
+}
+
+} // namespace
+
+bool add_table(sqlite3* database, sql_table& table, query_run* const* run) {
+    static const sqlite3_module functions = table_module();
+    return sqlite3_create_module_v2(
+               database, table.name.c_str(), &functions, new table_source{table, run},
+               [](void* own) { delete static_cast<table_source*>(own); }) == SQLITE_OK;
+}
+
+} // namespace weft

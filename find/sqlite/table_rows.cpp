@@ -1,0 +1,209 @@
+#include "find/sqlite/table_rows.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "json/values.hpp"
+
+#include <array>
+
+namespace weft {
+namespace {
+
+const child_entry* row_at(const map_store& root, std::string_view key) {
+    const child_entry* map = root.children().find_entry(child_ref{key, {type_kind::map}});
+    return map != nullptr && map->value.live() ? map : first_live(root, key);
+}
+
+const value* json_text(const map_store& around, const child_entry& one,
+                       std::vector<std::string_view> path, const conflict_index& conflicts,
+                       value& made) {
+    constexpr std::size_t most = limits::sql_value_bytes_max;
+    if (text_bytes(around, {one.key.name(), one.key.type()}, most) > most) return nullptr;
+    auto content = json_of(around, one.value, one.key.type(), std::move(path), conflicts);
+    made = content ? value(to_text(*content)) : value();
+    return &made;
+}
+
+} // namespace
+
+void key_range::only_from(std::string_view key) {
+    if (key > first) first = key;
+}
+void key_range::only_before(std::string_view key) {
+    if (key < end) end = key;
+}
+void key_range::only_prefix(std::string_view prefix) {
+    only_from(prefix);
+    only_before(std::string(prefix) + '\xFF');
+}
+
+void rank_range::only_above(end given) {
+    auto order = compare_as_sql(given.rank, low.rank);
+    if (std::is_gt(order) || (std::is_eq(order) && !given.is_in)) low = std::move(given);
+}
+void rank_range::only_below(end given) {
+    auto order = high ? compare_as_sql(given.rank, high->rank) : std::weak_ordering::less;
+    if (std::is_lt(order) || (std::is_eq(order) && !given.is_in)) high = std::move(given);
+}
+
+// ---- rows
+
+void row_reader::begin(const map_store& root, key_range keys, bool backwards, bool each_object) {
+    root_ = &root;
+    keys_ = std::move(keys);
+    backwards_ = backwards;
+    each_object_ = each_object;
+    index_ = nullptr;
+    if (backwards) return key_before(keys_.end);
+    at_ = root.children().lower_bound(child_ref{keys_.first, before_all_types});
+    next_key();
+}
+
+void row_reader::next_key() {
+    const auto end = root_->children().end();
+    for (row_ = nullptr; at_ != end; ++at_) {
+        std::string_view key = at_->key.name();
+        if (row_ != nullptr) {
+            if (each_object_ || !same_name(key, row_->key.name())) return;
+            if (at_->value.live() && at_->key.type().kind == type_kind::map) row_ = &*at_;
+        } else if (key >= keys_.end) {
+            return;
+        } else if (at_->value.live() && !is_reserved(key)) {
+            row_ = &*at_;
+        }
+    }
+}
+
+void row_reader::key_before(std::string_view key) {
+    for (row_ = nullptr; row_ == nullptr;) {
+        const child_entry* last = root_->children().last_below(child_ref{key, before_all_types});
+        if (last == nullptr || last->key.name() < keys_.first) return;
+        key = last->key.name();
+        if (!is_reserved(key)) row_ = row_at(*root_, key);
+    }
+}
+
+void row_reader::begin(const map_store& root, key_range keys, bool backwards,
+                       const ranked_keys& index, rank_range ranks) {
+    root_ = &root;
+    keys_ = std::move(keys);
+    backwards_ = backwards;
+    index_ = &index;
+    ranks_ = std::move(ranks);
+    has_one_rank_ = ranks_.high && std::is_eq(compare_as_sql(ranks_.low.rank, ranks_.high->rank));
+    ranked_ = nullptr;
+    if (!backwards) {
+        ranked_at_ = index.lower_bound(rank_probe{ranks_.low.rank, keys_.first, !ranks_.low.is_in});
+    }
+    next();
+}
+
+const ranked_key* row_reader::next_ranked() {
+    auto is_past = [](std::weak_ordering order, const rank_range::end& at) {
+        return std::is_gt(order) || (std::is_eq(order) && !at.is_in);
+    };
+    const auto& high = ranks_.high;
+    if (!backwards_) {
+        if (ranked_at_ == index_->end()) return nullptr;
+        const ranked_key* out = &ranked_at_->key;
+        ++ranked_at_;
+        return high && is_past(compare_as_sql(out->rank, high->rank), *high) ? nullptr : out;
+    }
+    const ranked_keys::entry* before =
+        ranked_ != nullptr ? index_->last_below(*ranked_)
+        : high             ? index_->last_below(
+                     rank_probe{high->rank, high->is_in ? keys_.end : std::string_view()})
+               : index_->last();
+    if (before == nullptr || is_past(compare_as_sql(ranks_.low.rank, before->key.rank), ranks_.low))
+        return nullptr;
+    return ranked_ = &before->key;
+}
+
+void row_reader::next() {
+    if (index_ == nullptr) return backwards_ ? key_before(row_->key.name()) : next_key();
+    for (row_ = nullptr; row_ == nullptr;) {
+        const ranked_key* found = next_ranked();
+        if (found == nullptr) return;
+        if (keys_.holds(found->key.name())) {
+            row_ = row_at(*root_, found->key.name());
+        } else if (has_one_rank_) {
+            return;
+        }
+    }
+}
+
+// ---- cells
+
+const child_entry* field_in(const child_entry& row, std::string_view field) {
+    const auto* fields = std::get_if<map_store>(&row.value.data());
+    return fields == nullptr ? nullptr : first_live(*fields, field);
+}
+
+const child_entry* field_like(const child_entry& row, std::string_view field) {
+    const auto* fields = std::get_if<map_store>(&row.value.data());
+    if (fields == nullptr) return nullptr;
+    if (const child_entry* same = first_live(*fields, field)) return same;
+    std::size_t left = limits::sql_columns_max;
+    for (auto at = fields->children().begin(); at != fields->children().end() && left-- > 0; ++at) {
+        std::string_view name = at->key.name();
+        if (name.size() == field.size() && at->value.live() &&
+            lower_case(name) == lower_case(field))
+            return &*at;
+    }
+    return nullptr;
+}
+
+std::string lower_case(std::string_view name) {
+    std::string out(name);
+    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return out;
+}
+
+const value* cell_reader::json(const child_entry& row, value& made) const {
+    return json_text(state.objects.root(), row, {row.key.name()}, state.conflicts, made);
+}
+
+const value* cell_reader::content(const child_entry& row, const child_entry& field,
+                                  value& made) const {
+    type_id type = field.key.type();
+    if (type.kind == type_kind::lww_register && !state.conflicts.rules().empty()) {
+        const std::array path{row.key.name(), field.key.name()};
+        auto ruled = state.conflicts.read(path, type, *field.value.writes());
+        if (ruled && ruled->values.size() < 2)
+            return &(made = ruled->values.empty() ? value() : ruled->values.front());
+    }
+    if (const value* single = single_value(field.value, type, made)) return single;
+    return json_text(row.value.as<map_store>(), field, {row.key.name(), field.key.name()},
+                     state.conflicts, made);
+}
+
+value cell_reader::rank_of(const child_entry& row, std::string_view field) const {
+    const child_entry* there = field_in(row, field);
+    value made;
+    const value* found = there == nullptr ? nullptr : content(row, *there, made);
+    return found == nullptr ? value() : comparable(*found);
+}
+
+ranked_keys cell_reader::order_by(const key_range& keys, std::string_view field) const {
+    ranked_keys out;
+    row_reader rows;
+    for (rows.begin(state.objects.root(), keys, false); rows.row() != nullptr; rows.next()) {
+        (void)out.find_or_insert(ranked_key{rank_of(*rows.row(), field), rows.row()->key},
+                                 [] { return no_payload{}; });
+    }
+    return out;
+}
+
+ranked_keys cell_reader::complete(const field_index& index) const {
+    ranked_keys out = index.keys();
+    for (const auto& unknown : index.keys()) {
+        if (!unknown.key.rank.is_absent()) break;
+        const child_entry* row = row_at(state.objects.root(), unknown.key.key.name());
+        if (row == nullptr) continue;
+        (void)out.find_or_insert(ranked_key{rank_of(*row, index.field()), row->key},
+                                 [] { return no_payload{}; });
+    }
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,92 @@
+#pragma once
+#include "replica/state/conflicts.hpp"
+#include "replica/state/field_index.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+// The objects of a state as rows and cells. Nothing here knows SQLite.
+namespace weft {
+
+// The keys from `first` on, up to and without `end`.
+struct key_range {
+    std::string first;
+    std::string end = "\xFF"; // no key has this byte
+
+    void only_from(std::string_view key);
+    void only_before(std::string_view key);
+    void only_upto(std::string_view key) { only_before(std::string(key) + '\0'); }
+    void only_prefix(std::string_view prefix);
+    [[nodiscard]] bool holds(std::string_view key) const { return key >= first && key < end; }
+};
+
+// The ranks between two ends. A new one has all ranks that an index knows.
+struct rank_range {
+    struct end {
+        value rank;
+        bool is_in = true;
+    };
+    end low;
+    std::optional<end> high = {};
+
+    void only_above(end given);
+    void only_below(end given);
+};
+
+// Goes through the rows of a table. A row is the map of a key, or else the key's first object.
+class row_reader {
+public:
+    // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
+    void begin(const map_store& root, key_range keys, bool backwards, bool each_object = false);
+    // In the order of an index that knows all its ranks, and that outlives the reading.
+    void begin(const map_store& root, key_range keys, bool backwards, const ranked_keys& index,
+               rank_range ranks);
+    void next();
+    [[nodiscard]] const child_entry* row() const { return row_; } // null behind the last one
+
+private:
+    void next_key();
+    void key_before(std::string_view key);
+    [[nodiscard]] const ranked_key* next_ranked();
+
+    const map_store* root_ = nullptr;
+    key_range keys_;
+    bool backwards_ = false;
+    bool each_object_ = false;
+    const child_entry* row_ = nullptr;
+    map_store::children_type::const_iterator at_;
+
+    const ranked_keys* index_ = nullptr;
+    rank_range ranks_;
+    bool has_one_rank_ = false; // then the index has the keys in order, too
+    ranked_keys::const_iterator ranked_at_;
+    const ranked_key* ranked_ = nullptr; // the newest one, when it goes backwards
+};
+
+// What SQL reads of rows. Results lie in the state, or in `made`. Null stands for JSON that is longer than
+// limits::sql_value_bytes_max.
+struct cell_reader {
+    const state_view& state;
+
+    [[nodiscard]] const value* json(const child_entry& row, value& made) const;
+    // `field` is a child of the row's map.
+    [[nodiscard]] const value* content(const child_entry& row, const child_entry& field,
+                                       value& made) const;
+    // The rows in that range by one field, with every rank known.
+    [[nodiscard]] ranked_keys order_by(const key_range& keys, std::string_view field) const;
+    // The same from an index: costs only the entries whose ranks the index does not know.
+    [[nodiscard]] ranked_keys complete(const field_index& index) const;
+
+private:
+    [[nodiscard]] value rank_of(const child_entry& row, std::string_view field) const;
+};
+
+// Null if the row is no map, or lacks the field.
+[[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
+// The same, also if the field's name has other capitals.
+[[nodiscard]] const child_entry* field_like(const child_entry& row, std::string_view field);
+// Of ASCII letters, as SQL does it.
+[[nodiscard]] std::string lower_case(std::string_view name);
+
+} // namespace weft

@@ -1,0 +1,65 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/progress_line.hpp"
+#include "node/terminal.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+void print_indexes(const json::array& all) {
+    if (all.empty()) return say("no indexes; 'weft index add PREFIX FIELD' makes one");
+    std::vector<std::vector<std::string>> table{{"PREFIX", "FIELD", "STATE", "KEYS", "MEMORY"}};
+    for (const json::value& one : all) {
+        table.push_back({plain(one.at("prefix")), plain(one.at("field")),
+                         one.at("ready") == true ? "ready" : "being built",
+                         plain(one.at("entries")),
+                         bytes_text(one.at("memory_bytes").to_number<double>())});
+    }
+    print_table(table, 3);
+}
+
+// The list of indexes, once the one that was added is ready.
+result<json::value> list_when_built(client& node, const index_command& given) {
+    progress_line progress = progress_line::for_terminal();
+    for (;;) {
+        auto list = node.ask("GET", target_of({"indexes"}));
+        if (!list || given.asked != index_command::what::add) return list;
+        const json::array& all = list->at("indexes").as_array();
+        const auto* own = std::ranges::find_if(all, [&](const json::value& one) {
+            return plain(one.at("prefix")) == given.prefix && plain(one.at("field")) == given.field;
+        });
+        if (own == all.end() || own->at("ready") == true) return list;
+        if (progress.due())
+            progress.show("building the index: " + plain(own->at("entries")) + " keys");
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+}
+
+} // namespace
+
+int run(const index_command& given) {
+    using what = index_command::what;
+    auto node = client::connect(given.dir, given.area);
+    if (!node) return complain(node.error());
+    if (given.asked != what::list) {
+        auto changed =
+            node->ask(given.asked == what::add ? "POST" : "DELETE",
+                      target_of({"indexes"}, {{"prefix", given.prefix}, {"field", given.field}}));
+        if (!changed) return complain(changed.error());
+    }
+    auto list = list_when_built(*node, given);
+    if (!list) return complain(list.error());
+    if (given.json) {
+        say_content(to_text(*list));
+    } else if (given.asked != what::remove) {
+        print_indexes(list->at("indexes").as_array());
+    }
+    return done;
+}
+
+} // namespace weft

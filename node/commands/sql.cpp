@@ -1,0 +1,249 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/prompt.hpp"
+#include "node/terminal.hpp"
+
+#include <algorithm>
+#include <unistd.h>
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+constexpr std::string_view sql_blanks = " \t\r\n\f";
+constexpr const char* prompt_help = R"(A query ends with ;
+.tables         the beginnings of keys that are tables
+.schema [TABLE] the columns of one table, or of all, and their indexes
+.mode MODE      table, csv or json
+.plan QUERY     which keys and indexes the query would read
+.quit           or Ctrl-D)";
+
+std::string_view without_blanks(std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(sql_blanks), text.size()));
+    return text.substr(0, text.find_last_not_of(sql_blanks) + 1);
+}
+
+// The first statement of a text, as far as quotes and comments tell.
+struct statement_found {
+    std::size_t end = std::string_view::npos; // behind its ';'
+    bool has_words = false;
+};
+statement_found first_statement(std::string_view text) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> enclosed{
+        {{"--", "\n"}, {"/*", "*/"}, {"'", "'"}, {"\"", "\""}, {"`", "`"}, {"[", "]"}}};
+    statement_found out;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] == ';') return {at + 1, out.has_words};
+        const auto* pair = std::ranges::find_if(
+            enclosed, [&](const auto& one) { return text.substr(at).starts_with(one.first); });
+        bool is_comment = pair < enclosed.begin() + 2;
+        out.has_words = out.has_words || (!is_comment && sql_blanks.find(text[at]) == text.npos);
+        if (pair == enclosed.end()) continue;
+        at = text.find(pair->second, at + pair->first.size());
+        if (at == text.npos) break;
+        at += pair->second.size() - 1;
+    }
+    return out;
+}
+
+std::string in_double_quotes(std::string_view text) {
+    std::string out = "\"";
+    for (char c : text) out.append(c == '"' ? 2 : 1, c);
+    return out + '"';
+}
+
+// Null is nothing, and an empty text stands in quotes.
+std::string csv_line(const json::array& cells) {
+    std::string out;
+    for (const json::value& one : cells) {
+        if (&one != cells.begin()) out += ',';
+        if (one.is_null()) continue;
+        std::string text = plain(one);
+        bool is_plain = !text.empty() && text.find_first_of(",\"\r\n") == text.npos &&
+                        without_blanks(text) == text;
+        out += is_plain ? text : in_double_quotes(text);
+    }
+    return out;
+}
+
+void print_rows(const json::array& columns, const json::array& rows) {
+    std::vector<std::vector<std::string>> table(1);
+    for (const json::value& name : columns) table[0].push_back(plain(name));
+    std::vector<bool> to_the_right(columns.size(), !rows.empty());
+    for (const json::value& row : rows) {
+        std::vector<std::string>& cells = table.emplace_back();
+        for (const json::value& one : row.as_array()) {
+            if (!one.is_number() && !one.is_null()) to_the_right[cells.size()] = false;
+            cells.push_back(one.is_null() ? "" : plain(one));
+        }
+    }
+    print_table(table, to_the_right);
+}
+
+class sql_talk {
+public:
+    sql_talk(client& node, sql_command given) : node_(node), given_(std::move(given)) {}
+
+    int ask(std::string_view query, bool plan) {
+        if (!is_utf8(query))
+            return complain(
+                {errc::invalid_argument, "the query is not UTF-8; convert it with iconv"});
+        json::object body{{"query", query}, {"parameters", parameters()}, {"plan", plan}};
+        auto line = node_.ask_text("POST", target_of({"sql"}), to_text(body));
+        if (!line) return complain(line.error());
+        print(without_blanks(*line), plan);
+        return done;
+    }
+
+    int watch() {
+        bool redraws = !given_.csv && !given_.json && ::isatty(STDOUT_FILENO) == 1;
+        bool is_first = true;
+        std::string values = to_text(parameters());
+        return follow(node_,
+                      target_of({"watch"}, {{"sql", *given_.query + ' '}, {"parameters", values}}),
+                      [&](std::string_view line) {
+                          if (redraws) say_as_is("\x1b[H\x1b[2J" + one_line(*given_.query) + "\n");
+                          if (!redraws && !given_.json && !std::exchange(is_first, false)) say("");
+                          print(line, false);
+                      });
+    }
+
+    // Without a person the first error ends it.
+    int converse() {
+        const prompt input("sql_history");
+        if (input.is_for_person()) say("A query ends with ';'. .help lists the commands.");
+        std::string begun;
+        while (auto line = input.read_line(begun.empty() ? "sql> " : "...> ")) {
+            if (line->starts_with("\xEF\xBB\xBF")) line->erase(0, 3);
+            std::string_view words = without_blanks(*line);
+            int status = done;
+            if (begun.empty() && words.starts_with('.')) {
+                if (words == ".quit" || words == ".exit") return done;
+                input.remember(std::string(words));
+                status = obey(words);
+            } else {
+                if (line->ends_with('\r')) line->pop_back();
+                begun += *line + '\n';
+                if (line->find(';') != line->npos || begun.size() == line->size() + 1)
+                    status = ask_finished(begun, input);
+            }
+            flush_output();
+            if (status != done && (!input.is_for_person() || status == no_node)) return status;
+        }
+        if (input.is_for_person()) say("");
+        return first_statement(begun).has_words ? ask(begun, given_.plan) : done;
+    }
+
+    int obey(std::string_view line) {
+        std::string_view word = line.substr(0, line.find_first_of(" \t;"));
+        std::string_view rest = without_blanks(line.substr(word.size()));
+        if (rest.ends_with(';')) rest = without_blanks(rest.substr(0, rest.size() - 1));
+        if (word == ".plan") return ask(rest, true);
+        if (word == ".schema" && !rest.empty()) return show_schema(std::string(rest));
+        if (word == ".tables" || word == ".schema") return each_table(word == ".schema");
+        if (word == ".mode" && (rest == "table" || rest == "csv" || rest == "json")) {
+            given_.csv = rest == "csv";
+            given_.json = rest == "json";
+            return done;
+        }
+        if (word != ".help") {
+            return complain({errc::invalid_argument,
+                             "no command '" + std::string(line) + "'; .help lists the commands"});
+        }
+        say_as_is(prompt_help);
+        return done;
+    }
+
+private:
+    [[nodiscard]] json::array parameters() const {
+        return members_given(given_.values, given_.as_string);
+    }
+
+    void print(std::string_view line, bool plan) const {
+        if (given_.json) return say_content(line);
+        json::value answer = parse_json(line).value();
+        const json::array& columns = answer.at("columns").as_array();
+        const json::array& rows = answer.at("rows").as_array();
+        if (plan) {
+            for (const json::value& row : rows) say(plain(row.at(0)));
+        } else if (given_.csv) {
+            say_content(csv_line(columns));
+            for (const json::value& row : rows) say_content(csv_line(row.as_array()));
+        } else {
+            print_rows(columns, rows);
+        }
+        flush_output();
+        for (const json::value& note : answer.at("notes").as_array())
+            say_error("weft: note: " + plain(note));
+    }
+
+    // Asks the statements that have their ';', and leaves the rest in `text`.
+    int ask_finished(std::string& text, const prompt& input) {
+        for (;;) {
+            statement_found first = first_statement(text);
+            if (first.end == text.npos) {
+                if (!first.has_words && text.find("/*") == text.npos) text.clear();
+                return done;
+            }
+            std::string query(without_blanks(std::string_view(text).substr(0, first.end)));
+            text.erase(0, first.end);
+            if (!first.has_words) continue;
+            input.remember(query);
+            if (int status = ask(query, given_.plan); status != done) {
+                text.clear();
+                return status;
+            }
+        }
+    }
+
+    int each_table(bool with_schema) {
+        auto list = node_.ask("GET", target_of({"tables"}));
+        if (!list) return complain(list.error());
+        for (const json::value& name : list->at("tables").as_array()) {
+            if (!with_schema) {
+                say(plain(name));
+            } else if (int status = show_schema(plain(name)); status != done) {
+                return status;
+            }
+        }
+        if (list->at("more") == true) say_error("weft: note: there are more tables");
+        return done;
+    }
+
+    int show_schema(const std::string& table) {
+        auto answer = node_.ask("POST", target_of({"sql"}),
+                                "select * from " + in_double_quotes(table) + " limit 0");
+        if (!answer) return complain(answer.error());
+        if (const json::array& notes = answer->at("notes").as_array(); !notes.empty())
+            return complain({errc::not_found, plain(notes.front())});
+        std::string columns;
+        for (const json::value& name : answer->at("columns").as_array())
+            columns += (columns.empty() ? "" : ", ") + plain(name);
+        say(table + " (" + columns + ")");
+        auto indexes = node_.ask("GET", target_of({"indexes"}));
+        if (!indexes) return done; // a token for a prefix is not told of them
+        for (const json::value& one : indexes->at("indexes").as_array()) {
+            if ((table + ':').starts_with(plain(one.at("prefix"))))
+                say("  index of " + plain(one.at("field")));
+        }
+        return done;
+    }
+
+    client& node_;
+    sql_command given_;
+};
+
+} // namespace
+
+int run(const sql_command& given) {
+    auto node = client::connect(given.dir, given.area);
+    if (!node) return complain(node.error());
+    sql_talk talk(*node, given);
+    if (!given.query) return talk.converse();
+    if (given.watch) return talk.watch();
+    return given.query->starts_with('.') ? talk.obey(*given.query)
+                                         : talk.ask(*given.query, given.plan);
+}
+
+} // namespace weft

@@ -1,0 +1,64 @@
+#include "node/cluster_commands.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <memory>
+
+// The words of the command line that find objects: SQL and indexes.
+namespace weft {
+namespace {
+
+void describe_sql(CLI::App& app, const chosen_command& chosen) {
+    auto [sql, given] = new_command<sql_command>(
+        app, chosen, "sql", "ask in SQLite's SQL; keys that begin with task: are the table task");
+    sql.footer(
+        "Example:\n  weft sql\n"
+        "  weft sql \"select country, count(*) from city group by 1 order by 2 desc limit 5\"\n"
+        "  weft sql \"select key, title from task where owner = ?\" ada --csv\n"
+        "  weft sql --watch \"select key, title from task where done = 0 order by due\"\n\n"
+        "A table has the columns key, json and the fields of its maps. weft('PREFIX') is a "
+        "table of key, type and json. Nothing can be written.");
+    node_and_area(sql, given.dir, given.area);
+    auto* query = sql.add_option("QUERY", given.query,
+                                 "without one there is a prompt, or standard input is read");
+    sql.add_option("VALUE", given.values, "one for each ? of the query");
+    as_string(sql, given.as_string);
+    auto* csv = sql.add_flag("--csv", given.csv, "comma-separated, with a line of names first");
+    sql.add_flag("--json", given.json, "one JSON object: columns, rows and notes")->excludes(csv);
+    auto* plan = sql.add_flag("--plan", given.plan, "say which keys and indexes it would read");
+    sql.add_flag("--watch", given.watch, "print the answer again whenever it changes")
+        ->excludes(plan)
+        ->needs(query);
+}
+
+void describe_index(CLI::App& app, const chosen_command& chosen) {
+    using what = index_command::what;
+    CLI::App& index = *app.add_subcommand(
+        "index", "keep keys in the order of a field, so that questions about it are quick");
+    index.footer("Example:\n  weft index add task: state\n  weft index list\n"
+                 "  weft index remove task: state\n\n"
+                 "Every member that holds the area keeps the index in memory. Answers are the same "
+                 "with and without it.");
+    index.require_subcommand(1);
+    auto sub = [&](what asked, const char* name, const char* does) {
+        auto [one, given] = new_command<index_command>(index, chosen, name, does);
+        given.asked = asked;
+        node_and_area(one, given.dir, given.area);
+        one.add_flag("--json", given.json, "one JSON object: all indexes");
+        if (asked == what::list) return;
+        one.add_option("PREFIX", given.prefix, "of the keys, such as task:")->required();
+        one.add_option("FIELD", given.field, "of their maps")->required();
+    };
+    sub(what::add, "add", "add an index, and wait until this node has built it");
+    sub(what::list, "list", "show the indexes, with their memory at this node");
+    sub(what::remove, "remove", "remove an index at all members");
+}
+
+} // namespace
+
+void describe_finding(CLI::App& app, const chosen_command& chosen) {
+    describe_sql(app, chosen);
+    describe_index(app, chosen);
+}
+
+} // namespace weft

@@ -1,0 +1,123 @@
+#include "node/http/sql_api.hpp"
+
+#include "find/sql.hpp"
+#include "json/fields.hpp"
+#include "json/values.hpp"
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+result<void> read_parameters(const json::value& given, std::vector<value>& into) {
+    if (!given.is_array()) return fail(wrong_field("parameters", "an array of values"));
+    for (const json::value& one : given.get_array()) {
+        auto content = whole_value_of(one);
+        if (!content) return fail(content.error());
+        into.push_back(std::move(*content));
+    }
+    return {};
+}
+
+result<std::string> line_of(const sql_answer& answer) {
+    std::string out = R"({"columns":)" +
+                      to_text(json::array(answer.columns.begin(), answer.columns.end())) +
+                      R"(,"rows":[)";
+    for (const std::vector<value>& row : answer.rows) {
+        json::array cells;
+        for (const value& one : row) cells.push_back(json_of(one));
+        out += (&row == &answer.rows.front() ? "" : ",") + to_text(std::move(cells));
+        if (out.size() <= limits::http_answer_bytes_max) continue;
+        return fail(errc::over_limit,
+                    "the answer has " + std::to_string(answer.rows.size()) + " rows, and only " +
+                        std::to_string(&row - answer.rows.data()) + " fit into " +
+                        std::to_string(limits::http_answer_bytes_max >> 20U) +
+                        " MiB; name fewer columns, or ask page by page: where key > 'LAST' order "
+                        "by key limit N. 'weft export' gives whole objects");
+    }
+    return out + R"(],"notes":)" + to_text(json::array(answer.notes.begin(), answer.notes.end())) +
+           "}\n";
+}
+
+result<std::string> line_of(const result<sql_answer>& answer) {
+    if (!answer) return fail(answer.error());
+    return line_of(*answer);
+}
+
+} // namespace
+
+http_response answer_sql(const replica& area, const http_request& request, std::stop_token stop) {
+    sql_options how{.prefix = request.by.prefix, .stop = std::move(stop)};
+    std::string_view body = request.body;
+    if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
+    std::string query(body);
+    if (std::size_t first = body.find_first_not_of(" \t\r\n");
+        first != body.npos && body[first] == '{') {
+        query.clear();
+        auto read = read_fields(body, {{"query", text("query", query)},
+                                       {"plan", flag("plan", how.plan)},
+                                       {"parameters", [&](const json::value& all) {
+                                            return read_parameters(all, how.parameters);
+                                        }}});
+        if (!read) return refusal(read.error());
+    }
+    auto line = line_of(area.sql(query, how));
+    return line ? http_response{200, std::move(*line)} : refusal(line.error());
+}
+
+http_response answer_tables(const replica& area, const http_request& request) {
+    auto state = area.freeze();
+    if (!state) return refusal(state.error());
+    std::vector<std::string> all = table_names(*state, request.parameter("prefix"));
+    bool more = all.size() > limits::sql_tables_searched;
+    if (more) all.resize(limits::sql_tables_searched);
+    return ok(json::object{{"tables", json::array(all.begin(), all.end())}, {"more", more}});
+}
+
+result<std::function<void()>> watch_sql(replica& area, const http_request& request,
+                                        line_callback tell,
+                                        std::function<void(error why)> tell_end) {
+    for (const char* name : {"from", "conflicts", "presence"}) {
+        if (request.given(name))
+            return fail(errc::invalid_argument, std::string(name) + " is not for a watch of sql");
+    }
+    sql_options how{.prefix = std::string(request.parameter("prefix"))};
+    if (auto given = request.given("parameters")) {
+        auto parsed = parse_json(*given);
+        if (!parsed) return fail(parsed.error());
+        if (auto read = read_parameters(*parsed, how.parameters); !read) return fail(read.error());
+    }
+    auto made = sql_watch::open(
+        area, std::string(request.parameter("sql")), std::move(how),
+        [tell = std::move(tell), tell_end = std::move(tell_end)](const result<sql_answer>& now) {
+            auto line = line_of(now);
+            line ? tell(std::move(*line)) : tell_end(line.error());
+        });
+    if (!made) return fail(made.error());
+    auto kept = std::make_shared<std::optional<sql_watch>>(std::move(*made));
+    return [kept] { kept->reset(); };
+}
+
+result<commit> change_index(replica& area, const http_request& request) {
+    if (!request.given("field")) {
+        return fail(errc::invalid_argument,
+                    "an index is named by two parameters: ?prefix=task:&field=state");
+    }
+    std::string_view prefix = request.parameter("prefix");
+    std::string_view field = request.parameter("field");
+    return request.method == "POST" ? area.add_index(prefix, field)
+                                    : area.remove_index(prefix, field);
+}
+
+json::array json_of(const std::vector<index_status>& all) {
+    json::array out;
+    for (const index_status& one : all) {
+        out.push_back(json::object{{"prefix", one.prefix},
+                                   {"field", one.field},
+                                   {"ready", one.ready},
+                                   {"entries", one.entries},
+                                   {"memory_bytes", one.memory_bytes}});
+    }
+    return out;
+}
+
+} // namespace weft

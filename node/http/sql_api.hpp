@@ -1,0 +1,22 @@
+#pragma once
+#include "node/http/api.hpp"
+#include "node/http/presence_api.hpp"
+
+// The routes that find objects: SQL, its tables, and indexes. docs/http.md describes them.
+namespace weft {
+
+// POST /v1/sql and GET /v1/tables. Both may take seconds.
+[[nodiscard]] http_response answer_sql(const replica& area, const http_request& request,
+                                       std::stop_token stop);
+[[nodiscard]] http_response answer_tables(const replica& area, const http_request& request);
+
+// GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Gives what ends the watch.
+[[nodiscard]] result<std::function<void()>> watch_sql(replica& area, const http_request& request,
+                                                      line_callback tell,
+                                                      std::function<void(error why)> tell_end);
+
+// POST and DELETE /v1/indexes.
+[[nodiscard]] result<commit> change_index(replica& area, const http_request& request);
+[[nodiscard]] boost::json::array json_of(const std::vector<index_status>& all);
+
+} // namespace weft

@@ -1,0 +1,107 @@
+#include "replica/state/field_index.hpp"
+
+#include "base/reserved_key.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+// A longer text would be copied at each of its edits.
+constexpr std::uint32_t ranked_characters_max = 256;
+
+} // namespace
+
+field_index::field_index(std::string prefix, std::string field,
+                         std::shared_ptr<const rules> ruled_by)
+    : prefix_(std::move(prefix)), field_(std::move(field)), ruled_by_(std::move(ruled_by)),
+      next_(prefix_) {}
+
+bool field_index::covers(std::string_view key) const {
+    return key.starts_with(prefix_) && (!next_ || key < *next_) && !is_reserved(key);
+}
+
+value field_index::rank_in(const map_store& fields, std::string_view key) const {
+    const child_entry* field = first_live(fields, field_);
+    if (field == nullptr) return {};
+    type_id type = field->key.type();
+    const auto* writes = field->value.writes();
+    const std::array<std::string_view, 2> path{key, field_};
+    if (ruled_by_ && writes != nullptr && ruled_by_->may_decide(path, type, writes->size()))
+        return value::absent();
+    if (type.kind == type_kind::text &&
+        field->value.as<sequence_store>().items().size().points > ranked_characters_max)
+        return value::absent();
+    value made;
+    const value* content = single_value(field->value, type, made);
+    return content == nullptr ? value::absent() : comparable(*content);
+}
+
+std::optional<ranked_key> field_index::look(const map_store& root, std::string_view key) const {
+    const auto& all = root.children();
+    const child_entry* map = all.find_entry(child_ref{key, {type_kind::map}});
+    if (map != nullptr && map->value.unhidden().live())
+        return ranked_key{rank_in(map->value.unhidden().as<map_store>(), key), map->key};
+    for (auto at = all.lower_bound(child_ref{key, before_all_types});
+         at != all.end() && at->key.name() == key; ++at) {
+        if (at->value.unhidden().live()) return ranked_key{{}, at->key};
+    }
+    return std::nullopt;
+}
+
+void field_index::update(const map_store& root, std::string_view key) {
+    std::optional<ranked_key> now = look(root, key);
+    std::optional<ranked_key> before = std::exchange(before_, std::nullopt);
+    if (!follows_) { // the field stayed as it was, so a key that went had none
+        const value null;
+        if (!now) keys_.erase(rank_probe{null, key});
+    } else if (before) {
+        if (now && std::is_eq(compare_as_sql(before->rank, now->rank))) return;
+        keys_.erase(*before);
+    }
+    if (now) (void)keys_.find_or_insert(*now, [] { return no_payload{}; });
+}
+
+void field_index::build(const map_store& root, std::size_t count) {
+    if (!next_) return;
+    const auto& all = root.children();
+    std::string_view last;
+    for (auto at = all.lower_bound(child_ref{*next_, before_all_types});
+         at != all.end() && at->key.name().starts_with(prefix_); ++at) {
+        std::string_view key = at->key.name();
+        if (std::exchange(last, key) == key || is_reserved(key)) continue;
+        if (count-- == 0) {
+            next_ = key;
+            return;
+        }
+        if (auto found = look(root, key))
+            (void)keys_.find_or_insert(*found, [] { return no_payload{}; });
+    }
+    next_.reset();
+}
+
+bool field_index::release(std::size_t& left) {
+    return keys_.release(left, [](no_payload&, std::size_t&) { return true; });
+}
+
+void field_index::check_invariants(const map_store& root) const {
+    field_index again(prefix_, field_, ruled_by_);
+    again.build(root, SIZE_MAX);
+    again.keys_.erase_if([this](const auto& one) { return !covers(one.key.key.name()); });
+    WEFT_CHECK(std::ranges::equal(keys_, again.keys_, [](const auto& a, const auto& b) {
+        return !rank_less()(a.key, b.key) && !rank_less()(b.key, a.key);
+    }));
+}
+
+const field_index* index_for(const std::vector<field_index>& all, std::string_view prefix,
+                             std::string_view field) {
+    const field_index* best = nullptr;
+    for (const field_index& one : all) {
+        if (!one.is_whole() || one.field() != field || !prefix.starts_with(one.prefix())) continue;
+        if (best == nullptr || one.prefix().size() > best->prefix().size()) best = &one;
+    }
+    return best;
+}
+
+} // namespace weft

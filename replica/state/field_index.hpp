@@ -1,0 +1,94 @@
+#pragma once
+#include "replica/state/field_value.hpp"
+#include "resolve/rules.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// A key with the value by which it is ordered. The key shares its bytes with the keyspace; its type means
+// nothing here.
+struct ranked_key {
+    value rank;
+    child_key key;
+    static constexpr bool trivially_relocatable = true;
+};
+// A place among ranked keys.
+struct rank_probe {
+    const value& rank;
+    std::string_view key = {};
+    bool behind_all_keys = false;
+};
+struct rank_less {
+    static rank_probe probe(const ranked_key& of) { return {of.rank, of.key.name()}; }
+    static const rank_probe& probe(const rank_probe& of) { return of; }
+    static std::uint64_t head(const auto& of) { return head_as_sql(of.rank); }
+    bool operator()(const auto& one, const auto& other) const {
+        const rank_probe& a = probe(one);
+        const rank_probe& b = probe(other);
+        if (auto order = compare_as_sql(a.rank, b.rank); std::is_neq(order))
+            return std::is_lt(order);
+        if (a.behind_all_keys || b.behind_all_keys) return !a.behind_all_keys;
+        return a.key < b.key;
+    }
+};
+using ranked_keys = ordered_map<ranked_key, no_payload, rank_less>;
+
+// The keys with a prefix, in the order of one field of their maps. A key without that field has the rank
+// null. Expired objects stay in the index until they are removed.
+//
+//   unknown  the rank is value::absent where the index does not know what readers see: a rule may decide the
+//            field, or it is a long text, or it holds several values. Readers look at these keys themselves
+//   cost     a change of the field: O(log n). Copies share their memory, as those of a keyspace do
+class field_index {
+public:
+    static constexpr std::size_t entry_bytes = 40; // with the free room in its leaf
+
+    // `ruled_by` is null if there are no rules.
+    field_index(std::string prefix, std::string field, std::shared_ptr<const rules> ruled_by);
+
+    [[nodiscard]] const std::string& prefix() const { return prefix_; }
+    [[nodiscard]] const std::string& field() const { return field_; }
+    [[nodiscard]] const ranked_keys& keys() const { return keys_; }
+
+    // Adds the next `count` keys of the state. Until the index is whole, it follows the changes of the keys
+    // that it has passed.
+    void build(const map_store& root, std::size_t count);
+    [[nodiscard]] bool is_whole() const { return !next_; }
+
+    // Around each change of a key. An empty `field` stands for all fields.
+    void before_change(const map_store& root, std::string_view key, std::string_view field) {
+        follows_ = (field.empty() || same_name(field, field_)) && covers(key);
+        if (follows_) before_ = look(root, key);
+    }
+    void after_change(const map_store& root, std::string_view key, bool came_or_went) {
+        if (follows_ || (came_or_went && covers(key))) update(root, key);
+    }
+
+    bool release(std::size_t& left); // see ordered_map
+    // For tests; builds the index again.
+    void check_invariants(const map_store& root) const;
+
+private:
+    [[nodiscard]] bool covers(std::string_view key) const;
+    [[nodiscard]] std::optional<ranked_key> look(const map_store& root, std::string_view key) const;
+    [[nodiscard]] value rank_in(const map_store& fields, std::string_view key) const;
+    void update(const map_store& root, std::string_view key);
+
+    std::string prefix_;
+    std::string field_;
+    std::shared_ptr<const rules> ruled_by_;
+    ranked_keys keys_;
+    std::optional<std::string> next_; // the first key that `build` has not passed
+    bool follows_ = false;            // the change under way may change the field
+    std::optional<ranked_key> before_;
+};
+
+// The whole index of that field that has all keys with the prefix, and fewest others. Null if there is none.
+[[nodiscard]] const field_index* index_for(const std::vector<field_index>& all,
+                                           std::string_view prefix, std::string_view field);
+
+} // namespace weft

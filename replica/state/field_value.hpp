@@ -1,0 +1,31 @@
+#pragma once
+#include "crdt/object.hpp"
+
+#include <compare>
+#include <string_view>
+
+// A field of a map as one value that can be compared: what indexes, live results and SQL agree on.
+namespace weft {
+
+using child_entry = map_store::children_type::entry;
+
+// The child of that name that a read without a type gives; null if none is live.
+[[nodiscard]] const child_entry* first_live(const map_store& in, std::string_view name);
+
+// What a register, counter, flag or text holds, without a look at rules. The result lies in the object, or in
+// `made`. Null for the types that hold several values.
+[[nodiscard]] const value* single_value(const object& there, type_id type, value& made);
+
+// The value as one of SQL's five kinds: null, integer, real, text or binary. true is 1, a timestamp is its
+// Unix milliseconds, JSON is its text, and NaN is null.
+[[nodiscard]] value comparable(const value& content);
+
+// The order of SQL for results of `comparable`: null, then numbers by size, then texts and binaries by their
+// bytes. 1 and 1.0 are equal. value::absent comes before null.
+[[nodiscard]] std::weak_ordering compare_as_sql(const value& a, const value& b);
+// Never greater for the lesser value: see ordered_map.
+[[nodiscard]] std::uint64_t head_as_sql(const value& of);
+// Bytes whose order is that of compare_as_sql, and of which none is the beginning of another.
+void append_in_order(std::string& to, const value& content);
+
+} // namespace weft
