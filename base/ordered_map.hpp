@@ -1,5 +1,8 @@
 #pragma once
+#include "base/bytes.hpp"
 #include "base/check.hpp"
+#include "base/count_below.hpp"
+#include "base/counted_pointer.hpp"
 #include "base/map_entry.hpp"
 
 #include <algorithm>
@@ -26,7 +29,9 @@ namespace weft {
 //   order    of Less, which may compare Key with other types (transparent)
 //   faster   Less may have two more functions. `tag(key)` gives eight bits of a hash, and `equal` goes with
 //            it: then a search in a leaf compares tags, and mostly one key or none. `head(key)` gives 64 bits
-//            that are never greater for the lesser key: then the way to the leaf mostly compares these
+//            that are never greater for the lesser key: then the way to the leaf mostly compares these.
+//            In its place `text(key)` may give bytes with that property: then the heads of a node are the
+//            eight bytes behind what all its keys begin with
 //   copy     O(1): one atomic increment. Later each of the two maps copies a leaf before it changes it
 //   threads  one map belongs to one thread at a time; different copies are independent
 //   invalid  insert and erase move other entries. After a copy, so does every access that may change an
@@ -38,6 +43,7 @@ public:
     using entry = map_entry<Key, Value>;
 
 private:
+    struct fence;
     // A node is this header, then the marks of its items, then the items. There is room for `room` items, and
     // `count` of them are there. The items of a leaf (height 0) are entries; those of other nodes are fences.
     // Marks are the tags of entries or the heads of fences, if Less has such. They lie together, so comparing
@@ -47,17 +53,24 @@ private:
         std::uint16_t count = 0;
         std::uint16_t room;
         std::uint32_t height;
+        std::uint32_t common = 0; // bytes that the texts of all fences but the first begin with
 
         node(std::uint32_t h, std::size_t items)
             : room(static_cast<std::uint16_t>(items)), height(h) {}
+        void destroy() {
+            height == 0 ? (void)std::destroy_n(items<entry>(this), count)
+                        : (void)std::destroy_n(items<fence>(this), count);
+            this->~node();
+            ::operator delete(this);
+        }
     };
-    struct fence;
     static constexpr std::size_t height_max = 12;
     static constexpr std::size_t cache_line_bytes = 64;
     using path = std::array<std::uint16_t, height_max + 1>; // which item, by height
 
     static constexpr bool tagged = requires(const Key& k) { Less::tag(k); };
-    static constexpr bool headed = requires(const Key& k) { Less::head(k); };
+    static constexpr bool with_texts = requires(const Key& k) { Less::text(k); };
+    static constexpr bool headed = with_texts || requires(const Key& k) { Less::head(k); };
     template <class Item>
     static constexpr bool marked = std::same_as<Item, entry> ? tagged : headed;
     template <class Item>
@@ -88,45 +101,11 @@ private:
                                     (sizeof(Item) + (marked<Item> ? sizeof(mark<Item>) : 0)),
                                 16, 256);
 
-    // Owns a node together with other pointers to it.
-    class node_pointer {
-    public:
-        node_pointer() = default;
-        template <class Item>
-        static node_pointer make(std::uint32_t height, std::size_t room) {
-            node_pointer out;
-            out.to_ = ::new (::operator new(bytes_of<Item>(room))) node(height, room);
-            return out;
-        }
-        node_pointer(const node_pointer& other) noexcept : to_(other.to_) {
-            if (to_ != nullptr) to_->owners.fetch_add(1, std::memory_order_relaxed);
-        }
-        node_pointer(node_pointer&& other) noexcept : to_(std::exchange(other.to_, nullptr)) {}
-        node_pointer& operator=(node_pointer other) noexcept {
-            std::swap(to_, other.to_);
-            return *this;
-        }
-        ~node_pointer() {
-            if (to_ == nullptr || to_->owners.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-            if (to_->height == 0) {
-                std::destroy_n(items<entry>(to_), to_->count);
-            } else {
-                std::destroy_n(items<fence>(to_), to_->count);
-            }
-            to_->~node();
-            ::operator delete(to_);
-        }
-        explicit operator bool() const { return to_ != nullptr; }
-        node* operator->() const { return to_; }
-        node* get() const { return to_; }
-        // Acquire: what the last other owner read, it read before we write.
-        [[nodiscard]] bool shared() const {
-            return to_->owners.load(std::memory_order_acquire) != 1;
-        }
-
-    private:
-        node* to_ = nullptr;
-    };
+    using node_pointer = counted_pointer<node>;
+    template <class Item>
+    static node_pointer make_node(std::uint32_t height, std::size_t room) {
+        return node_pointer(::new (::operator new(bytes_of<Item>(room))) node(height, room));
+    }
     struct fence { // no key below is less than `first`, but for the first fence of a node
         Key first;
         node_pointer below;
@@ -211,6 +190,17 @@ public:
         place where = descend(key);
         if (where.leaf != nullptr) where.at[0] = lower_bound(where.leaf, key);
         return {root_.get(), where.at};
+    }
+
+    // Some entry, by 64 random bits. Those in nodes with few others come more often.
+    [[nodiscard]] const_iterator any(std::uint64_t chance) const {
+        path at{};
+        for (const node* in = root_.get(); in != nullptr;) {
+            at[in->height] =
+                static_cast<std::uint16_t>(std::exchange(chance, chance / in->count) % in->count);
+            in = in->height == 0 ? nullptr : items<fence>(in)[at[in->height]].below.get();
+        }
+        return {root_.get(), at};
     }
 
     template <class K>
@@ -317,7 +307,7 @@ public:
         }
         if (where.found) return items<entry>(own(where))[where.at[0]].value;
         entry fresh{make(), Key(key)};
-        if (!root_) root_ = node_pointer::template make<entry>(0, 1);
+        if (!root_) root_ = make_node<entry>(0, 1);
         if (tagged && where.leaf != nullptr) where.at[0] = lower_bound(where.leaf, key);
         tell_neighbours(where.at, between);
         node_pointer right = insert(root_, where.at, fresh, true);
@@ -368,25 +358,35 @@ private:
         while (of != nullptr && of->height > 0) of = items<fence>(of)[of->count - 1].below.get();
         return of == nullptr ? nullptr : items<entry>(of) + of->count - 1;
     }
+    // Of a key that does not begin as the node's fences do: the least or the greatest.
+    template <class K>
+    [[nodiscard]] static std::uint64_t head_in(const node* of, const K& key) {
+        if constexpr (with_texts) {
+            std::string_view text = Less::text(key);
+            if (of->common == 0 || of->count < 2) return first_bytes(text);
+            std::string_view other = Less::text(items<fence>(of)[1].first);
+            int order = text.compare(0, of->common, other, 0, of->common);
+            return order == 0 ? first_bytes(text.substr(of->common)) : order < 0 ? 0 : UINT64_MAX;
+        } else {
+            return Less::head(key);
+        }
+    }
     // The leaf that holds or would hold `key`.
     template <class K>
     [[nodiscard]] place descend(const K& key) const {
         place out;
         out.leaf = root_.get();
         if (out.leaf == nullptr) return out;
-        std::uint64_t head = 0;
-        if constexpr (headed) head = Less::head(key);
         // Heights are counted, not read: the leaf, which is mostly not in a cache, is not looked at here.
         for (std::uint32_t height = out.leaf->height; height > 0; --height) {
             const fence* first = items<fence>(out.leaf);
             const fence* begin = first + 1;
             const fence* end = first + out.leaf->count;
             if constexpr (headed) { // only those of the same head are left to compare
-                const std::uint64_t* heads = marks<fence>(out.leaf);
-                std::size_t same = count_below(heads + 1, out.leaf->count - 1U, head) + 1;
-                begin = first + same;
-                end = begin;
-                while (end < first + out.leaf->count && heads[end - first] == head) ++end;
+                auto [below, same] = count_below_and_same(
+                    marks<fence>(out.leaf) + 1, out.leaf->count - 1U, head_in(out.leaf, key));
+                begin += below;
+                end = begin + same;
             }
             auto after = std::upper_bound(
                 begin, end, key, [this](const K& k, const fence& f) { return less_(k, f.first); });
@@ -394,18 +394,6 @@ private:
             out.leaf = (after - 1)->below.get();
         }
         return out;
-    }
-    // How many of the sorted `numbers` are less than `limit`. No branch depends on them: the processor could
-    // only guess which way the search goes, and a wrong guess costs more than the rest.
-    static std::size_t count_below(const std::uint64_t* numbers, std::size_t count,
-                                   std::uint64_t limit) {
-        const std::uint64_t* from = numbers;
-        while (count > 1) {
-            std::size_t half = count / 2;
-            from = from[half - 1] < limit ? from + half : from; // a conditional move
-            count -= half;
-        }
-        return static_cast<std::size_t>(from - numbers) + (count == 1 && *from < limit ? 1 : 0);
     }
     // The first entry of a leaf that is not less than `key`.
     template <class K>
@@ -425,12 +413,10 @@ private:
     }
     template <class K>
     [[nodiscard]] static bool is_at(const place& where, const K& key) {
-        if constexpr (tagged) {
+        if constexpr (tagged)
             return where.at[0] < where.leaf->count &&
                    Less::equal(items<entry>(where.leaf)[where.at[0]].key, key);
-        } else {
-            return false;
-        }
+        return false;
     }
     // The same as `seek` within the leaf that `where` names.
     template <class K>
@@ -478,11 +464,32 @@ private:
                          (end - begin) * sizeof(mark<Item>));
         }
     }
-    static void put_mark(node* into, std::size_t at, const entry& of) {
-        if constexpr (tagged) marks<entry>(into)[at] = Less::tag(of.key);
+    // Of an item that is in its place.
+    template <class Item>
+    static void put_mark(node* into, std::size_t at) {
+        const Item& item = items<Item>(into)[at];
+        if constexpr (marked<Item> && std::same_as<Item, entry>) {
+            marks<entry>(into)[at] = Less::tag(item.key);
+        } else if constexpr (marked<Item>) {
+            if (!renew_heads(into)) marks<fence>(into)[at] = head_in(into, item.first);
+        }
     }
-    static void put_mark(node* into, std::size_t at, const fence& of) {
-        if constexpr (headed) marks<fence>(into)[at] = Less::head(of.first);
+    // True if the fences have another beginning in common than their heads leave out, and so get new heads.
+    static bool renew_heads(node* of) {
+        if constexpr (with_texts) {
+            if (of->height == 0 || of->count < 2) return false;
+            const fence* all = items<fence>(of);
+            std::string_view least = Less::text(all[1].first);
+            std::string_view most = Less::text(all[of->count - 1].first);
+            auto common =
+                static_cast<std::uint32_t>(std::ranges::mismatch(least, most).in1 - least.begin());
+            if (std::max(least.size(), most.size()) <= sizeof(std::uint64_t)) common = 0;
+            if (std::exchange(of->common, common) == common) return false;
+            for (std::size_t at = 1; at < of->count; ++at)
+                marks<fence>(of)[at] = first_bytes(Less::text(all[at].first).substr(common));
+            return true;
+        }
+        return false;
     }
 
     // A new node with room for `room` items, with the items [begin, end) of `from`. They are copied if other
@@ -490,7 +497,7 @@ private:
     template <class Item>
     static node_pointer taken(node_pointer& from, std::size_t begin, std::size_t end,
                               std::size_t room) {
-        auto out = node_pointer::template make<Item>(from->height, room);
+        auto out = make_node<Item>(from->height, room);
         Item* there = items<Item>(from.get()) + begin;
         Item* here = items<Item>(out.get());
         std::size_t count = end - begin;
@@ -502,6 +509,8 @@ private:
             from->count = static_cast<std::uint16_t>(begin);
         }
         out->count = static_cast<std::uint16_t>(count);
+        out->common = from->common;
+        renew_heads(out.get());
         return out;
     }
     // The room for a node of `count` items and at least one more. The node fills a block of a size that
@@ -566,7 +575,7 @@ private:
             return {};
         }
         if (last && at == count) {
-            auto right = node_pointer::template make<Item>(which->height, most);
+            auto right = make_node<Item>(which->height, most);
             put(right.get(), 0, fresh);
             return right;
         }
@@ -585,17 +594,17 @@ private:
         Item* all = items<Item>(into);
         std::size_t count = into->count;
         move_marks<Item>(into, at + 1, into, at, count);
-        put_mark(into, at, fresh);
         relocate(all + at, count - at, all + at + 1);
         std::construct_at(all + at, std::move(fresh));
         ++into->count;
+        put_mark<Item>(into, at);
     }
     static const Key& first_of(const node* which) {
         return which->height == 0 ? items<entry>(which)->key : items<fence>(which)->first;
     }
     void raise(node_pointer right) {
         WEFT_CHECK(root_->height < height_max);
-        auto top = node_pointer::template make<fence>(root_->height + 1, items_max<fence>);
+        auto top = make_node<fence>(root_->height + 1, items_max<fence>);
         fence left{first_of(root_.get()), root_};
         fence next{first_of(right.get()), std::move(right)};
         put(top.get(), 0, left);

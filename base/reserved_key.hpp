@@ -24,6 +24,10 @@ inline constexpr std::string_view holders_key{"\0weft-holders", 13};
 // Which indexes all members keep: replica/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 
+// Where this register is, and in areas whose names begin so, an increment of a new name makes a register.
+inline constexpr std::string_view registers_key{"\0weft-registers", 15};
+inline constexpr std::string_view redis_area_prefix = "redis:";
+
 [[nodiscard]] constexpr bool is_reserved(std::string_view key) {
     // The first character decides nearly always, and costs no call.
     return !key.empty() && key.front() == reserved_prefix.front() &&

@@ -196,7 +196,9 @@ static_assert(sizeof(dot_set) == sizeof(dot));
 template <class Key, class Store>
 class dot_map {
 public:
-    using map_type = ordered_map<Key, Store>;
+    using map_type =
+        ordered_map<Key, Store,
+                    std::conditional_t<std::same_as<Key, value>, value_less, std::less<>>>;
 
     [[nodiscard]] static dot_map partial() {
         dot_map out;
@@ -222,6 +224,7 @@ public:
     }
     [[nodiscard]] auto begin() const { return entries_.begin(); }
     [[nodiscard]] auto end() const { return entries_.end(); }
+    [[nodiscard]] const map_type& entries() const { return entries_; }
 
     // Joins at one key only, and gives what is there now, or null. O(log n + size of both stores).
     template <seen Mine, seen Theirs>

@@ -8,6 +8,7 @@ crdt_sources = files(
   'json_array.cpp',
   'map.cpp',
   'object.cpp',
+  'score_order.cpp',
   'sequence/counted_order.cpp',
   'sequence/edit_history.cpp',
   'sequence/edits_again.cpp',

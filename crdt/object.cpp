@@ -30,6 +30,7 @@ constexpr std::array kind_names = {
     kind_name{type_kind::list_objects, "objects of a list"},
     kind_name{type_kind::expiry, "expiry"},
     kind_name{type_kind::remove_wins_map, "remove_wins_map"},
+    kind_name{type_kind::sorted_set, "sorted_set"},
 };
 
 std::string_view name_of(element_kind kind) {
@@ -98,7 +99,7 @@ void encode(byte_writer& out, type_id type) {
 type_id decode_type(byte_reader& in) {
     unsigned packed = in.u8();
     type_id type{static_cast<type_kind>(packed >> 3U), static_cast<element_kind>(packed & 7U)};
-    bool known = type.kind >= type_kind::lww_register && type.kind <= type_kind::remove_wins_map;
+    bool known = type.kind >= type_kind::lww_register && type.kind <= type_kind::sorted_set;
     if (!known || type.element < element_kind::boolean) in.reject("unknown type");
     if (known && !is_set(type.kind) && type.element != element_kind::any) {
         in.reject("element kind of a type without elements");
@@ -338,6 +339,7 @@ object object::of_type(type_kind kind, bool partial) {
         case type_kind::add_wins_set:
         case type_kind::grow_set: return empty_store<add_wins_store<value>>(partial);
         case type_kind::remove_wins_set: return empty_store<remove_wins_elements>(partial);
+        case type_kind::sorted_set:
         case type_kind::map: return empty_store<map_store>(partial);
         case type_kind::list_objects: return {map_store::of_list(partial)};
         case type_kind::text:

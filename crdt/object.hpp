@@ -4,6 +4,7 @@
 #include "crdt/document.hpp"
 #include "crdt/expiry.hpp"
 #include "crdt/flag.hpp"
+#include "crdt/member_name.hpp"
 #include "crdt/register.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "crdt/sequence/sequence_store.hpp"
@@ -35,9 +36,10 @@ enum class type_kind : std::uint8_t {
     list = 13,
     list_objects =
         14,      // a map of the objects that stand in the list of that name; readers look there
-    expiry = 15, // format level 4, like the next. It stands beside the objects of its key
+    expiry = 15, // format level 4, like the next two. It stands beside the objects of its key
     // A `map` whose field `creations_field` is of this kind. See shown_type and stored_type.
     remove_wins_map = 16,
+    sorted_set = 17, // a map of registers: crdt/member_name.hpp
 };
 
 // What the elements of a set are: one kind of value, or any. Of other types: any.
@@ -69,7 +71,8 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 }
 // Whether objects lie below it in a path.
 [[nodiscard]] constexpr bool is_container(type_kind kind) {
-    return kind == type_kind::map || kind == type_kind::list_objects;
+    return kind == type_kind::map || kind == type_kind::list_objects ||
+           kind == type_kind::sorted_set;
 }
 // The format level (base/format_level.hpp) from which on a release knows objects of that type.
 [[nodiscard]] constexpr std::uint32_t level_of(type_kind kind) {
@@ -88,6 +91,7 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 }
 // What a child of that name lies in.
 [[nodiscard]] inline type_id container_of(std::string_view child) {
+    if (is_member_name(child)) return {type_kind::sorted_set};
     return {is_object_name(child) ? type_kind::list_objects : type_kind::map};
 }
 void encode(byte_writer& out, type_id type);
@@ -142,7 +146,7 @@ struct child_less {
     static type_id type(const child_ref& k) { return k.type; }
     // See ordered_map.
     static std::uint8_t tag(const auto& of) { return tag_of(name(of)); }
-    static std::uint64_t head(const auto& of) { return first_bytes(name(of)); }
+    static std::string_view text(const auto& of) { return name(of); }
     static bool equal(const auto& a, const auto& b) {
         return same_name(name(a), name(b)) && type(a) == type(b);
     }

@@ -211,6 +211,7 @@ public:
     std::strong_ordering operator<=>(const value& other) const;
 
 private:
+    friend struct value_less;
     struct integer_tag {};
 
     value(value_kind kind, short_bytes content) : kind_(kind), content_(std::move(content)) {}
@@ -225,6 +226,17 @@ private:
     short_bytes content_; // the bytes of a text, of a number, ...
 };
 static_assert(sizeof(value) == 16);
+
+// The order of values, with what makes an ordered_map of texts faster.
+struct value_less : std::less<> {
+    static std::string_view text(const value& of) { // no text has a byte 0xff
+        return of.kind() == value_kind::text  ? *of.as_text()
+               : of.kind() < value_kind::text ? ""
+                                              : "\xff";
+    }
+    static std::uint8_t tag(const value& of) { return tag_of(as_text(of.content())); }
+    static bool equal(const value& a, const value& b) { return std::is_eq(a <=> b); }
+};
 
 // JSON text of `v`; binary as {"bytes":"hex"}, timestamp as {"time":Unix milliseconds}, what JSON
 // cannot say of doubles as {"real":"nan"}, an object in a list as {"object":"name"}.

@@ -151,7 +151,7 @@ bool describe(json::object& out, const map_store& around, const object& there, t
         for (const auto& child : map->children()) {
             if (!child.value.live()) continue;
             path.push_back(child.key.name());
-            json::object one{{"field", child.key.name()}};
+            json::object one{{"field", member_in(child.key.name())}};
             if (describe(one, *map, child.value, child.key.type(), path, conflicts))
                 fields.push_back(std::move(one));
             path.pop_back();
@@ -198,7 +198,8 @@ public:
         if (type.kind == type_kind::remove_wins_map) {
             if (auto made = at.as(type).put({}); !made) return made;
         }
-        if (stored_type(type).kind == type_kind::map) return write_fields(at, from);
+        if (stored_type(type).kind == type_kind::map || type.kind == type_kind::sorted_set)
+            return write_fields(at, from, type.kind == type_kind::sorted_set);
         untyped_handle target = at.as(type);
         if (const json::value* parts = from.if_contains("parts");
             parts != nullptr && type.kind == type_kind::text) {
@@ -230,7 +231,8 @@ private:
                kind == type_kind::bounded_counter;
     }
 
-    result<void> write_fields(const untyped_handle& at, const json::object& from) {
+    result<void> write_fields(const untyped_handle& at, const json::object& from,
+                              bool are_members) {
         const json::value* found = from.if_contains("fields");
         const json::array* fields = found == nullptr ? nullptr : found->if_array();
         if (fields == nullptr) return unfit(at.place() + ": a map needs \"fields\", an array");
@@ -239,7 +241,8 @@ private:
             const json::value* name = field == nullptr ? nullptr : field->if_contains("field");
             if (name == nullptr || !name->is_string())
                 return unfit(at.place() + ": each of \"fields\" names its \"field\"");
-            names_.emplace_back(name->get_string());
+            std::string_view given = name->get_string();
+            names_.push_back(are_members ? member_name(given) : std::string(given));
             if (auto done = write(at.field(names_.back()), *field); !done) return done;
             names_.pop_back();
         }

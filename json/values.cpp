@@ -3,6 +3,7 @@
 #include "base/known_names.hpp"
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
+#include "crdt/score_order.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -70,6 +71,12 @@ std::optional<json::value> json_of(const register_store<value>& writes, type_id 
 }
 
 } // namespace
+
+json::array json_of_fields(std::span<const std::string> names) {
+    json::array out;
+    for (const std::string& name : names) out.emplace_back(member_in(name));
+    return out;
+}
 
 json::object json_of(const version_vector& vector) {
     json::object out;
@@ -252,6 +259,12 @@ listed_object object_in_list(const map_store& around, std::string_view list,
 
 namespace {
 
+// Without ".0".
+json::value json_of_score(double score) {
+    auto whole = whole_number(score);
+    return whole ? json::value(*whole) : json_of(value(score));
+}
+
 json::value json_of_element(const map_store& around, const value& element,
                             std::vector<std::string_view>& path, const conflict_index& conflicts) {
     auto name = element.as_object();
@@ -305,6 +318,12 @@ std::optional<json::value> json_of(const map_store& around, const object& there,
                                       : json_of_element(around, *element, path, conflicts));
                     return true;
                 });
+            return out;
+        }
+        case type_kind::sorted_set: {
+            json::object out;
+            for (const auto& one : score_order(there.as<map_store>()).between(0, SIZE_MAX))
+                out[one.member()] = json_of_score(one.score);
             return out;
         }
         case type_kind::map:
@@ -375,6 +394,7 @@ std::size_t text_bytes(const map_store& around, child_ref which, std::size_t mos
                 add_children(objects->as<map_store>());
             break;
         case type_kind::map:
+        case type_kind::sorted_set:
         case type_kind::list_objects: add_children(there.as<map_store>()); break;
     }
     return out;

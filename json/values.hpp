@@ -42,6 +42,8 @@ struct listed_object {
 [[nodiscard]] listed_object object_in_list(const map_store& around, std::string_view list,
                                            std::string_view name);
 
+// Names below a key; that of a member of a sorted set without its mark.
+[[nodiscard]] boost::json::array json_of_fields(std::span<const std::string> names);
 [[nodiscard]] boost::json::object json_of(const version_vector& vector);
 [[nodiscard]] boost::json::object json_of(const error& failure); // {"error":{"code","detail"}}
 

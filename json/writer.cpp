@@ -227,10 +227,21 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
 } // namespace
 
 result<place_below> find_below(const object_scope& in, std::string_view key,
-                               const json::value* given) {
+                               const json::value* given, bool is_sorted_set) {
     place_below out{in.untyped(key), in.untyped(key)};
     if (given == nullptr) return out;
     json::array parts = given->is_array() ? given->get_array() : json::array{*given};
+    if (auto member = parts.size() == 1 ? string_in(parts[0]) : std::nullopt) {
+        auto looked =
+            out.at.look([&](const state_view& now, std::span<const std::string_view> path) {
+                is_sorted_set =
+                    is_sorted_set || (now.objects.root().may_hold(type_kind::sorted_set) &&
+                                      now.objects.find(path, {type_kind::map}) == nullptr &&
+                                      now.objects.find(path, {type_kind::sorted_set}) != nullptr);
+            });
+        if (looked && is_sorted_set)
+            return place_below{out.at.field(member_name(*member)), out.list};
+    }
     auto no_name = [] {
         return bad("\"field\" must be a name, or an array of names, and of positions in lists");
     };
@@ -485,7 +496,14 @@ result<void> json_writer::put_document(std::string_view key, const json::value& 
 result<json::value> json_writer::write(std::string_view what, std::string_view key,
                                        std::optional<type_id> asked,
                                        const json::object& operation) {
-    auto to = find_below(change_, key, operation.if_contains("field"));
+    bool is_sorted_set = asked && asked->kind == type_kind::sorted_set;
+    if (is_sorted_set && operation.contains("field")) {
+        asked.reset(); // no member is of that type
+    } else if (is_sorted_set && what != "delete" && what != "expect") {
+        return bad("a sorted_set is written member by member: 'weft put KEY MEMBER SCORE', or with "
+                   "\"field\"");
+    }
+    auto to = find_below(change_, key, operation.if_contains("field"), is_sorted_set);
     if (!to) return fail(to.error());
     untyped_handle target = to->at.as(asked);
     if (to->is_value && what != "set" && what != "put" && what != "delete")

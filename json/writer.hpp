@@ -21,8 +21,10 @@ struct place_below {
     bool is_value = false;
 };
 // `below` is a part or an array of parts: the name of a field, or a position in a list. Null: the key itself.
+// Where the key holds a sorted set, or is to hold one, the part is a member.
 [[nodiscard]] result<place_below> find_below(const object_scope& in, std::string_view key,
-                                             const boost::json::value* below);
+                                             const boost::json::value* below,
+                                             bool is_sorted_set = false);
 
 // Writes that are given as JSON, inside a transaction. What is written without a type takes that of what is
 // there (replica/untyped.hpp).

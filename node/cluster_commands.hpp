@@ -54,7 +54,7 @@ void describe_watching(CLI::App& app, const chosen_command& chosen);
 
 // The options of 'serve' that say where it archives.
 void archive_words(CLI::App& serve, archive_options& into);
-// The options of 'serve' for elections, --http-name and --probe.
+// The options of 'serve' for elections, --http-name, --probe and --redis.
 void primary_words(CLI::App& serve, serve_command& into);
 // The options that say how a store of objects is reached.
 void store_words(CLI::App& to, store_options& store);

@@ -42,6 +42,7 @@ int run(const presence_command& given);
 int run(const publish_command& given);
 int run(const listen_command& given);
 int run(const import_command& given);
+int import_from_redis(const import_command& given);
 int run(const completion_command& given);
 int run(const conflicts_command& given);
 int run(const scenario_command& given);

@@ -525,11 +525,13 @@ void command_line::describe_import() {
         add<import_command>("import", "make a map of every record of a file: JSON, CSV or TSV",
                             "  weft import cities.jsonl.gz --prefix city: --key id\n"
                             "  weft import people.csv --numbers salary\n"
-                            "  bzcat dump.bz2 | weft import -");
+                            "  bzcat dump.bz2 | weft import -\n"
+                            "  weft import redis://127.0.0.1:6379");
     node_and_area(lines, given.dir, given.area);
     lines
         .add_option("FILE", given.file,
-                    "plain, gzip or Zstd, told by its content; - is standard input")
+                    "plain, gzip or Zstd, told by its content; - is standard input; or a Redis as "
+                    "redis://HOST:PORT")
         ->required();
     lines.add_option("--prefix", given.prefix, "put before every key")->type_name("P");
     lines

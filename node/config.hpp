@@ -1,6 +1,7 @@
 #pragma once
 #include "node/archive_words.hpp"
 #include "node/event_log.hpp"
+#include "node/redis/settings.hpp"
 #include "node/runbooks/outside.hpp"
 #include "replica/options.hpp"
 #include "replica/status.hpp"
@@ -38,6 +39,7 @@ struct serve_command {
     std::string config_file;      // the command line has the last word
     std::string config_text = {}; // as it was read
     log_settings log = {};
+    redis_settings redis = {};
 };
 
 struct repair_command {

@@ -83,6 +83,18 @@ void primary_words(CLI::App& serve, serve_command& into) {
                     "answer /livez, /readyz, /health, /metrics, /primary, /replica and /read-write "
                     "there, and nothing else; also on addresses that others reach")
         ->type_name("HOST:PORT");
+    serve
+        .add_option("--redis", into.redis.listen,
+                    "answer clients of Redis there, such as 127.0.0.1:6379")
+        ->type_name("HOST:PORT");
+    serve
+        .add_option("--redis-area", into.redis.area,
+                    "the area of their database 0; redis:0 by default, '' is the common one")
+        ->type_name("AREA");
+    serve
+        .add_option("--redis-ack", into.redis.ack,
+                    "what OK means to them: memory (the default), disk, replicated=K or majority")
+        ->type_name("LEVEL");
 }
 
 void describe_health(CLI::App& app, const chosen_command& chosen) {

@@ -43,7 +43,7 @@ private:
             type_id type = at->key.type();
             if (!at->value.live() || type.kind == type_kind::list_objects) continue;
             ++parts;
-            auto done = type.kind == type_kind::map    ? copy_map(at->value, target)
+            auto done = is_container(type.kind)        ? copy_map(at->value, target)
                         : type.kind == type_kind::list ? copy_list(around, at->value, target)
                         : type.kind == type_kind::text ? copy_text(at->value, target)
                                                        : copy_plain(at->value, type);

@@ -93,7 +93,8 @@ public:
                 data.ids.rights(),
                 awaits,
                 awaits && links.peers.state_comes(),
-                data.history.now_ms()};
+                data.history.now_ms(),
+                basics.options.area};
     }
     // For who has a pass of the read gate, from any thread: objects without what is pending.
     [[nodiscard]] state_view view_inside() const {

@@ -18,6 +18,7 @@ constexpr std::uint32_t dial_timeout_ms = 5'000;
 // Under load.
 constexpr std::int64_t gather_us_max = 1'000;
 constexpr std::int64_t load_bytes_per_us = 10;
+constexpr std::int64_t bytes_per_wake = 1'000;
 constexpr std::int64_t gather_us_per_load = 25; // for each byte in a microsecond
 constexpr std::size_t events_at_once = 16;      // that one call of the application tells
 
@@ -184,6 +185,7 @@ void driver::tell_writers() {
 }
 
 void driver::wake() {
+    if (pace_.is_patient) pace_.wakes.fetch_add(1, std::memory_order_relaxed);
     if (pace_.wake_posted || pace_.wake_posted.exchange(true)) return; // reading alone costs less
     parts_.doors.run.post([weak = weak_from_this()] {
         auto self = weak.lock();
@@ -209,12 +211,14 @@ void driver::woken_up() {
 // How long after one step with changes the next one waits, so that more changes gather in one run. Each run
 // costs system calls and wake-ups, here and at the peers. The wait grows with the bytes that came in a
 // microsecond since that step. So a lone change waits only right after many others. With sync policy `commit`
-// none waits here: changes gather while the sync before them runs.
+// none waits here: changes gather while the sync before them runs. A patient driver waits there, too,
+// and counts each change as many bytes.
 std::int64_t driver::gather_us() const {
-    if (options_.sync == sync_policy::commit) return 0;
+    if (options_.sync == sync_policy::commit && !pace_.is_patient) return 0;
     std::int64_t since_us = (parts_.doors.time.now().ns - pace_.gathered.ns) / 1'000;
-    std::int64_t load =
-        static_cast<std::int64_t>(writers_.unlogged_bytes) / std::max<std::int64_t>(since_us, 1);
+    std::int64_t weight = static_cast<std::int64_t>(writers_.unlogged_bytes) +
+                          std::max<std::int64_t>(pace_.wakes - 1, 0) * bytes_per_wake;
+    std::int64_t load = weight / std::max<std::int64_t>(since_us, 1);
     return load > load_bytes_per_us ? std::min(load * gather_us_per_load, gather_us_max) : 0;
 }
 
@@ -243,6 +247,7 @@ void driver::happened(decltype(event::what) what) {
     auto [effects, deadline] = on_loop([&] {
         pace_.stepped = parts_.doors.time.now();
         if (writers_.unlogged_bytes > 0) pace_.gathered = pace_.stepped;
+        pace_.wakes.store(0, std::memory_order_relaxed);
         connections_.report_to(*core_, pace_.stepped);
         core_->basics.subscribers.count_waiting(calls_->event_bytes(),
                                                 limits::buffer_share(options_.buffer_bytes_max));

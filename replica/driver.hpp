@@ -177,6 +177,7 @@ public:
         (void)core_->state();
         return ask(*core_);
     }
+    void prefer_throughput() { pace_.is_patient = true; }
     // Under the lock, before a caller reads: hides what has expired since the last step.
     void see_time() {
         history& kept = core_->data.history;
@@ -388,8 +389,10 @@ private:
         std::mutex mutex;
         std::condition_variable room;
     } writers_;
-    // When the core makes its next step. Callers set `wake_posted`; only the loop uses the rest.
+    // When the core makes its next step. Callers set the first three; only the loop uses the rest.
     struct {
+        std::atomic<bool> is_patient{false};
+        std::atomic<std::int64_t> wakes{0}; // that were asked for since `stepped`, if `is_patient`
         std::atomic<bool> wake_posted{false};
         std::unique_ptr<timer> at_deadline;
         std::unique_ptr<timer> after_gathering;

@@ -336,9 +336,10 @@ private:
 };
 
 class map_handle;
-class document_handle; // replica/document_handle.hpp
-class untyped_handle;  // replica/untyped.hpp
-class text_handle;     // replica/sequence_handles.hpp
+class document_handle;   // replica/document_handle.hpp
+class sorted_set_handle; // replica/sorted_set_handle.hpp
+class untyped_handle;    // replica/untyped.hpp
+class text_handle;       // replica/sequence_handles.hpp
 template <class T>
 class list_handle;
 
@@ -383,6 +384,7 @@ public:
     }
     [[nodiscard]] map_handle map(std::string_view name) const;
     [[nodiscard]] document_handle remove_wins_map(std::string_view name) const;
+    [[nodiscard]] sorted_set_handle sorted_set(std::string_view name) const;
     [[nodiscard]] text_handle text(std::string_view name) const;
     template <class T = value>
     [[nodiscard]] list_handle<T> list(std::string_view name) const;

@@ -68,6 +68,8 @@ std::vector<index_status> indexes::status() const {
         for (const field_index& kept : history_.objects().indexes()) {
             if (one != named{kept.prefix(), kept.field()}) continue;
             told.ready = kept.is_whole();
+            told.finds_field = !kept.keys().empty() && (kept.keys().last()->key.rank != value() ||
+                                                        kept.keys().begin()->key.rank != value());
             told.entries = kept.keys().size();
             told.memory_bytes = told.entries * field_index::entry_bytes;
         }

@@ -6,6 +6,7 @@
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace weft {
 namespace {
@@ -69,6 +70,24 @@ result<void> check_edit(const operation& op, author_id author) {
     return fail(errc::invalid_argument, "an edit that does not decode: " + in.problem());
 }
 
+result<void> check_below_key(const operation& op) {
+    type_kind kind = op.type.kind;
+    const char* why = nullptr;
+    if (may_lie_at(kind, op.path)) [[likely]] {
+        if (op.what != action::write || !is_member_name(op.path[1])) return {};
+        auto score = value_traits<double>::unwrap(op.argument);
+        if (score && !std::isnan(*score)) return {};
+        why = "a score is a number";
+    } else if (kind == type_kind::expiry) {
+        why = "only a whole object expires, and no field of it";
+    } else if (kind == type_kind::remove_wins_map) {
+        why = "a remove_wins_map has a key of its own, and is no field";
+    } else {
+        why = "a sorted_set has a key of its own, and each of its members has a score and no more";
+    }
+    return fail(errc::invalid_argument, shown(op.path) + ": " + why);
+}
+
 bool adds_state(action what) {
     return what != action::remove && what != action::remove_element && what != action::reset &&
            what != action::transfer && what != action::retract && what != action::resolve &&
@@ -78,7 +97,8 @@ bool adds_state(action what) {
 std::string joined_path(std::span<const std::string_view> path) {
     std::string out;
     for (std::string_view part : path)
-        out += (out.empty() ? "" : "/") + std::string(is_object_name(part) ? "element" : part);
+        out += (out.empty() ? "" : "/") +
+               std::string(is_object_name(part) ? "element" : member_in(part));
     return out;
 }
 
@@ -171,6 +191,7 @@ result<void> local_changes::apply(operation&& op) {
     // Members that cannot read what the state holds already do not count: see old_members.
     if (needs_format_3(op) && !state.may_hold_level_4() && op.what != action::remove) {
         auto what = op.type.kind == type_kind::expiry              ? "an expiry"
+                    : is_of_sorted_set(op.path, op.type)           ? "a sorted_set"
                     : is_register(op.type.kind) && !op.in_document ? "an increment of a register"
                                                                    : "a remove_wins_map";
         if (auto good = check_readable(run_format_3_level, shown(op.path.first(1)) + ": " + what);
@@ -207,12 +228,8 @@ result<void> local_changes::apply(operation&& op) {
     if (op.type.kind == type_kind::bounded_counter && op.path.size() > 1) {
         return fail(errc::invalid_argument, where() + "a bounded counter cannot be in a map");
     }
-    if (op.type.kind >= type_kind::expiry && !may_lie_at(op.type.kind, op.path)) {
-        return fail(errc::invalid_argument,
-                    shown(op.path) +
-                        (op.type.kind == type_kind::expiry
-                             ? ": only a whole object expires, and no field of it"
-                             : ": a remove_wins_map has a key of its own, and is no field"));
+    if (op.path.size() > 1) {
+        if (auto good = check_below_key(op); !good) return good;
     }
     if (is_set(op.type.kind) && op.what != action::remove &&
         !admits(op.type.element, op.argument)) {

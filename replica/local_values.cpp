@@ -23,10 +23,6 @@ bool only_takes_away(const operation& op) {
            (op.what == action::remove_element && op.type.kind == type_kind::add_wins_set);
 }
 
-type_id root_type(const operation& op) {
-    return op.path.size() == 1 ? op.type : container_of(op.path[1]);
-}
-
 bool has_expiry(const keyspace& state, std::string_view key) {
     return state.may_hold_expiries() &&
            state.find_record({&key, 1}, {type_kind::expiry}) != nullptr;
@@ -64,13 +60,15 @@ result<void> local_changes::prepare(operation& op) {
     if (op.type.kind != type_kind::bounded_counter && state.moment_of(key) != never_ms) {
         if (only_takes_away(op)) {
             emptied_.emplace(key);
-        } else if (state.find(op.path.first(1), root_type(op)) == nullptr) { // else it is shown
+        } else if (state.find(op.path.first(1), root_type(op.path, op.type)) ==
+                   nullptr) { // else it is shown
             if (auto ended = end_expired(key); !ended) return ended;
         }
     }
     bool is_field = op.path.size() > 1 && op.type.kind != type_kind::remove_wins_map;
     bool must_be_there = op.in_document && is_field;
-    op.in_document = is_field && !is_object_name(op.path[1]) && state.creations_of(key) != nullptr;
+    op.in_document = is_field && container_of(op.path[1]).kind == type_kind::map &&
+                     state.creations_of(key) != nullptr;
     if (must_be_there && !op.in_document) {
         return fail(errc::not_found, "no remove_wins_map " + shown(op.path.first(1)) +
                                          ": it was removed, or never put. Only a put of the whole "

@@ -180,6 +180,13 @@ public:
     // Calls back when an area's state has come, when it is released, and when it stops.
     [[nodiscard]] result<subscription_id> on_area(area_callback whom);
 
+    // From here on an increment that names no type makes a register of a new name, and no counter: at all
+    // members, in this area. Areas whose names begin with "redis:" do that by themselves.
+    result<commit> count_in_registers();
+    // Says that this area gets many small changes for which nobody waits. Where they follow each other
+    // closely, they then gather for up to a millisecond before they go to the log and to other members.
+    void prefer_throughput();
+
     // Stands for all changes that this replica has made under its id: a wait for it is a wait for them. Its
     // `id` is the newest operation, and it has no stamp.
     [[nodiscard]] result<commit> last_commit() const;

@@ -237,7 +237,8 @@ struct presence_status {
 struct index_status {
     std::string prefix;
     std::string field;
-    bool ready = false; // else it is being built, and queries do without it
+    bool ready = false;       // else it is being built, and queries do without it
+    bool finds_field = false; // some object has the field
     std::uint64_t entries = 0;
     std::uint64_t memory_bytes = 0; // about; keys and values share their bytes with the state
 };

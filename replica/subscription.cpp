@@ -69,6 +69,7 @@ value value_at(const state_view& state, const object_change& o) {
                 return whole(there->as<sequence_store>().items(), o.type.kind);
             break;
         case type_kind::map:
+        case type_kind::sorted_set:
         case type_kind::expiry:
         case type_kind::remove_wins_map:
         case type_kind::list_objects: break;

@@ -15,8 +15,9 @@ namespace weft {
 // What one operation did to one object, as subscribers see it.
 struct object_change {
     std::string key;
-    std::vector<std::string> fields; // below the key's map; empty for the object itself
-    type_id type;                    // of the object or field
+    // Below the key's map; empty for the object itself. Of a sorted set, `member_in` gives the member.
+    std::vector<std::string> fields;
+    type_id type; // of the object or field
     // The name of an action, such as "write", "add" or "increment". "expire" has the moment as its argument;
     // "persist" takes a moment away. When a moment passes, the key is told as after a state transfer.
     std::string what;

@@ -1,7 +1,8 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/document_handle.hpp"  // IWYU pragma: export
-#include "replica/sequence_handles.hpp" // IWYU pragma: export
+#include "replica/document_handle.hpp"   // IWYU pragma: export
+#include "replica/sequence_handles.hpp"  // IWYU pragma: export
+#include "replica/sorted_set_handle.hpp" // IWYU pragma: export
 
 #include <map>
 #include <optional>

@@ -1,5 +1,6 @@
 #include "replica/untyped.hpp"
 
+#include "base/reserved_key.hpp"
 #include "crdt/json_array.hpp"
 
 #include <algorithm>
@@ -29,7 +30,6 @@ constexpr std::array counter_kinds = {type_kind::counter, type_kind::grow_counte
                                       type_kind::bounded_counter};
 constexpr std::array summed_kinds = {type_kind::lww_register};
 constexpr std::array bounded_kinds = {type_kind::bounded_counter};
-constexpr std::array map_kinds = {type_kind::map};
 
 // The type for a write to `path`, whose last part is a child of `above`; null if that is not there.
 result<type_id> choose_in(const map_store* above, path_names path, taking_kinds taking,
@@ -62,8 +62,9 @@ result<type_id> choose_in(const map_store* above, path_names path, taking_kinds 
 
 // The map at `path`, a child of `above`; null if it is not there. Fields of anything else there would make a
 // second object beside it.
-result<const map_store*> map_in(const map_store* above, path_names path) {
-    auto type = choose_in(above, path, map_kinds, {type_kind::map});
+result<const map_store*> map_in(const map_store* above, path_names path,
+                                type_kind kind = type_kind::map) {
+    auto type = choose_in(above, path, {&kind, 1}, {kind});
     if (!type) return fail(type.error());
     const object* there = above == nullptr ? nullptr : above->find({path.back(), *type});
     return there == nullptr ? nullptr : &there->as<map_store>();
@@ -78,11 +79,16 @@ result<const map_store*> map_around(const keyspace& now, path_names path) {
             above = there == nullptr ? nullptr : &there->as<map_store>();
             continue;
         }
-        auto map = map_in(above, path.first(depth));
+        auto map = map_in(above, path.first(depth), container_of(path[depth]).kind);
         if (!map) return map;
         above = *map;
     }
     return above;
+}
+
+bool counts_in_registers(const state_view& now) {
+    return now.area.starts_with(redis_area_prefix) ||
+           now.objects.find({&registers_key, 1}, {type_kind::lww_register}) != nullptr;
 }
 
 result<void> write_one(store_access& all, path_names path, type_id type, action what,
@@ -440,9 +446,14 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
     value sum = 0;
     auto done = access_->together([&](store_access& all) -> result<void> {
         bool is_integer = by.kind() == value_kind::integer;
+        bool makes_counter = is_integer && !is_member_name(path_.last());
+        auto asked = all.read([&](const state_view& now) {
+            makes_counter = makes_counter && !counts_in_registers(now);
+        });
+        if (!asked) return asked;
         auto type = bound ? choose(all, bounded_kinds, {type_kind::bounded_counter})
                           : choose(all, counter_kinds,
-                                   {is_integer ? type_kind::counter : type_kind::lww_register});
+                                   {makes_counter ? type_kind::counter : type_kind::lww_register});
         if (!type && !bound) {
             if (auto other = choose(all, summed_kinds, {type_kind::lww_register})) type = other;
         }

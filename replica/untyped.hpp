@@ -78,6 +78,7 @@ public:
                                    std::optional<counter_bound> bound = {}) const;
     // Adds an integer or a fraction to the register or counter that is there, and gives its new value. Of a
     // new name an integer makes a counter, and a fraction a register. A counter takes no fractions.
+    // See replica::count_in_registers.
     result<value> add_number(const value& by) const;
     // As in object_handle.
     result<void> expire_after(std::chrono::milliseconds life) const {

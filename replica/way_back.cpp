@@ -24,7 +24,7 @@ public:
             ++out_.kept; // somebody removed it since
         } else if (!was) {
             remove(type, of);
-        } else if (type.kind == type_kind::map) {
+        } else if (is_container(type.kind)) {
             if (!is && of.then->as<map_store>().creations() != nullptr) {
                 path_.emplace_back(creations_field);
                 add({type_kind::remove_wins_map}, action::create);
@@ -51,14 +51,15 @@ private:
     static bool is_same(type_id type, const object_times& of) {
         bool was = is_live(of.then);
         if (was != is_live(of.begun)) return false;
-        return !was || (type.kind != type_kind::map && *of.then == *of.begun);
+        return !was || (!is_container(type.kind) && *of.then == *of.begun);
     }
 
     // Whether something of it is to be added.
     bool lacks(type_id type, const object_times& of) {
         if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
-        bool merges = type.kind == type_kind::map || type.kind == type_kind::counter ||
-                      type.kind == type_kind::grow_counter || is_set(type.kind);
+        bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
+                      type.kind == type_kind::counter || type.kind == type_kind::grow_counter ||
+                      is_set(type.kind);
         if (!is_live(of.now) || merges) return true;
         ++out_.kept;
         return false;
@@ -90,7 +91,7 @@ private:
     // It was not there.
     void remove(type_id type, const object_times& of) {
         if (!is_newer(*of.now)) return add(type, action::remove);
-        if (type.kind == type_kind::map) return each_child({nullptr, of.begun, of.now});
+        if (is_container(type.kind)) return each_child({nullptr, of.begun, of.now});
         if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
         if (type.kind == type_kind::counter) return change_counter(type, of);
         if (is_sequence(type.kind)) return change_items(type, of);

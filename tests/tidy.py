@@ -78,7 +78,7 @@ FOREIGN = [
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
-                   "node/token_text.cpp", "node/main.cpp"]),
+                   "node/token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
     (r"editline/", ["node/prompt.cpp"]),
     (r"tl/expected", ["base/result.hpp"]),
@@ -291,8 +291,8 @@ def check_dead_files(tree):
     """Every source is named in a meson.build of its folder or above; every header is included."""
     builds = {str(pathlib.PurePosixPath(p).parent): tree.text[p] for p in tree.named("meson.build")}
     for path in tree.named(".cpp"):
-        if path.startswith("tests/install/"):
-            continue  # the program outside
+        if path.startswith(("tests/install/", "tests/redis/")):
+            continue  # programs outside
         pure = pathlib.PurePosixPath(path)
         for parent in pure.parents:
             relative = pure.relative_to(parent)

@@ -103,6 +103,11 @@ void add_notes(sql_answer& to, const prepared_statements::statement& asked, cons
     for (const sql_table* table : asked.tables) {
         if (table->is_function()) continue;
         if (!table->has_rows) to.notes.push_back(note_on_empty(*table, of, run.scope));
+        if (!table->twin.empty()) {
+            to.notes.push_back("in this query " + table->name + " has the keys that begin with '" +
+                               table->prefix + "'; weft('" + table->twin + ":') has those of " +
+                               table->twin);
+        }
         for (const auto& [column, is_met] : run.met) {
             if (column.first != table || is_met) continue;
             to.notes.push_back("no object of " + table->name + " that was read has a field '" +

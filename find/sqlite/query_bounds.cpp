@@ -62,6 +62,7 @@ database_pointer open_in_memory() {
     database_pointer out(opened);
     if (status != SQLITE_OK) return nullptr;
     sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(limits::sql_value_bytes_max));
+    sqlite3_limit(opened, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limits::sql_pattern_bytes_max);
     return out;
 }
 
@@ -71,12 +72,26 @@ std::int64_t length_of(sqlite3_value* argument) {
 }
 
 void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments) {
-    constexpr std::int64_t product_max = 1'000'000'000;
+    constexpr std::int64_t product_max = 200'000'000;
     auto& function = *static_cast<guarded_function*>(sqlite3_user_data(context));
     if (length_of(arguments[0]) * length_of(arguments[1]) > product_max) {
         std::string why =
             std::string(function.name) + "() of two such long texts would take too long";
         return sqlite3_result_error(context, why.c_str(), -1);
+    }
+    if (length_of(arguments[0]) * length_of(arguments[1]) > product_max / 10'000 &&
+        running_query != nullptr && !running_query->may_go_on())
+        return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
+    if (count == 2 && function.name == std::string_view("like") &&
+        sqlite3_value_type(arguments[0]) == SQLITE_TEXT &&
+        sqlite3_value_type(arguments[1]) == SQLITE_TEXT &&
+        length_of(arguments[0]) <=
+            limits::sql_pattern_bytes_max) { // the common case, without the detour
+        auto text_of = [](sqlite3_value* of) {
+            return reinterpret_cast<const char*>(sqlite3_value_text(of));
+        };
+        return sqlite3_result_int(
+            context, sqlite3_strlike(text_of(arguments[0]), text_of(arguments[1]), 0) == 0 ? 1 : 0);
     }
     if (function.call == nullptr) {
         function.database = open_in_memory();
@@ -98,8 +113,15 @@ void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments
 }
 
 bool guard_functions(sqlite3* database) {
-    constexpr std::array<std::pair<const char*, int>, 6> all{
-        {{"instr", 2}, {"replace", 3}, {"trim", 2}, {"ltrim", 2}, {"rtrim", 2}, {"json_patch", 2}}};
+    constexpr std::array<std::pair<const char*, int>, 9> all{{{"instr", 2},
+                                                              {"replace", 3},
+                                                              {"trim", 2},
+                                                              {"ltrim", 2},
+                                                              {"rtrim", 2},
+                                                              {"json_patch", 2},
+                                                              {"like", 2},
+                                                              {"like", 3},
+                                                              {"glob", 2}}};
     return std::ranges::all_of(all, [&](const auto& one) {
         return sqlite3_create_function_v2(
                    database, one.first, one.second, SQLITE_UTF8 | SQLITE_DETERMINISTIC,
@@ -143,7 +165,6 @@ database_pointer open_closed_database() {
     sqlite3_drop_modules(database, kept.data());
     sqlite3_limit(database, SQLITE_LIMIT_ATTACHED, 0);
     sqlite3_limit(database, SQLITE_LIMIT_WORKER_THREADS, 0);
-    sqlite3_limit(database, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limits::sql_pattern_bytes_max);
     sqlite3_db_config(database, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
     // Else a field in double quotes that no object has yet would be a text.
     sqlite3_db_config(database, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);

@@ -32,8 +32,22 @@ bool some_row_has(const sql_table& table, std::string_view field, const query_ru
     keys.only_prefix(run.scope);
     row_reader rows;
     rows.begin(run.state.objects.root(), std::move(keys), false);
-    while (rows.row() != nullptr && field_like(*rows.row(), field) == nullptr) rows.next();
+    while (rows.row() != nullptr && field_in(*rows.row(), field) == nullptr) rows.next();
     return rows.row() != nullptr;
+}
+
+bool has_cast(const std::string& words) {
+    for (std::size_t at = words.find("cast"); at != words.npos; at = words.find("cast", at + 1)) {
+        std::size_t next = words.find_first_not_of(" \t\r\n\f", at + 4);
+        if (next != words.npos && std::string_view("(/-").find(words[next]) != words.npos)
+            return true;
+    }
+    return false;
+}
+
+bool may_have_subquery(const std::string& text) {
+    std::string words = lower_case(text);
+    return words.find("select") != words.rfind("select");
 }
 
 error only_reads() {
@@ -68,6 +82,7 @@ bool prepared_statements::is_current(const sql_table& table, const frozen_state&
     if (!exactly && table.has_rows && now < known.found_at + columns_trusted) return true;
     sql_table fresh = sql_table::find(of, table.name, scope_);
     if (fresh.prefix != table.prefix || fresh.has_rows != table.has_rows ||
+        fresh.twin != table.twin || fresh.has_more_rows != table.has_more_rows ||
         !std::ranges::equal(fresh.fields, std::span(table.fields).first(table.found_fields)))
         return false;
     known.digest = state.digest();
@@ -92,12 +107,12 @@ prepared_statements::prepare(const std::string& text, const frozen_state& of, qu
     }
     // The names that one query has added would change the meaning of another.
     auto has_added_names = [](const known_table& one) {
-        return one.table.fields.size() > one.table.found_fields;
+        return one.table.fields.size() > one.table.found_fields || !one.table.twin.empty();
     };
     if (std::ranges::any_of(tables_, has_added_names) || tables_.size() > tables_kept) forget();
     if (statements_.size() == statements_kept) statements_.clear();
     auto made = compile(text);
-    if (!made || !fits(*made, made->takes_all_columns)) {
+    if (!made || may_have_subquery(text) || !fits(*made, made->takes_all_columns)) {
         made = fail(errc::outdated, {}); // its code goes before its database
         made = prepare_anew(text, of);
     }
@@ -112,6 +127,11 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
     if (!are_current) forget();
     for (;;) {
         auto made = compile(text);
+        if (made && may_have_subquery(text) && learn_shadowed(made->tables, text)) {
+            made = fail(errc::outdated, {}); // its code goes before its database
+            close();
+            continue;
+        }
         if (made || !run_->bounds.may_go_on()) return made;
         const error& why = made.error();
         bool learned = false;
@@ -132,8 +152,30 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
     }
 }
 
+// A subquery takes a column of the query around it where its own table seems to lack the name. So SQLite
+// does not ask for a field that only later rows of that table have.
+bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& used,
+                                         const std::string& text) {
+    std::string words = lower_case(text);
+    bool learned = false;
+    for (known_table& known : tables_) {
+        sql_table& own = known.table;
+        if (!own.has_more_rows || std::ranges::count(used, &own) == 0) continue;
+        for (const sql_table* other : used) {
+            for (const std::string& field : other->fields) {
+                if (own.has_column(field) || words.find(lower_case(field)) == words.npos ||
+                    !some_row_has(own, field, *run_))
+                    continue;
+                own.fields.push_back(field);
+                learned = true;
+            }
+        }
+    }
+    return learned;
+}
+
 bool prepared_statements::learn_table(std::string_view name, const frozen_state& of) {
-    if (name.starts_with("main.")) name.remove_prefix(5);
+    if (name.starts_with("main.") && learn_table(name.substr(5), of)) return true;
     auto is_it = [&](const known_table& one) {
         return lower_case(one.table.name) == lower_case(name);
     };
@@ -182,7 +224,12 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
         }
         if (!database_) return fail(errc::over_limit, "no memory for SQLite");
     }
-    for (known_table& one : tables_) one.table.is_planned = false;
+    std::string words = lower_case(text);
+    for (known_table& one : tables_) {
+        one.table.is_planned = false;
+        one.table.narrows_by_patterns = words.find("join") == words.npos;
+        one.table.narrows_by_fields = !has_cast(words);
+    }
     statement out;
     for (const char* rest = text.c_str(); *rest != '\0';) {
         sqlite3_stmt* code = nullptr;

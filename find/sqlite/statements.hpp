@@ -41,6 +41,8 @@ private:
     [[nodiscard]] bool is_current(const sql_table& table, const frozen_state& of, bool exactly);
     [[nodiscard]] result<statement> prepare_anew(const std::string& text, const frozen_state& of);
     [[nodiscard]] result<statement> compile(const std::string& text);
+    [[nodiscard]] bool learn_shadowed(const std::vector<const sql_table*>& used,
+                                      const std::string& text);
     [[nodiscard]] bool learn_table(std::string_view name, const frozen_state& of);
     [[nodiscard]] bool learn_column(std::string_view name, const std::string& text,
                                     const error& why);

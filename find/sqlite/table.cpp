@@ -45,6 +45,7 @@ void find_fields(sql_table& table, const map_store& root, std::string_view scope
                 table.fields.emplace_back(name);
         }
     }
+    table.has_more_rows = rows.row() != nullptr;
 }
 
 bool is_equality(int relation) {
@@ -60,14 +61,17 @@ bool is_pattern(int relation) {
 }
 
 // The conditions of a query that a range of keys or ranks can serve, with SQLite's numbers of them.
-std::map<int, table_access::condition> usable_conditions(sqlite3_index_info& asked) {
+std::map<int, table_access::condition> usable_conditions(const sql_table& table,
+                                                         sqlite3_index_info& asked) {
     std::map<int, table_access::condition> out;
     for (int at = 0; at < asked.nConstraint; ++at) {
         const auto& one = asked.aConstraint[at];
         if (one.usable == 0 || one.iColumn < 0) continue;
         bool compares = (is_equality(one.op) || is_order(one.op)) &&
                         sqlite3_stricmp(sqlite3_vtab_collation(&asked, at), "BINARY") == 0;
-        if (compares || (is_pattern(one.op) && one.iColumn == sql_table::key_column))
+        bool is_key = one.iColumn == sql_table::key_column;
+        if (compares ? is_key || table.is_function() || table.narrows_by_fields
+                     : is_key && is_pattern(one.op) && table.narrows_by_patterns)
             out[at] = {one.iColumn, one.op};
     }
     return out;
@@ -135,9 +139,11 @@ sql_table sql_table::find(const frozen_state& in, std::string name, std::string_
     if (lower_case(out.name) == "weft") return out;
     out.prefix = out.name + ':';
     find_fields(out, state.root(), scope);
-    if (!out.has_rows) { // SQL knows no capitals
-        for (const std::string& other : table_names(in, scope, limits::sql_tables_searched)) {
-            if (out.has_rows || lower_case(other) != lower_case(out.name)) continue;
+    for (const std::string& other : table_names(in, scope, limits::sql_tables_searched)) {
+        if (other == out.name || lower_case(other) != lower_case(out.name)) continue;
+        if (out.has_rows) {
+            out.twin = other;
+        } else { // SQL knows no capitals
             out.prefix = other + ':';
             find_fields(out, state.root(), scope);
         }
@@ -174,7 +180,7 @@ std::string sql_table::declaration() const {
 
 int sql_table::plan(sqlite3_index_info& asked) {
     is_planned = true;
-    auto usable = usable_conditions(asked);
+    auto usable = usable_conditions(*this, asked);
     auto is_prefix = [this](int column, int relation) {
         return is_function() && column == prefix_column && relation == SQLITE_INDEX_CONSTRAINT_EQ;
     };

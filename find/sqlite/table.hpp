@@ -42,13 +42,19 @@ struct sql_table {
     std::string name;   // as the query spells it
     std::string prefix; // empty for the function
     bool has_rows = false;
+    bool has_more_rows = false; // than were looked at for their fields
+    std::string twin = {};      // a table with rows whose name differs only in its capitals
     // First those that the table's first objects have. The others are only names that a query uses, and
     // `select *` does not show them.
     std::vector<std::string> fields = {};
     std::size_t found_fields = 0;
     std::vector<std::string> indexed = {};   // fields
     std::vector<table_access> accesses = {}; // that SQLite was offered, by their numbers
-    bool is_planned = false;                 // since the flag was reset
+    // Of the query that is being prepared. SQLite 3.40 offers a pattern of an outer join for the wrong table,
+    // and it does not say that a cast makes it compare texts as numbers.
+    bool narrows_by_patterns = true;
+    bool narrows_by_fields = true;
+    bool is_planned = false; // since the flag was reset
 
     // As the state has it. `scope` is as sql_options::prefix.
     [[nodiscard]] static sql_table find(const frozen_state& in, std::string name,

@@ -172,11 +172,8 @@ void give(sqlite3_context* to, const value& content, bool stays) {
 }
 
 const child_entry* field_for(table_cursor& at, const child_entry& row, int column) {
-    const std::string& name = at.table.field_at(column);
-    if (at.table.is_found(column)) return field_in(row, name);
-    // An index has the field of exactly that name.
-    bool is_indexed = std::ranges::count(at.table.indexed, name) > 0;
-    const child_entry* out = is_indexed ? field_in(row, name) : field_like(row, name);
+    const child_entry* out = field_in(row, at.table.field_at(column));
+    if (at.table.is_found(column)) return out;
     bool& met = at.run.met[{&at.table, column}];
     met = met || out != nullptr;
     return out;

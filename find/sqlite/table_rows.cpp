@@ -139,20 +139,6 @@ const child_entry* field_in(const child_entry& row, std::string_view field) {
     return fields == nullptr ? nullptr : first_live(*fields, field);
 }
 
-const child_entry* field_like(const child_entry& row, std::string_view field) {
-    const auto* fields = std::get_if<map_store>(&row.value.data());
-    if (fields == nullptr) return nullptr;
-    if (const child_entry* same = first_live(*fields, field)) return same;
-    std::size_t left = limits::sql_columns_max;
-    for (auto at = fields->children().begin(); at != fields->children().end() && left-- > 0; ++at) {
-        std::string_view name = at->key.name();
-        if (name.size() == field.size() && at->value.live() &&
-            lower_case(name) == lower_case(field))
-            return &*at;
-    }
-    return nullptr;
-}
-
 std::string lower_case(std::string_view name) {
     std::string out(name);
     for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

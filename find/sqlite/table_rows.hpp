@@ -84,8 +84,6 @@ private:
 
 // Null if the row is no map, or lacks the field.
 [[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
-// The same, also if the field's name has other capitals.
-[[nodiscard]] const child_entry* field_like(const child_entry& row, std::string_view field);
 // Of ASCII letters, as SQL does it.
 [[nodiscard]] std::string lower_case(std::string_view name);
 

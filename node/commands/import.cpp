@@ -5,6 +5,7 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/import/record_source.hpp"
+#include "node/import/redis_link.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
@@ -103,6 +104,7 @@ void add(import_outcome& to, const json::value& answer, const record_source::bat
 } // namespace
 
 int run(const import_command& given) {
+    if (is_redis_url(given.file)) return import_from_redis(given);
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     record_shape wanted;

@@ -33,7 +33,14 @@ result<json::value> list_when_built(client& node, const index_command& given) {
         const auto* own = std::ranges::find_if(all, [&](const json::value& one) {
             return plain(one.at("prefix")) == given.prefix && plain(one.at("field")) == given.field;
         });
-        if (own == all.end() || own->at("ready") == true) return list;
+        if (own == all.end()) return list;
+        if (own->at("ready") == true) {
+            progress.clear();
+            if (own->at("finds_field") == false)
+                say_error("weft: note: no map whose key begins with '" + given.prefix +
+                          "' has a field '" + given.field + "' yet");
+            return list;
+        }
         if (progress.due())
             progress.show("building the index: " + plain(own->at("entries")) + " keys");
         std::this_thread::sleep_for(std::chrono::milliseconds(20));

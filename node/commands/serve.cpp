@@ -6,6 +6,7 @@
 #include "node/listen_places.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
+#include "node/redis/server.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/service_state.hpp"
 #include "node/terminal.hpp"
@@ -34,12 +35,13 @@ void allow_open_files() {
 }
 
 // Gives clients the time that was asked for. False if another signal came.
-bool wait_for_clients(const http_server& server, const stop_request& asked, const sigset_t& stops) {
+bool wait_for_clients(const std::function<std::size_t()>& clients, const stop_request& asked,
+                      const sigset_t& stops) {
     using clock = std::chrono::steady_clock;
     auto end = clock::now() + std::chrono::milliseconds(asked.after_ms);
     bool for_ever = asked.when_idle && asked.after_ms == 0;
     while (for_ever || clock::now() < end) {
-        if (asked.when_idle && server.clients() == 0) return true;
+        if (asked.when_idle && clients() == 0) return true;
         timespec moment{0, 100'000'000};
         if (::sigtimedwait(&stops, nullptr, &moment) > 0) return false;
     }
@@ -194,6 +196,13 @@ int run(const serve_command& given) {
         routes, {control, given.http, given.probe, limits::buffer_share(options.buffer_bytes_max),
                  print_event, keys, given.insecure_listen, given.http_names});
     if (!server) return refuse(server.error());
+    std::unique_ptr<redis_server> redis;
+    if (!given.redis.listen.empty()) {
+        auto door =
+            redis_server::open(node, {given.redis, print_event, keys, given.insecure_listen});
+        if (!door) return refuse(door.error());
+        redis = std::move(*door);
+    }
 
     std::string listening;
     std::vector<std::string> places = node.listening();
@@ -205,6 +214,10 @@ int run(const serve_command& given) {
         http += (http.empty() ? "" : ", ") + ("probes on " + probe);
         places.push_back(probe);
     }
+    if (redis) {
+        http += (http.empty() ? "" : ", ") + redis->url();
+        places.push_back(redis->url());
+    }
     how.add(check_of(std::move(places)));
     std::string ready =
         one_line("ready: " + options.name + " (" + to_string(node.id()) + ") of cluster " +
@@ -214,8 +227,10 @@ int run(const serve_command& given) {
     starts.reset();
     service.tell("READY=1\nSTATUS=" + ready);
 
-    memory_watch memory(
-        node, [&server](const std::function<void()>& what) { (*server)->on_each_thread(what); });
+    memory_watch memory(node, [&](const std::function<void()>& what) {
+        (*server)->on_each_thread(what);
+        if (redis) redis->on_its_thread(what);
+    });
     wait_for_stop(signals, service, how, memory, [&] {
         auto now = std::chrono::steady_clock::now().time_since_epoch();
         service.tell("RELOADING=1\nMONOTONIC_USEC=" +
@@ -243,7 +258,8 @@ int run(const serve_command& given) {
     bool hurry = false;
     {
         more_time told(service, lives, std::chrono::hours(24 * 365));
-        hurry = !wait_for_clients(**server, how_to, stops);
+        auto clients = [&] { return (*server)->clients() + (redis ? redis->clients() : 0); };
+        hurry = !wait_for_clients(clients, how_to, stops);
     }
     // Another one does not wait for a clean stop.
     std::signal(SIGTERM, SIG_DFL);
@@ -259,6 +275,7 @@ int run(const serve_command& given) {
         node.leave_primary([&left](const result<void>&) { left.set_value(); });
         left.get_future().wait();
     }
+    if (redis) redis->stop();
     (*server)->finish(std::chrono::seconds(5));
     auto closed = node.close();
     server->reset();

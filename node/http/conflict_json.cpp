@@ -17,7 +17,7 @@ json::value text_or_null(const std::string& text) {
 // "field", only below a map.
 void add_place(json::object& out, const std::vector<std::string>& path, type_id type) {
     out["key"] = path.front();
-    if (path.size() > 1) out["field"] = json::array(path.begin() + 1, path.end());
+    if (path.size() > 1) out["field"] = json_of_fields(std::span(path).subspan(1));
     out["type"] = to_string(type);
 }
 

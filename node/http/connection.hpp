@@ -28,8 +28,6 @@ struct http_server::state {
     state(api& to, const places& where);
 
     result<void> listen_unix(const std::string& path);
-    result<std::unique_ptr<net::ip::tcp::acceptor>> listen_tcp(entrance& at,
-                                                               const std::string& where);
     void start();
     // Does the work of `loop`: until the server ends, or with `ready_only` what can be done now. What throws
     // there is told, and the server goes on.
@@ -49,7 +47,6 @@ struct http_server::state {
     std::atomic<std::int64_t> told_s = 0; // the second in which the last exception was told
     refusals refused;
     std::shared_ptr<tls_keys> keys; // null without TLS
-    bool plain;                     // also where other machines reach it
     net::io_context context{1};
     // Who watches has a thread of its own, so that none of them makes a command wait.
     net::io_context watched{1};

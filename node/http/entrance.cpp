@@ -1,6 +1,7 @@
 #include "node/http/entrance.hpp"
 
 #include "transport/name_lookup.hpp"
+#include "transport/own_listener.hpp"
 #include "transport/sockets.hpp"
 
 #include <algorithm>
@@ -43,6 +44,35 @@ result<net::ip::tcp::endpoint> endpoint_of(const entrance& at, std::string_view 
     }
     if (auto good = check_listen_address(address); !good) return wrong(good.error().detail);
     return net::ip::tcp::endpoint(address, static_cast<std::uint16_t>(port));
+}
+
+result<std::unique_ptr<net::ip::tcp::acceptor>>
+listen_at(net::io_context& context, entrance& at, const std::string& where, bool may_be_open) {
+    auto endpoint = endpoint_of(at, where);
+    if (!endpoint) return fail(endpoint.error());
+    at.open = !endpoint->address().is_loopback() && !at.only_probes();
+    if (at.open && !may_be_open) {
+        return fail(
+            errc::invalid_argument,
+            std::string(at.option) + " " + where +
+                " can be reached from other machines, which needs TLS: give --secret FILE "
+                "('weft secret new FILE' makes one) or --tls-cert and --tls-key; or, behind "
+                "a proxy that does it, --insecure-listen");
+    }
+    auto owned = std::make_unique<net::ip::tcp::acceptor>(context);
+    auto& made = *owned;
+    error_code failure = open_socket(made, endpoint->protocol());
+    if (!failure) made.set_option(net::socket_base::reuse_address(true), failure);
+    if (!failure) made.bind(*endpoint, failure);
+    if (failure == boost::system::errc::address_not_available &&
+        allow_missing_address(made.native_handle(), endpoint->protocol().family())) {
+        made.bind(*endpoint, failure);
+        at.missing = !failure;
+    }
+    if (!failure) made.listen(net::socket_base::max_listen_connections, failure);
+    if (!failure) return owned;
+    return fail(errc::io_failed, std::string(at.option) + " " + where + ": " + failure.message() +
+                                     remedy_of_unheard(failure.value(), endpoint->port()));
 }
 
 } // namespace weft

@@ -2,10 +2,13 @@
 #include "base/limits.hpp"
 #include "node/http/origin.hpp"
 
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
 #include <atomic>
 #include <cstddef>
+#include <memory>
+#include <string>
 #include <string_view>
 
 namespace weft {
@@ -34,5 +37,9 @@ struct entrance {
 // HOST:PORT, as the option of that entrance has it.
 [[nodiscard]] result<boost::asio::ip::tcp::endpoint> endpoint_of(const entrance& at,
                                                                  std::string_view text);
+// Listens there, and notes in `at` who can reach it. Other machines may only if `may_be_open`.
+[[nodiscard]] result<std::unique_ptr<boost::asio::ip::tcp::acceptor>>
+listen_at(boost::asio::io_context& context, entrance& at, const std::string& where,
+          bool may_be_open);
 
 } // namespace weft

@@ -64,40 +64,9 @@ result<void> http_server::state::listen_unix(const std::string& path) {
     return {};
 }
 
-result<std::unique_ptr<net::ip::tcp::acceptor>>
-http_server::state::listen_tcp(entrance& at, const std::string& where) {
-    auto endpoint = endpoint_of(at, where);
-    if (!endpoint) return fail(endpoint.error());
-    at.open = !endpoint->address().is_loopback() && !at.only_probes();
-    if (at.open && !keys && !plain) {
-        return fail(
-            errc::invalid_argument,
-            "--http " + where +
-                " can be reached from other machines, which needs TLS: give --secret FILE "
-                "('weft secret new FILE' makes one) or --tls-cert and --tls-key; or, behind "
-                "a proxy that does it, --insecure-listen");
-    }
-    auto owned = std::make_unique<net::ip::tcp::acceptor>(context);
-    auto& made = *owned;
-    error_code failure = open_socket(made, endpoint->protocol());
-    if (!failure) made.set_option(net::socket_base::reuse_address(true), failure);
-    if (!failure) made.bind(*endpoint, failure);
-    if (failure == boost::system::errc::address_not_available &&
-        allow_missing_address(made.native_handle(), endpoint->protocol().family())) {
-        made.bind(*endpoint, failure);
-        at.missing = !failure;
-    }
-    if (!failure) made.listen(net::socket_base::max_listen_connections, failure);
-    if (!failure) return owned;
-    error why = io_error(std::string(at.option) + " " + where, failure);
-    why.detail += remedy_of_unheard(failure.value(), endpoint->port());
-    return fail(std::move(why));
-}
-
 http_server::state::state(api& to, const places& where)
     : routes(to), tell(where.on_event), refused(where.on_event), keys(where.keys),
-      plain(where.plain), names(where.names),
-      counted(std::make_shared<buffers>(where.bytes_max, to.buffered_bytes)),
+      names(where.names), counted(std::make_shared<buffers>(where.bytes_max, to.buffered_bytes)),
       threaded(where.threads) {
     if (!threaded) return;
     lookers.emplace(1);
@@ -227,7 +196,7 @@ result<std::unique_ptr<http_server>> http_server::open(api& routes, const places
     for (auto [at, address, into] : {std::tuple(&owned->by_tcp, &where.tcp, &owned->tcp),
                                      std::tuple(&owned->by_probe, &where.probe, &owned->probe)}) {
         if (address->empty()) continue;
-        auto listens = owned->listen_tcp(*at, *address);
+        auto listens = listen_at(owned->context, *at, *address, where.keys || where.plain);
         if (!listens) return fail(listens.error());
         *into = std::move(*listens);
     }

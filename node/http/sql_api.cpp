@@ -114,6 +114,7 @@ json::array json_of(const std::vector<index_status>& all) {
         out.push_back(json::object{{"prefix", one.prefix},
                                    {"field", one.field},
                                    {"ready", one.ready},
+                                   {"finds_field", one.finds_field},
                                    {"entries", one.entries},
                                    {"memory_bytes", one.memory_bytes}});
     }

@@ -90,8 +90,7 @@ json::array delta_of(const object_change& change) {
 json::object json_of(const object_change& change) {
     json::object out{{"what", change.what}};
     out["type"] = to_string(change.type);
-    if (!change.fields.empty())
-        out["field"] = json::array(change.fields.begin(), change.fields.end());
+    if (!change.fields.empty()) out["field"] = json_of_fields(change.fields);
     if (change.what == "write" || change.what == "add" || change.what == "remove_element" ||
         change.what == "insert") {
         out["value"] = json_of(change.argument);
@@ -246,7 +245,7 @@ namespace {
 
 // Whether what is read there is more than one value: siblings, or what is left of a map or set.
 bool reads_whole(const object_change& one) {
-    bool holds_many = one.type.kind == type_kind::map || is_set(one.type.kind);
+    bool holds_many = is_container(one.type.kind) || is_set(one.type.kind);
     bool old_edit = one.type.kind == type_kind::list && !one.shown &&
                     (one.what == "insert" || one.what == "erase");
     return one.type.kind == type_kind::mv_register || (one.what == "remove" && holds_many) ||
@@ -260,7 +259,8 @@ std::string watch_lines(const change_event& change, std::size_t& at,
     std::string out;
     auto top = [](const object_change& o) {
         if (o.fields.empty()) return o.type;
-        return type_id{is_object_name(o.fields[0]) ? type_kind::list : type_kind::map};
+        return type_id{is_object_name(o.fields[0]) ? type_kind::list
+                                                   : container_of(o.fields[0]).kind};
     };
     while (at < change.objects.size() && out.size() < limits::watch_slice_bytes) {
         const object_change& first = change.objects[at];

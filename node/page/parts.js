@@ -263,6 +263,7 @@ export function partOf(key, path, value, {type = "register", fields}) {
     const place = {key, type, ...path.length > 0 && {field: path}};
     const label = name(path.at(-1) ?? key);
     if (type === "map" || type === "remove_wins_map") return mapPart(key, path, value, fields ?? []);
+    if (type === "sorted_set") return mapPart(key, path, value, Object.keys(value).map(field => ({field})));
     if (type.endsWith("counter")) return counterPart(label, place, value);
     if (type.endsWith("flag")) return flagPart(label, place, value);
     if (/^(grow_|remove_wins_)?set/.test(type)) return setPart(label, place, value, type);

@@ -25,7 +25,8 @@ void revert_history::note(const change_view& change, dot undone) {
     for (const operation& op : change.operations) {
         if (is_reserved(op.path.front())) continue;
         object_name name{op.path.front(), op.type};
-        if (op.path.size() > 1) name.second = {type_kind::map};
+        if (op.path.size() > 1)
+            name.second = {is_member_name(op.path[1]) ? type_kind::sorted_set : type_kind::map};
         if (reverts) {
             if (undoes_it_) undone_.insert(name.first);
             if (deleted_.erase(name) > 0) returned_.insert(std::move(name));

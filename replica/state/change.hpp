@@ -60,11 +60,18 @@ struct operation {
 // Whether that type knows that action.
 [[nodiscard]] bool applies_to(action what, type_kind kind);
 [[nodiscard]] std::string_view to_string(action what);
+// The type of the object under the operation's key.
+[[nodiscard]] inline type_id root_type(std::span<const std::string_view> path, type_id type) {
+    return path.size() == 1 ? type : container_of(path[1]);
+}
+[[nodiscard]] inline bool is_of_sorted_set(std::span<const std::string_view> path, type_id type) {
+    return path.size() == 1 ? type.kind == type_kind::sorted_set : is_member_name(path[1]);
+}
 // Whether only run format 3 holds the operation.
 [[nodiscard]] inline bool needs_format_3(const operation& op) {
     bool sums = op.what == action::increment || op.what == action::reset;
     return op.in_document || op.type.kind >= type_kind::expiry || op.what == action::forget ||
-           (sums && op.type.kind == type_kind::lww_register);
+           (sums && op.type.kind == type_kind::lww_register) || is_of_sorted_set(op.path, op.type);
 }
 // Whether an object of that type may lie at that path.
 [[nodiscard]] bool may_lie_at(type_kind kind, std::span<const std::string_view> path);

@@ -7,6 +7,8 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
@@ -36,7 +38,7 @@ struct operation_lead {
     }
     // Whether this release reads such an operation.
     [[nodiscard]] bool is_known() const {
-        return type != 0 && type <= static_cast<std::uint64_t>(type_kind::remove_wins_map) &&
+        return type != 0 && type <= static_cast<std::uint64_t>(type_kind::sorted_set) &&
                what <= static_cast<std::uint64_t>(action::forget) && fields <= in_document_field &&
                applies_to(static_cast<action>(what), static_cast<type_kind>(type));
     }
@@ -228,7 +230,10 @@ bool applies_to(action what, type_kind kind) {
 
 bool may_lie_at(type_kind kind, std::span<const std::string_view> path) {
     if (kind == type_kind::remove_wins_map) return path.size() == 2 && path[1] == creations_field;
-    return path.size() == 1 || (kind != type_kind::bounded_counter && kind != type_kind::expiry);
+    if (path.size() < 2) return true;
+    if (std::any_of(path.begin() + 1, path.end(), is_member_name))
+        return path.size() == 2 && kind == type_kind::lww_register;
+    return kind != type_kind::bounded_counter && kind < type_kind::expiry;
 }
 
 std::string_view to_string(action what) {
@@ -481,12 +486,15 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
             path.size = size;
             if (op.type.kind == type_kind::bounded_counter && size > 1)
                 in.reject("bounded_counter in a map");
-            if (needs_format_3(op)) [[unlikely]] {
-                needs_wide = true;
-                if (!wide) in.reject("unknown operation");
-                bool fits = !op.in_document || (size > 1 && op.type.kind < type_kind::expiry);
-                if (!fits ||
-                    !may_lie_at(op.type.kind, std::span(out->path_parts).subspan(path.at, size)))
+            if (!in.good()) break;
+            op.path = std::span(out->path_parts).subspan(path.at, size); // until more parts come
+            bool is_wide = needs_format_3(op);
+            if (is_wide || size > 2) [[unlikely]] {
+                needs_wide = needs_wide || is_wide;
+                if (is_wide && !wide) in.reject("unknown operation");
+                bool fits = !op.in_document || (size > 1 && op.type.kind < type_kind::expiry &&
+                                                !is_member_name(op.path[1]));
+                if (!fits || !may_lie_at(op.type.kind, op.path))
                     in.reject("operation at a path where none can be");
             }
             if (is_set(op.type.kind)) {

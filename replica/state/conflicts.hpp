@@ -163,6 +163,7 @@ struct state_view {
     // The time by which objects expire, in Unix milliseconds. In a transaction: when it began. A read that
     // takes the replica's lock has it if the state may hold expiries.
     std::int64_t now_ms = 0;
+    std::string_view area = {}; // its name, in a transaction
 };
 
 } // namespace weft

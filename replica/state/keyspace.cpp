@@ -68,6 +68,8 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
                           const glimpse* found) {
     contested where;
     const operation_seen seen{dependencies, at};
+    bool is_sorted = is_of_sorted_set(op.path, op.type);
+    if (is_sorted) orders_.before_change(root_, op.path);
     for (field_index& one : indexes_)
         one.before_change(root_, op.path[0], op.path.size() > 1 ? op.path[1] : "");
     if (op.type.kind == type_kind::expiry || is_hidden(op.path[0])) [[unlikely]] {
@@ -80,6 +82,7 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
         apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, found, where);
     }
     for (field_index& one : indexes_) one.after_change(root_, op.path[0], where.came_or_went);
+    if (is_sorted) orders_.after_change(root_, op.path);
     return where;
 }
 
@@ -423,8 +426,14 @@ void keyspace::load(std::span<const std::string_view> path, type_id type, object
         load_into(child, here, std::move(fragment));
     };
     auto change = [&] { change_at(root_, {}, path, type, std::ref(into)); };
-    if (type.kind != type_kind::expiry && !is_hidden(path[0])) return change();
-    (void)expiries_.change(root_, path[0], std::ref(change));
+    bool is_sorted = is_of_sorted_set(path, type);
+    if (is_sorted) orders_.before_change(root_, path);
+    if (type.kind != type_kind::expiry && !is_hidden(path[0])) {
+        change();
+    } else {
+        (void)expiries_.change(root_, path[0], std::ref(change));
+    }
+    if (is_sorted) orders_.after_change(root_, path);
 }
 
 void keyspace::load_into(object& child, const path_hash& here, object&& fragment) {
@@ -473,6 +482,7 @@ object_weight keyspace::put(const child_ref& where, object&& whole) {
     child = std::move(whole);
     weight_.add(weight);
     root_.settle(where, child, false);
+    if (where.type.kind == type_kind::sorted_set) orders_.after_change(root_, {&where.name, 1});
     return weight;
 }
 
@@ -480,6 +490,10 @@ void keyspace::roll_back(undo_log&& undo) {
     for (auto step = undo.steps.rbegin(); step != undo.steps.rend(); ++step) {
         auto change = [&] { restore(root_, {}, 0, *step, undo); };
         std::string_view key = undo.name(step->path_at);
+        const std::array names{key, undo.name(step->path_at + (step->path_size > 1 ? 1 : 0))};
+        auto top = std::span(names).first(std::min<std::size_t>(step->path_size, 2));
+        bool is_sorted = is_of_sorted_set(top, step->type);
+        if (is_sorted) orders_.before_change(root_, top);
         for (field_index& one : indexes_) one.before_change(root_, key, {});
         if (step->type.kind == type_kind::expiry || is_hidden(key)) {
             (void)expiries_.change(root_, key, std::ref(change));
@@ -487,6 +501,7 @@ void keyspace::roll_back(undo_log&& undo) {
             change();
         }
         for (field_index& one : indexes_) one.after_change(root_, key, false);
+        if (is_sorted) orders_.after_change(root_, top);
     }
 }
 
@@ -642,6 +657,7 @@ void keyspace::check_invariants() const {
     WEFT_CHECK(live == root_.live_children());
     WEFT_CHECK(recounted == weight_);
     for (const field_index& one : indexes_) one.check_invariants(root_);
+    orders_.check_invariants(root_);
 }
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "replica/state/change.hpp"
 #include "replica/state/expiry_index.hpp"
 #include "replica/state/field_index.hpp"
+#include "replica/state/score_orders.hpp"
 #include "replica/state/state_digest.hpp"
 
 #include <array>
@@ -101,6 +102,10 @@ public:
     // The creations of the remove_wins_map `key`; null if there is none.
     [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
 
+    // Of a sorted set that is there.
+    [[nodiscard]] score_order order_of(std::string_view key) const {
+        return orders_.of(root_, key);
+    }
     // The keyspace keeps them current from one operation to the next. replica/indexes decides which there
     // are. `load` and `put` end them.
     [[nodiscard]] const std::vector<field_index>& indexes() const { return indexes_; }
@@ -110,7 +115,8 @@ public:
     [[nodiscard]] bool may_hold_expiries() const { return root_.may_hold(type_kind::expiry); }
     [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
     [[nodiscard]] bool may_hold_level_4() const {
-        return had_sums_ || had_documents_ || may_hold_expiries();
+        return had_sums_ || had_documents_ || may_hold_expiries() ||
+               root_.may_hold(type_kind::sorted_set);
     }
 
     [[nodiscard]] const state_digest& digest() const { return weight_.digest; }
@@ -122,7 +128,7 @@ public:
         for (field_index& one : indexes_) {
             if (!one.release(entries)) return false;
         }
-        return expiries_.release(entries) && root_.release(entries);
+        return orders_.release(entries) && expiries_.release(entries) && root_.release(entries);
     }
 
     // Recounts everything from the objects: digest, live counts. For tests; `weft verify` does it in slices.
@@ -158,6 +164,7 @@ private:
     map_store root_;
     object_weight weight_;
     expiry_index expiries_;
+    score_orders orders_;
     std::vector<field_index> indexes_;
     bool had_sums_ = false;
     bool had_documents_ = false;

@@ -5,7 +5,9 @@ namespace weft {
 std::string shown(std::span<const std::string_view> path) {
     std::string out = "'" + std::string(path.front()) + "'";
     for (std::string_view field : path.subspan(1))
-        out += is_object_name(field) ? " element" : " field '" + std::string(field) + "'";
+        out += is_object_name(field) ? " element"
+                                     : (is_member_name(field) ? " member '" : " field '") +
+                                           std::string(member_in(field)) + "'";
     return out;
 }
 

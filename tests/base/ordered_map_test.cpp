@@ -1,5 +1,6 @@
 #include "base/bytes.hpp"
 #include "base/ordered_map.hpp"
+#include "base/random.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <rapidcheck/boost_test.h>
@@ -11,6 +12,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -168,6 +170,44 @@ BOOST_AUTO_TEST_SUITE(ordered_map_test)
 
 BOOST_AUTO_TEST_CASE(it_does_what_a_map_does) { does_what_a_map_does<untagged>(); }
 BOOST_AUTO_TEST_CASE(with_tags_it_does_the_same) { does_what_a_map_does<tagged>(); }
+
+// Several levels, whose nodes have beginnings of all lengths in common.
+BOOST_AUTO_TEST_CASE(heads_behind_a_common_beginning_lead_to_the_same_entries) {
+    struct by_text : std::less<> {
+        static std::string_view text(std::string_view key) { return key; }
+    };
+    const std::array<std::string, 6> beginnings{"",
+                                                "k",
+                                                "session:0000",
+                                                "session:0000:of:somebody:",
+                                                std::string(9, '\xff'),
+                                                std::string(9, '\0')};
+    random_generator chance(1);
+    auto some_key = [&] {
+        return beginnings.at(chance.below(6)) +
+               std::to_string(chance.below(std::uint64_t{1} << chance.below(17)));
+    };
+    ordered_map<std::string, wide, by_text> mine;
+    std::set<std::string> reference;
+    for (int step = 0; step < 40'000; ++step) {
+        std::string key = some_key();
+        if (chance.below(10) < (step < 25'000 ? 9U : 2U)) {
+            (void)mine.find_or_insert(key, [] { return wide(); });
+            reference.insert(key);
+        } else {
+            BOOST_REQUIRE(mine.erase(key) == (reference.erase(key) == 1));
+        }
+        if (step % 10'000 == 9'999) {
+            mine.erase_if([&](auto& one) { return one.key.starts_with(key.substr(0, 2)); });
+            std::erase_if(reference, [&](auto& one) { return one.starts_with(key.substr(0, 2)); });
+        }
+        std::string bound = some_key().substr(0, chance.below(30));
+        auto found = mine.lower_bound(bound);
+        auto wanted = reference.lower_bound(bound);
+        BOOST_REQUIRE(wanted == reference.end() ? found == mine.end() : found->key == *wanted);
+    }
+    BOOST_TEST(mine.size() == reference.size());
+}
 
 BOOST_AUTO_TEST_CASE(entries_that_cannot_be_copied_leave_both_as_they_were) {
     struct fragile {

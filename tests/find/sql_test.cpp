@@ -46,7 +46,7 @@ public:
         BOOST_REQUIRE(maps.sql("select 1"));
         sqlite3_open(":memory:", &own_);
         (void)ask("create table item(key text primary key, n, s, mixed, tags, owner, late)");
-        (void)ask("create table person(key text primary key, name, n)");
+        (void)ask("create table person(key text primary key, name, n, late)");
         random_generator random(5);
         auto one_of = [&](const std::vector<value>& all) { return all[random.below(all.size())]; };
         for (int i = 0; i < 1'100; ++i) {
@@ -60,7 +60,7 @@ public:
                  {"late", i == 999 ? value(4) : value()}}); // the last key of all
         }
         for (const char* name : {"ann", "bob", "Cyd"})
-            add("person", name, {{"name", name}, {"n", 3}});
+            add("person", name, {{"name", name}, {"n", 3}, {"late", name[0] == 'a' ? 4 : 5}});
     }
     twins(const twins&) = delete;
     twins& operator=(const twins&) = delete;
@@ -165,7 +165,8 @@ const char* const queries[] = {
     "select tag.value, count(*) from item, json_each(item.tags) tag group by 1",
     "select key from item where json_array_length(tags) = 2 and n = 1",
     "select key, late from item where late is not null",
-    "select i.key, I.Late, name from item i left join person p on p.key = owner where \"late\" = 4",
+    "select i.key, I.late, name from item i left join person p on p.key = owner where i.\"late\" = "
+    "4",
     "select name, count(*) from item join person on person.key = item.owner group by 1",
     "select item.key, person.name from item join person using (n)",
     "select a.key, b.key from item a join item b on a.n = b.n and a.s = b.s where a.key < "
@@ -175,6 +176,9 @@ const char* const queries[] = {
     "select key from item a where n = (select max(n) from item b where b.s = a.s) and key < "
     "'item:2'",
     "select name from person where not exists (select 1 from item where owner = person.key)",
+    "select p.key, i.key from person p left join item i on p.key like 'person:a%' and i.n = p.n",
+    "select count(*) from item a cross join item b on b.s = cast(a.s as integer) where a.n = 1",
+    "select key from person where late in (select late from item)",
     "select n from item union select n + 100 from person",
     "select key, rank() over (partition by s order by n) from item where n > 17",
     "with recursive up(v) as (select 1 union all select v + 1 from up where v < 9) "
@@ -256,6 +260,11 @@ BOOST_AUTO_TEST_CASE(a_kept_statement_sees_new_tables_fields_and_indexes) {
     BOOST_TEST(in_one_line(r->sql("select a + 1 as b from t where b = 2")) == "2");
     BOOST_REQUIRE(r->map("t:1").put("b", 7));
     BOOST_TEST(r->sql("select * from t")->columns.size() == 4U);
+
+    BOOST_REQUIRE(r->map("twin:1").put("a", 1));
+    BOOST_REQUIRE(r->map("Twin:1").put("a", 2));
+    BOOST_TEST(in_one_line(r->sql("select a from twin")) == "1");
+    BOOST_TEST(in_one_line(r->sql("select a from Twin")) == "2");
 
     auto plan = [&](const char* query) { return in_one_line(r->sql(query, {.plan = true})); };
     BOOST_TEST(plan("select a from t") == "\"SCAN t: all keys\"");
@@ -355,6 +364,7 @@ BOOST_AUTO_TEST_CASE(time_and_memory_are_bounded) {
     BOOST_TEST(code_of(r->sql("select length(randomblob(3000000))", small)) == errc::over_limit);
     BOOST_TEST(code_of(r->sql("select randomblob(100000000)")) == errc::over_limit);
     BOOST_TEST(!r->sql("select instr(hex(zeroblob(2000000)), hex(zeroblob(1000000)) || 'x')"));
+    BOOST_TEST(!r->sql("select hex(zeroblob(2000000)) like '%' || hex(zeroblob(200)) || 'x'"));
     std::stop_source stop;
     stop.request_stop();
     BOOST_TEST(code_of(r->sql(endless + "select count(*) from up", {.stop = stop.get_token()})) ==

@@ -171,6 +171,20 @@ class Expiry(Values):
         restored = Node(self, "b")
         self.assertEqual(restored.do("export"), self.do("export"))
 
+    def test_a_sorted_set_is_exported_reverted_and_moved(self):
+        for member, score in (("ann", 2), ("", "-0.5"), ("bob", 1)):
+            self.do("put", "x:best", member, score, "--type", "sorted_set")
+        self.assertEqual(self.get("x:best")["value"], {"": -0.5, "bob": 1, "ann": 2})
+        self.assertEqual(self.node.weft("put", "x:best", "cy", "much", "--type", "sorted_set").returncode, DATA)
+        before = self.exported()
+        _, deleted = self.node.ops({"op": "delete", "key": "x:best"})
+        self.do("revert", "--change", deleted["change"], "--yes")
+        self.assertEqual(self.exported(), before)
+        moved = run("area", "move", "--prefix", "x:", "--to", "x", "--yes", "--dir", self.node.dir)
+        self.assertEqual(moved.returncode, DONE, moved.err)
+        self.do("import", "-", stdin=self.do("export", "--area", "x").encode())
+        self.assertEqual(self.exported(), before)
+
     def test_a_move_and_a_revert_keep_all_three(self):
         self.do("put", "x:note", '{"n": 1}', *DOCUMENT, "--expire", "1d")
         self.do("incr", "x:note", "--field", "n")

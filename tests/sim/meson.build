@@ -49,6 +49,7 @@ sim_tests = files(
   'schedule_test.cpp',
   'shrink_test.cpp',
   'sim_test.cpp',
+  'sorted_sets_test.cpp',
   'trail_test.cpp',
   'transfer_test.cpp',
   'trouble_test.cpp',

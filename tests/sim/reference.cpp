@@ -346,6 +346,7 @@ std::string read_object(const object& what, type_id type) {
         case type_kind::map:
         case type_kind::list_objects: out = "there"; break;
         case type_kind::expiry:
+        case type_kind::sorted_set:
         case type_kind::remove_wins_map: break; // no objects for readers; see value_model
         case type_kind::text:
         case type_kind::list:

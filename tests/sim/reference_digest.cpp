@@ -109,6 +109,7 @@ private:
     void add(const object& what, type_kind kind) {
         switch (kind) {
             case type_kind::expiry:
+            case type_kind::sorted_set:
             case type_kind::remove_wins_map: std::abort(); // only a value_world writes these
             case type_kind::lww_register:
             case type_kind::mv_register:

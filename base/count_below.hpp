@@ -1,0 +1,30 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+namespace weft {
+
+// How many of the sorted `numbers` are less than `limit`. No branch depends on them: the processor could
+// only guess which way the search goes, and a wrong guess costs more than the rest.
+[[nodiscard]] inline std::size_t count_below(const std::uint64_t* numbers, std::size_t count,
+                                             std::uint64_t limit) {
+    const std::uint64_t* from = numbers;
+    while (count > 1) {
+        std::size_t half = count / 2;
+        from = from[half - 1] < limit ? from + half : from; // a conditional move
+        count -= half;
+    }
+    return static_cast<std::size_t>(from - numbers) + (count == 1 && *from < limit ? 1 : 0);
+}
+
+// The same, and how many are equal to `limit`.
+[[nodiscard]] inline std::pair<std::size_t, std::size_t>
+count_below_and_same(const std::uint64_t* numbers, std::size_t count, std::uint64_t limit) {
+    std::size_t below = count_below(numbers, count, limit);
+    if (below == count || numbers[below] != limit) return {below, 0};
+    return {below, limit == UINT64_MAX ? count - below
+                                       : count_below(numbers + below, count - below, limit + 1)};
+}
+
+} // namespace weft

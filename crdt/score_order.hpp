@@ -1,0 +1,73 @@
+#pragma once
+#include "crdt/object.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace weft {
+
+// Nothing if the sorted set lacks that member. `name` is as member_name gives it.
+[[nodiscard]] std::optional<double> score_in(const map_store& sorted_set, std::string_view name);
+
+// The members of a sorted set by their scores, and those of one score by their bytes. A member's rank is
+// the number of members in front of it.
+//
+//   cost    insert, erase: O(log n). A rank, and the member at a rank: n / 100 additions more
+//   copy    O(1); copies share pages of members until one of them changes a page
+class score_order {
+public:
+    struct entry {
+        double score;
+        child_key name; // shares its bytes with the sorted set
+
+        [[nodiscard]] std::string_view member() const { return member_in(name.name()); }
+    };
+
+    score_order() = default;
+    explicit score_order(const map_store& sorted_set);
+
+    [[nodiscard]] std::size_t size() const { return size_; }
+    void insert(entry fresh);
+    void erase(double score, std::string_view name); // which is there
+
+    // How many members `is_before` holds for. These must be the first ones.
+    template <class IsBefore>
+    [[nodiscard]] std::size_t count_before(IsBefore is_before) const {
+        if (size_ == 0) return 0;
+        auto [number, at] = find(is_before);
+        return members_before(number) + at;
+    }
+    [[nodiscard]] std::size_t rank_of(double score, std::string_view name) const;
+    // The members with ranks from `first` on, up to and without `end`.
+    [[nodiscard]] std::vector<entry> between(std::size_t first, std::size_t end) const;
+
+private:
+    using page = std::vector<entry>; // never empty
+    struct pages {
+        std::vector<std::shared_ptr<page>> all;
+        std::vector<std::uint32_t> sizes;
+        // One for each page but the last: no member of that page is greater, and all later ones are.
+        std::vector<entry> ends = {};
+    };
+
+    // The page and the place behind the members that are before.
+    template <class IsBefore>
+    [[nodiscard]] std::pair<std::size_t, std::size_t> find(IsBefore is_before) const {
+        auto passed = [&](const page& in) {
+            return static_cast<std::size_t>(std::partition_point(in.begin(), in.end(), is_before) -
+                                            in.begin());
+        };
+        std::size_t number = passed(pages_->ends);
+        return {number, passed(*pages_->all[number])};
+    }
+    [[nodiscard]] std::size_t members_before(std::size_t number) const;
+    page& own(std::size_t number);
+
+    std::shared_ptr<pages> pages_;
+    std::size_t size_ = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,162 @@
+#include "base/one_line.hpp"
+#include "base/reserved_key.hpp"
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/import/import.hpp"
+#include "node/import/redis_records.hpp"
+#include "node/progress_line.hpp"
+#include "node/redis/bounds.hpp"
+#include "node/redis/words.hpp"
+#include "node/terminal.hpp"
+
+#include <cmath>
+#include <set>
+#include <unistd.h>
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+// Hands the keys of one database after another to the node, and counts what becomes of them.
+class redis_import {
+public:
+    redis_import(const import_command& given, client& node, std::uint64_t all_keys)
+        : given_(given), node_(node), all_keys_(all_keys),
+          progress_(given.progress || ::isatty(STDERR_FILENO) == 1) {}
+
+    result<void> bring(redis_link& from, int database, const std::string& area) {
+        database_ = database;
+        last_key_.reset();
+        refused_.clear();
+        node_.use_area(area);
+        redis_record_sink to{
+            [this](const std::string& key, std::string line) { return take(key, line); },
+            [this](const std::string& key, const std::string& why) {
+                meet(key);
+                leave_out(key, why);
+            }};
+        // The last request holds no lines: it waits for the acknowledgement of all before.
+        return read_redis_database(from, database, to)
+            .and_then([&] { return send("memory"); })
+            .and_then([&] { return send(given_.ack); });
+    }
+
+    void leave_out_database(int database, std::uint64_t keys) {
+        progress_.clear();
+        say_error("weft: database " + std::to_string(database) + " is left out with its " +
+                  counted(keys, "key") + ": weft has " + std::to_string(redis_bounds::databases) +
+                  " databases. Name it in the URL, and give it an --area");
+        met_ += keys;
+        left_out_ += keys;
+    }
+
+    // Gives the exit status.
+    int summary() {
+        progress_.clear();
+        if (given_.json) {
+            say_as_is(to_text(json::object{
+                {"imported", imported_}, {"left_out", left_out_}, {"errors", errors_}}));
+        } else {
+            say(counted(imported_, "key") + " imported, " + std::to_string(left_out_) +
+                " left out");
+        }
+        return left_out_ == 0 ? done : data_problem;
+    }
+
+private:
+    void meet(const std::string& key) { met_ += std::exchange(last_key_, key) == key ? 0 : 1; }
+
+    result<void> take(const std::string& key, const std::string& line) {
+        constexpr std::size_t bytes_at_once = 1U << 20U;
+        if (keys_.size() == given_.batch_lines || lines_.size() + line.size() > bytes_at_once) {
+            if (auto sent = send("memory"); !sent) return sent;
+        }
+        meet(key);
+        lines_.append(line).append("\n");
+        keys_.push_back(key);
+        return {};
+    }
+
+    result<void> send(const std::string& ack) {
+        auto answer = node_.ask(
+            "POST",
+            target_of({"import"},
+                      {{"prefix", given_.prefix},
+                       {"key", "key"},
+                       {"line", "1"},
+                       {"ack", ack},
+                       {"expire_ms", given_.expire_ms == 0 ? "" : std::to_string(given_.expire_ms)},
+                       {"timeout_ms", std::to_string(std::llround(given_.timeout_s * 1000))}}),
+            std::exchange(lines_, {}));
+        if (!answer) return fail(answer.error());
+        for (const json::value& one : answer->at("errors").as_array()) {
+            const std::string& key = keys_.at(one.at("line").to_number<std::size_t>() - 1);
+            leave_out(key, std::string(one.at("detail").as_string()));
+        }
+        keys_.clear();
+        imported_ = met_ - left_out_;
+        if (progress_.due()) {
+            progress_.show(
+                std::to_string(met_) + " of " + counted(all_keys_, "key") + ", " +
+                std::to_string(std::llround(static_cast<double>(met_) / progress_.seconds())) +
+                "/s");
+        }
+        return {};
+    }
+
+    void leave_out(const std::string& key, const std::string& why) {
+        if (!refused_.insert(key).second || ++left_out_ > import_refusals_max) return;
+        std::string store;
+        std::string_view name = escaped_name(key, store);
+        errors_.push_back(
+            {{"database", database_}, {"key", name}, {"detail", escaped(why, store)}});
+        progress_.clear();
+        say_error("weft: database " + std::to_string(database_) + ", '" + presentable(key, 100) +
+                  "' did not come over: " + presentable(why, 300));
+    }
+
+    const import_command& given_;
+    client& node_;
+    std::uint64_t all_keys_;
+    progress_line progress_;
+    int database_ = 0;
+    std::optional<std::string> last_key_;
+    std::string lines_;
+    std::vector<std::string> keys_; // of each line
+    std::set<std::string> refused_; // of this database
+    std::uint64_t met_ = 0;         // keys, as the next two
+    std::uint64_t imported_ = 0;
+    std::uint64_t left_out_ = 0;
+    json::array errors_;
+};
+
+} // namespace
+
+int import_from_redis(const import_command& given) {
+    auto node = client::connect(given.dir);
+    if (!node) return complain(node.error());
+    auto from = redis_link::open(given.file);
+    if (!from) return complain(from.error());
+    auto databases = redis_databases_of(*from);
+    if (!databases) return complain(databases.error());
+    std::uint64_t all_keys = 0;
+    for (auto [database, keys] : *databases) all_keys += keys;
+    redis_import work(given, *node, all_keys);
+    for (auto [database, keys] : *databases) {
+        bool is_named = !given.area.empty() && database == from->database().value_or(0);
+        if (!is_named && database >= redis_bounds::databases) {
+            work.leave_out_database(database, keys);
+            continue;
+        }
+        auto brought = work.bring(
+            *from, database,
+            is_named ? given.area : std::string(redis_area_prefix) + std::to_string(database));
+        if (brought) continue;
+        (void)work.summary();
+        return complain(brought.error());
+    }
+    return work.summary();
+}
+
+} // namespace weft

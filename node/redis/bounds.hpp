@@ -1,0 +1,43 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+
+// What the Redis door bounds. Keys, values and transactions have the limits of base/limits.hpp.
+namespace weft::redis_bounds {
+
+inline constexpr int databases = 16;
+inline constexpr std::size_t clients_max = 10'000;
+
+inline constexpr std::size_t request_bytes_max = 32U
+                                                 << 20U; // also of all commands behind one MULTI
+inline constexpr std::int64_t request_words_max = 1 << 20;
+inline constexpr std::size_t line_bytes_max = 64U << 10U;
+// Of a client from another machine, before its AUTH.
+inline constexpr std::int64_t stranger_words_max = 10;
+inline constexpr std::size_t stranger_word_bytes_max = 1'024;
+inline constexpr std::size_t stranger_bytes_max =
+    4'096; // of what it sends, and of answers that wait
+inline constexpr int stranger_s_max = 10;
+
+// Of answers that one client has not taken. Many clients read nothing until they have sent a whole pipeline.
+inline constexpr std::size_t unread_bytes_max = 256U << 20U;
+inline constexpr std::size_t unread_messages_bytes_max = 32U << 20U; // then a subscriber is closed
+// Of all clients together. Beyond it a client is closed whose buffers are larger than `own_bytes`.
+inline constexpr std::size_t buffered_bytes_max = 768U << 20U;
+inline constexpr std::size_t own_bytes = 64U << 10U;
+
+// Commands of one pipeline that run under one lock, and the size of their answers.
+inline constexpr std::size_t commands_at_once = 128;
+inline constexpr std::size_t answer_bytes_at_once = 1U << 20U;
+// A command that reads more elements runs in another thread, on a frozen state.
+inline constexpr std::size_t elements_at_once = 1'000;
+inline constexpr std::size_t readers = 2;         // those threads
+inline constexpr std::size_t drawn_max = 1 << 20; // random members of one answer
+inline constexpr std::size_t pattern_bytes_max = 2'048;
+
+inline constexpr std::size_t cursors_max = 20'000;       // of SCAN; an older one begins again
+inline constexpr std::size_t subscriptions_max = 10'000; // of one client; also its watched keys
+inline constexpr int area_wait_s = 5;   // for the state of an area; then commands answer LOADING
+inline constexpr int token_check_s = 2; // how long a client outlives its token
+
+} // namespace weft::redis_bounds

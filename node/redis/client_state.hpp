@@ -1,0 +1,53 @@
+#pragma once
+#include "node/redis/bounds.hpp"
+#include "node/redis/reply_writer.hpp"
+#include "replica/access.hpp"
+#include "replica/state/state_digest.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What commands know of one client of the Redis door, and may change.
+struct redis_client {
+    std::uint64_t id = 0;
+    std::string address = {};
+    std::string name = {};
+    std::string library = {};
+    std::string library_version = {};
+    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
+    int database = 0;
+    redis_reply_writer out = {};
+    // Bytes were added to `out` between its commands, or it is to be closed.
+    std::function<void()> wake = [] {};
+    bool leaves = false; // once it has its answers
+
+    bool needs_token = false; // it comes from another machine
+    std::string token_hash = {};
+    access_role role = access_role::operate;
+    std::string prefix = {};
+    [[nodiscard]] bool is_admitted() const { return !needs_token || !token_hash.empty(); }
+
+    // From MULTI to EXEC.
+    struct queue {
+        std::vector<std::vector<std::string>> commands;
+        std::size_t bytes = 0;
+        bool is_spoiled = false;
+    };
+    std::optional<queue> queued = {};
+    // By database and key: what the objects held at WATCH.
+    std::map<std::pair<int, std::string>, state_digest> watched = {};
+
+    std::set<std::string, std::less<>> channels = {};
+    std::set<std::string, std::less<>> patterns = {};
+    [[nodiscard]] std::size_t subscriptions() const { return channels.size() + patterns.size(); }
+};
+
+} // namespace weft

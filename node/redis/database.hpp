@@ -1,0 +1,96 @@
+#pragma once
+#include "node/redis/reply_writer.hpp"
+#include "replica/replica.hpp"
+
+#include <array>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace weft {
+
+enum class redis_type : std::uint8_t { none, string, hash, set, zset, list };
+[[nodiscard]] std::string_view to_string(redis_type type);
+// The nearest one.
+[[nodiscard]] redis_type redis_type_of(type_id type);
+
+// weft refuses a write, so its transaction has failed. Thrown as redis_error is.
+struct refused_write {
+    error why;
+};
+// As a client is told of it.
+[[nodiscard]] std::string redis_words_for(const error& why);
+
+// A key, or a key and a name below it.
+class redis_path {
+public:
+    redis_path(std::string_view key) : names_{key}, size_(1) {}
+    redis_path(std::string_view key, std::string_view below) : names_{key, below}, size_(2) {}
+    operator std::span<const std::string_view>() const { return {names_.data(), size_}; }
+
+private:
+    std::array<std::string_view, 2> names_;
+    std::size_t size_;
+};
+
+// One area as the commands of Redis see it: in a transaction, in a read under its lock, or in a frozen state.
+// Keys and fields are escaped already. A write ends what was found before it.
+class redis_database {
+public:
+    // Without `change` nothing may be written.
+    redis_database(const replica& locked, transaction* change) : area_(&locked), change_(change) {}
+    redis_database(const frozen_state& state, std::int64_t now_ms);
+
+    [[nodiscard]] const state_view& state();
+    [[nodiscard]] const map_store& root() { return state().objects.root(); }
+    [[nodiscard]] std::int64_t now_ms() { return state().now_ms; }
+    [[nodiscard]] std::size_t size(); // of users' objects
+
+    // The object of a key, of any type; null if there is none.
+    [[nodiscard]] const child_entry* find(std::string_view key,
+                                          redis_type likely = redis_type::string);
+    // Throws WRONGTYPE for an object of another type. A set is one that Redis can write.
+    [[nodiscard]] const child_entry* find_as(std::string_view key, redis_type wanted);
+    // Of a string, or of a field of the hash `key`. What holds several values reads as JSON. The result lies
+    // in the state, or in `made`.
+    [[nodiscard]] const value& content(const child_entry& string, value& made);
+    [[nodiscard]] const value& content(const child_entry& hash, const child_entry& field,
+                                       value& made);
+    [[nodiscard]] std::int64_t moment_of(std::string_view key) {
+        return state().objects.moment_of(key);
+    }
+
+    void apply(redis_path where, type_id type, action what, value argument = {},
+               std::int64_t amount = 0);
+    // Makes the place a register with that value. `there` is what was found at the place.
+    void put(redis_path where, const child_entry* there, value content);
+    // Adds to the number `now`, which `there` holds, so that increments of other members add up with it.
+    void add(redis_path where, const child_entry* there, std::int64_t now, std::int64_t by);
+    // The same for a fraction: the place holds `sum` afterwards.
+    void raise(redis_path where, const child_entry* there, double now, double sum);
+    // All objects of a key, with its expiry; also those that have expired. False if none was to be read.
+    bool remove(std::string_view key);
+    // After elements were removed: a key that they have left empty loses its expiry.
+    void tidy(std::string_view key);
+    void expire_at(std::string_view key, std::int64_t moment_ms); // never_ms: it stays
+
+    [[nodiscard]] transaction& change();
+    // Throws refused_write.
+    void must(const result<void>& done);
+
+private:
+    [[nodiscard]] const value& content_at(const map_store& around, const child_entry& one,
+                                          redis_path where, value& made);
+    [[nodiscard]] std::optional<double> number_at(redis_path where);
+
+    const replica* area_ = nullptr;
+    transaction* change_ = nullptr;
+    std::optional<state_view> state_; // nothing while writes may be pending
+};
+
+// Throw the errors of Redis.
+[[noreturn]] void refuse_type();
+void check_value_size(std::size_t size);
+
+} // namespace weft

@@ -1,0 +1,177 @@
+#include "node/redis/hub.hpp"
+
+#include "base/reserved_key.hpp"
+#include "node/redis/key_events.hpp"
+#include "node/redis/words.hpp"
+
+namespace weft {
+
+// Cursors begin at a random number, so that one of an earlier process is not known. JavaScript reads them
+// as doubles.
+redis_hub::redis_hub(replica& of, redis_settings given, threads where, std::uint64_t seed)
+    : node(of), settings(std::move(given)), run(std::move(where)), channels(node, run.own),
+      random_(seed) {
+    first_cursor_ = 1 + random_.below(std::uint64_t{1} << 50U);
+}
+
+// ---- areas
+
+std::string redis_hub::area_name(int database) const {
+    return database == 0 ? settings.area
+                         : std::string(redis_area_prefix) + std::to_string(database);
+}
+
+result<std::shared_ptr<replica>> redis_hub::area(int database) {
+    open_database& one = databases_.at(static_cast<std::size_t>(database));
+    if (!one.area) {
+        auto opened = node.open_area(area_name(database));
+        if (!opened) return opened;
+        one.area = std::move(*opened);
+        if (tells_events_) follow(database);
+    }
+    if (auto whole = one.area->check_whole(); !whole) return fail(whole.error());
+    one.was_whole = true;
+    return one.area;
+}
+
+bool redis_hub::is_arriving(int database) {
+    open_database& one = databases_.at(static_cast<std::size_t>(database));
+    if (one.was_whole) return false;
+    auto opened = area(database);
+    if (opened || opened.error().code != errc::not_here_yet) return false;
+    auto now = std::chrono::steady_clock::now();
+    if (!one.awaited_until)
+        one.awaited_until = now + std::chrono::seconds(redis_bounds::area_wait_s);
+    return now < *one.awaited_until;
+}
+
+result<void> redis_hub::prepare_write(int database) {
+    open_database& one = databases_.at(static_cast<std::size_t>(database));
+    if (one.takes_writes) return {};
+    if (!one.area->area_name().starts_with(redis_area_prefix)) {
+        if (auto marked = one.area->count_in_registers(); !marked) return fail(marked.error());
+    }
+    if (settings.ack == "memory") one.area->prefer_throughput();
+    one.takes_writes = true;
+    return {};
+}
+
+void redis_hub::note_failure(const error& why) {
+    if (why.code != errc::closed && why.code != errc::not_held) return;
+    for (open_database& one : databases_) {
+        if (one.area && !one.area->position()) one = {};
+    }
+}
+
+std::vector<int> redis_hub::used_databases() const {
+    std::vector<area_status> held = node.areas().value_or(std::vector<area_status>());
+    std::vector<int> out;
+    for (int database = 0; database < redis_bounds::databases; ++database) {
+        std::string name = area_name(database);
+        if (name.empty() || std::ranges::count(held, name, &area_status::name) > 0)
+            out.push_back(database);
+    }
+    return out;
+}
+
+bool redis_hub::admit(redis_client& who, std::string token_hash) const {
+    std::optional<access_token> known;
+    if (!token_hash.empty())
+        (void)node.read(
+            [&](const keyspace& state) { known = find_access_token(state, token_hash); });
+    if (!known) return false;
+    who.token_hash = std::move(token_hash);
+    who.role = known->role;
+    who.prefix = known->prefix;
+    return true;
+}
+
+// ---- keyspace events
+
+std::string redis_hub::event_letters() const {
+    std::lock_guard hold(mutex_);
+    return event_letters_;
+}
+
+void redis_hub::set_event_letters(std::string letters) {
+    tells_events_ = letters.find_first_of("KE") != letters.npos;
+    follows_changed_ = true;
+    std::lock_guard hold(mutex_);
+    event_letters_ = std::move(letters);
+}
+
+void redis_hub::note_subscription(std::string_view name) {
+    if (!name.starts_with("__key")) return;
+    std::string_view behind = name.substr(name.find('@') + 1);
+    auto number = integer_in(behind.substr(0, behind.find('_')));
+    if (number && *number >= 0 && *number < redis_bounds::databases)
+        databases_.at(static_cast<std::size_t>(*number)).is_asked_for = true;
+    follows_changed_ = true;
+}
+
+void redis_hub::follow(int database) {
+    open_database& one = databases_.at(static_cast<std::size_t>(database));
+    if (one.events || !one.area) return;
+    auto made = one.area->subscribe_prefix(
+        "", [this, database](const change_event& change) { tell(database, change); });
+    if (made) one.events.emplace(*one.area, *made);
+}
+
+// In the thread of the replica's callbacks.
+void redis_hub::tell(int database, const change_event& change) {
+    std::string letters = event_letters();
+    std::string place = "@" + std::to_string(database) + "__:";
+    for (const auto& [name, what, group] : key_events_of(change)) {
+        if (!wants_event(letters, group)) continue;
+        std::string store;
+        std::string key(unescaped(name, store));
+        if (wants_event(letters, 'K'))
+            channels.deliver_soon(std::string("__keyspace").append(place).append(key),
+                                  std::string(what));
+        if (wants_event(letters, 'E'))
+            channels.deliver_soon(std::string("__keyevent").append(place).append(what), key);
+    }
+}
+
+void redis_hub::after_commands(bool succeeded) {
+    for (const auto& [channel, text] : std::exchange(unpublished_, {})) {
+        if (succeeded) (void)channels.publish(channel, text);
+    }
+    if (!std::exchange(follows_changed_, false)) return;
+    if (!tells_events_) {
+        for (open_database& one : databases_) one.events.reset();
+        return;
+    }
+    std::vector<int> used = used_databases();
+    for (int database = 0; database < redis_bounds::databases; ++database) {
+        bool is_asked_for = databases_.at(static_cast<std::size_t>(database)).is_asked_for;
+        if (database == 0 || is_asked_for || std::ranges::count(used, database) > 0)
+            (void)area(database);
+        follow(database);
+    }
+}
+
+// ---- cursors and chance
+
+std::uint64_t redis_hub::new_cursor(value behind) {
+    std::lock_guard hold(mutex_);
+    if (cursors_.size() == redis_bounds::cursors_max) {
+        cursors_.pop_front();
+        ++first_cursor_;
+    }
+    cursors_.push_back(std::move(behind));
+    return first_cursor_ + cursors_.size() - 1;
+}
+
+std::optional<value> redis_hub::cursor(std::uint64_t number) const {
+    std::lock_guard hold(mutex_);
+    if (number < first_cursor_ || number - first_cursor_ >= cursors_.size()) return std::nullopt;
+    return cursors_[number - first_cursor_];
+}
+
+std::uint64_t redis_hub::chance() {
+    std::lock_guard hold(mutex_);
+    return random_.next();
+}
+
+} // namespace weft

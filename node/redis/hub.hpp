@@ -1,0 +1,98 @@
+#pragma once
+#include "base/random.hpp"
+#include "node/redis/channels.hpp"
+#include "node/redis/settings.hpp"
+
+#include <array>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace weft {
+
+// What all clients of a Redis door share. It knows no sockets.
+//
+//   threads  the door's own, but for functions that say otherwise
+class redis_hub {
+public:
+    struct threads {
+        redis_post own;
+        redis_post aside; // runs what takes long
+        redis_post later; // the door's own, in some milliseconds
+    };
+    redis_hub(replica& node, redis_settings settings, threads run, std::uint64_t seed);
+
+    replica& node;
+    const redis_settings settings;
+    const threads run;
+    redis_channels channels;
+    std::map<std::uint64_t, redis_client*> clients; // by id
+    std::uint64_t clients_ever = 0;
+    std::uint64_t commands_ever = 0;
+    std::uint16_t port = 0;
+    const std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
+    bool in_transaction = false;     // EXEC runs, so commands may use no other area
+    std::atomic<bool> stops = false; // work aside is to end
+
+    [[nodiscard]] std::string area_name(int database) const;
+    // Opens the area, and keeps it in memory. Not inside a transaction.
+    [[nodiscard]] result<std::shared_ptr<replica>> area(int database);
+    // Whether a command had better wait: the area's state is on its way from another member.
+    [[nodiscard]] bool is_arriving(int database);
+    // Before each write. Not inside a transaction.
+    [[nodiscard]] result<void> prepare_write(int database);
+    // An area that was released is opened anew by the next command.
+    void note_failure(const error& why);
+    // The databases whose areas this member holds. Not inside a transaction.
+    [[nodiscard]] std::vector<int> used_databases() const;
+
+    // Gives the client the rights of that token. False if the token is not known.
+    [[nodiscard]] bool admit(redis_client& who, std::string token_hash) const;
+
+    // Of notify-keyspace-events.
+    [[nodiscard]] std::string event_letters() const;
+    void set_event_letters(std::string letters);
+    [[nodiscard]] bool tells_events() const { return tells_events_; }
+    // The channel or pattern may be one of keyspace events, so its database is to be followed.
+    void note_subscription(std::string_view name);
+    // Sends the message once the transaction has ended, unless the transaction fails.
+    void publish_later(std::string_view channel, std::string_view text) {
+        unpublished_.emplace_back(channel, text);
+    }
+    // Does what no transaction may do.
+    void after_commands(bool succeeded);
+
+    // From any thread. A cursor of SCAN stands for the last name that was given.
+    [[nodiscard]] std::uint64_t new_cursor(value behind);
+    [[nodiscard]] std::optional<value> cursor(std::uint64_t number) const;
+    [[nodiscard]] std::uint64_t chance();
+
+private:
+    struct open_database {
+        std::shared_ptr<replica> area;
+        std::optional<std::chrono::steady_clock::time_point> awaited_until = std::nullopt;
+        bool was_whole = false;
+        bool takes_writes = false;
+        bool is_asked_for = false; // by a subscription
+        std::optional<scoped_subscription> events;
+    };
+    void follow(int database);
+    void tell(int database, const change_event& change);
+
+    mutable std::mutex mutex_; // of the next four
+    std::string event_letters_;
+    std::deque<value> cursors_;
+    std::uint64_t first_cursor_ = 0;
+    random_generator random_;
+
+    bool tells_events_ = false;
+    bool follows_changed_ = false;
+    std::vector<std::pair<std::string, std::string>> unpublished_;
+    std::array<open_database, redis_bounds::databases> databases_;
+};
+
+} // namespace weft

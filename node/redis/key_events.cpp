@@ -1,0 +1,83 @@
+#include "node/redis/key_events.hpp"
+
+#include "node/redis/reply_writer.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view all_groups = "g$lshzxetd"; // what the letter A stands for
+
+// Nothing is told if `what` is empty.
+redis_key_event event_of(const object_change& one, const change_event& change) {
+    auto told = [&](std::string_view what, char group) {
+        return redis_key_event{one.key, what, group};
+    };
+    bool is_gone = one.now.is_absent();
+    if (one.what == "state")
+        return told(!is_gone                ? ""
+                    : change.member.empty() ? "expired"
+                                            : "del",
+                    change.member.empty() ? 'x' : 'g');
+    if (one.what == "expire" || one.what == "persist") return told(one.what, 'g');
+    if (one.what == "reset" || one.what == "forget" || one.what == "create") return told("", 'g');
+    bool removes = one.what == "remove" || one.what == "retract";
+    bool adds = one.what == "increment";
+    bool is_fraction = adds && one.argument.kind() == value_kind::real;
+    if (!one.fields.empty() && is_member_name(one.fields[0]))
+        return told(removes ? "zrem" : adds ? "zincr" : "zadd", 'z');
+    if (!one.fields.empty())
+        return told(removes       ? "hdel"
+                    : is_fraction ? "hincrbyfloat"
+                    : adds        ? "hincrby"
+                                  : "hset",
+                    'h');
+    if (removes) return told("del", 'g');
+    if (is_set(one.type.kind)) return told(one.what == "add" ? "sadd" : "srem", 's');
+    return told(is_fraction ? "incrbyfloat" : adds ? "incrby" : "set", '$');
+}
+
+} // namespace
+
+// One command is several operations. Those that only make way for a write are no events of their own.
+std::vector<redis_key_event> key_events_of(const change_event& change) {
+    std::vector<redis_key_event> out;
+    for (const object_change& one : change.objects) {
+        redis_key_event next = event_of(one, change);
+        if (next.what.empty()) continue;
+        auto last_is = [&](std::string_view what) {
+            return !out.empty() && out.back().key == next.key && out.back().what == what;
+        };
+        bool writes = next.group != 'g' && next.group != 'x';
+        if (next.what == "persist" && last_is("set")) continue;
+        if (next.what == "del" && (last_is("hdel") || last_is("zrem") || last_is("persist")))
+            out.pop_back();
+        if (writes && (last_is("del") || last_is("persist"))) out.pop_back();
+        if (!last_is(next.what)) out.push_back(next);
+    }
+    return out;
+}
+
+std::string event_letters(std::string_view given) {
+    constexpr std::string_view others = "nKEm";
+    if (given.find_first_not_of(std::string(all_groups) + "A" + std::string(others)) !=
+        given.npos) {
+        throw redis_error{"ERR CONFIG SET failed (possibly related to argument "
+                          "'notify-keyspace-events') - Invalid event class character. Use "
+                          "'Ag$lshzxeKEtmdn'."};
+    }
+    auto is_given = [&](char group) { return wants_event(given, group); };
+    std::string out;
+    std::ranges::copy_if(all_groups, std::back_inserter(out), is_given);
+    if (out == all_groups) out = "A";
+    std::ranges::copy_if(others, std::back_inserter(out), is_given);
+    return out;
+}
+
+bool wants_event(std::string_view letters, char group) {
+    return letters.find(group) != letters.npos ||
+           (letters.find('A') != letters.npos && all_groups.find(group) != all_groups.npos);
+}
+
+} // namespace weft

@@ -1,0 +1,13 @@
+#pragma once
+#include "crdt/object.hpp"
+
+#include <span>
+#include <string_view>
+
+namespace weft {
+
+// Asks the processor for the memory that these commands will probably read, each given by its words. So the
+// commands of a pipeline wait for memory together, and not one by one. It changes nothing.
+void look_ahead(const map_store& root, std::span<const std::span<const std::string_view>> commands);
+
+} // namespace weft

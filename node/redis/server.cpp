@@ -1,0 +1,366 @@
+#include "node/redis/server.hpp"
+
+#include "base/descriptors.hpp"
+#include "base/limits.hpp"
+#include "node/http/api.hpp"
+#include "node/http/entrance.hpp"
+#include "node/redis/session.hpp"
+#include "transport/tls_stream.hpp"
+
+#include <boost/asio.hpp>
+
+#include <random>
+#include <sstream>
+#include <thread>
+
+namespace weft {
+namespace net = boost::asio;
+using boost::system::error_code;
+
+namespace {
+class redis_connection;
+}
+
+struct redis_server::state {
+    state(replica& node, places given, ack_level level);
+
+    net::awaitable<void> accept();
+    net::awaitable<void> look_at_clients();
+    void run();
+
+    places where;
+    ack_level ack;
+    entrance door{"--redis"};
+    refusals refused;
+    std::string url;
+    std::size_t buffered_bytes = 0;                          // of all connections
+    std::array<char, redis_bounds::own_bytes> arriving = {}; // of the one that reads
+    net::io_context context{1};
+    net::thread_pool aside{redis_bounds::readers};
+    redis_hub hub;
+    std::unique_ptr<net::ip::tcp::acceptor> listener;
+    std::map<redis_connection*, std::shared_ptr<redis_connection>> connections;
+    std::thread thread;
+};
+
+namespace {
+
+// Moves the bytes between one socket and its session. It reads on while answers wait.
+class redis_connection : public std::enable_shared_from_this<redis_connection> {
+public:
+    redis_connection(redis_server::state& of, byte_stream::socket_type socket, std::string address)
+        : server_(of), stream_(std::make_unique<plain_stream>(std::move(socket))),
+          session_(
+              std::make_shared<redis_session>(of.hub, of.ack, std::move(address), of.door.open)) {
+        session_->client.wake = [this] { go_on_soon(); };
+        ++server_.door.connections;
+    }
+
+    // The first byte says whether TLS begins.
+    net::awaitable<void> greet() {
+        constexpr char client_hello = 22; // RFC 8446, 5.1
+        if (server_.where.keys) {
+            co_await stream_->readable();
+            if (is_closed_) co_return;
+            if (next_byte(stream_->socket().native_handle()) == client_hello) {
+                auto secured = std::make_unique<tls_stream>(
+                    std::move(stream_), server_.where.keys->for_clients(), false);
+                tls_stream& own = *secured;
+                stream_ = std::move(secured);
+                is_secured_ = true;
+                auto greeted = co_await own.greet(false);
+                if (!greeted) server_.refused.add("--redis", greeted.error().detail);
+                if (!greeted) co_return close();
+            } else if (server_.door.open && !server_.where.plain) {
+                session_->client.out.error(
+                    "ERR this port speaks TLS: use rediss://, or redis-cli --tls");
+                session_->client.leaves = true;
+            }
+        }
+        is_greeted_ = true;
+        read();
+    }
+
+    // Closes a client that has not logged in for long, or whose token is revoked.
+    void check_token() {
+        redis_client& who = session_->client;
+        bool is_late = std::chrono::steady_clock::now() >
+                       who.since + std::chrono::seconds(redis_bounds::stranger_s_max);
+        if (who.token_hash.empty() ? who.needs_token && is_late
+                                   : !server_.hub.admit(who, who.token_hash))
+            close();
+    }
+
+    void close() {
+        if (std::exchange(is_closed_, true)) return;
+        session_->end();
+        error_code ignored;
+        stream_->socket().close(ignored);
+        server_.buffered_bytes -= counted_bytes_;
+        --server_.door.connections;
+        server_.connections.erase(this); // whoever calls has another pointer
+    }
+
+private:
+    [[nodiscard]] std::size_t unsent_bytes() const {
+        return leaving_.size() - left_ + session_->client.out.bytes.size();
+    }
+    [[nodiscard]] bool wants_bytes() const {
+        std::size_t most = session_->client.is_admitted()
+                               ? redis_bounds::request_bytes_max + redis_bounds::own_bytes
+                               : redis_bounds::line_bytes_max;
+        return !has_sent_all_ && session_->input_bytes() <= most;
+    }
+
+    void read() {
+        // TLS may hold more than the socket shows.
+        do {
+            error_code failure;
+            std::size_t size = stream_->read(net::buffer(server_.arriving), failure);
+            if (!session_->client.leaves) session_->take({server_.arriving.data(), size});
+            may_hold_more_ = is_secured_ && !failure;
+            if (failure && !would_block(failure)) has_sent_all_ = true;
+        } while (may_hold_more_ && session_->input_bytes() < redis_bounds::own_bytes &&
+                 !session_->client.leaves);
+        go_on();
+    }
+
+    void go_on_soon() {
+        if (std::exchange(goes_on_soon_, true)) return;
+        net::post(server_.context, [self = shared_from_this()] {
+            self->goes_on_soon_ = false;
+            if (self->is_closed_ || !self->is_greeted_) return;
+            self->may_hold_more_ && self->wants_bytes() ? self->read() : self->go_on();
+        });
+    }
+
+    [[nodiscard]] bool is_held_up() const {
+        return unsent_bytes() > (session_->client.is_admitted() ? redis_bounds::unread_bytes_max / 2
+                                                                : redis_bounds::stranger_bytes_max);
+    }
+
+    // One share of work. Its answers leave once the other clients that are ready have had their shares: a
+    // program with many connections is then woken once, and not for each answer.
+    void go_on() try {
+        has_more_ = is_held_up() || session_->work();
+        if (std::exchange(answers_soon_, true)) return;
+        net::post(server_.context, [self = shared_from_this()] {
+            self->answers_soon_ = false;
+            if (!self->is_closed_) self->answer();
+        });
+    } catch (const std::exception& why) {
+        server_.where.on_event(
+            {severity::error, "redis.threw",
+             std::string("a command led to an exception: ") + why.what() +
+                 ". Its client is closed. This is a fault of weft: please report it"});
+        server_.hub.in_transaction = false;
+        close();
+    }
+
+    void answer() {
+        const redis_client& who = session_->client;
+        if (!write() || !count_buffers()) return close();
+        bool is_done =
+            who.leaves || (has_sent_all_ && !has_more_ && !session_->waits() && !goes_on_soon_);
+        bool takes_nothing = who.leaves && unsent_bytes() > redis_bounds::unread_messages_bytes_max;
+        if ((is_done && unsent_bytes() == 0) || takes_nothing ||
+            (has_sent_all_ && session_->waits_without_end()))
+            return close();
+        if ((has_more_ && !is_held_up()) || (may_hold_more_ && wants_bytes())) go_on_soon();
+        if (wants_bytes() && !may_hold_more_)
+            await(net::socket_base::wait_read, waits_to_read_, &redis_connection::read);
+        if (unsent_bytes() > 0)
+            await(net::socket_base::wait_write, waits_to_write_, &redis_connection::go_on);
+    }
+
+    void await(net::socket_base::wait_type what, bool& waits, void (redis_connection::*then)()) {
+        if (std::exchange(waits, true)) return;
+        stream_->socket().async_wait(what, [self = shared_from_this(), &waits, then](error_code) {
+            waits = false;
+            if (!self->is_closed_) ((*self).*then)();
+        });
+    }
+
+    // False if the link broke.
+    bool write() {
+        while (unsent_bytes() > 0) {
+            if (left_ == leaving_.size()) {
+                leaving_.clear();
+                leaving_.swap(session_->client.out.bytes);
+                left_ = 0;
+            }
+            error_code failure;
+            parts_[0] = net::buffer(leaving_) + left_;
+            left_ += stream_->write(parts_, failure);
+            if (failure) return would_block(failure);
+        }
+        for (std::string* one : {&leaving_, &session_->client.out.bytes}) {
+            if (one->capacity() > redis_bounds::own_bytes) std::string().swap(*one);
+        }
+        left_ = leaving_.size();
+        return true;
+    }
+
+    // False if all connections together hold too much, and this one holds more than its own share.
+    bool count_buffers() {
+        const auto& queued = session_->client.queued;
+        std::size_t now = session_->input_bytes() + unsent_bytes() + (queued ? queued->bytes : 0);
+        bool grows = now > counted_bytes_;
+        server_.buffered_bytes += now - std::exchange(counted_bytes_, now);
+        if (!grows || now <= redis_bounds::own_bytes ||
+            server_.buffered_bytes <= redis_bounds::buffered_bytes_max)
+            return true;
+        server_.refused.add(
+            "--redis", "the buffers of all clients are full, so one with large ones is closed");
+        return false;
+    }
+
+    redis_server::state& server_;
+    std::unique_ptr<byte_stream> stream_;
+    std::shared_ptr<redis_session> session_;
+    std::string leaving_;
+    std::size_t left_ = 0; // of `leaving_`
+    byte_stream::buffers parts_{1};
+    std::size_t counted_bytes_ = 0;
+    bool is_greeted_ = false;
+    bool is_secured_ = false;
+    bool may_hold_more_ = false;
+    bool has_sent_all_ = false; // the client
+    bool waits_to_read_ = false;
+    bool waits_to_write_ = false;
+    bool has_more_ = false; // the session, perhaps
+    bool goes_on_soon_ = false;
+    bool answers_soon_ = false;
+    bool is_closed_ = false;
+};
+
+std::string address_of(const byte_stream::socket_type& socket) {
+    error_code failure;
+    auto general = socket.remote_endpoint(failure);
+    net::ip::tcp::endpoint far;
+    if (failure || general.size() > far.capacity()) return {};
+    std::memcpy(far.data(), general.data(), general.size());
+    std::ostringstream out;
+    out << far;
+    return out.str();
+}
+
+} // namespace
+
+redis_server::state::state(replica& node, places given, ack_level level)
+    : where(std::move(given)), ack(level), refused(where.on_event),
+      hub(node, where.settings,
+          {[this](std::function<void()> what) { net::post(context, std::move(what)); },
+           [this](std::function<void()> what) { net::post(aside, std::move(what)); },
+           [this](std::function<void()> what) {
+               auto pause =
+                   std::make_shared<net::steady_timer>(context, std::chrono::milliseconds(10));
+               pause->async_wait([pause, what = std::move(what)](error_code) { what(); });
+           }},
+          std::uint64_t{std::random_device()()} << 32U | std::random_device()()) {}
+
+net::awaitable<void> redis_server::state::accept() {
+    for (;;) {
+        byte_stream::socket_type socket(context);
+        error_code failure = co_await accept_socket(*listener, socket);
+        if (failure) { // no descriptors left, most likely
+            net::steady_timer pause(context, std::chrono::milliseconds(100));
+            co_await pause.async_wait(no_throw);
+            continue;
+        }
+        bool too_many = connections.size() == redis_bounds::clients_max;
+        if (too_many || !leaves_free(socket.native_handle(),
+                                     limits::files_for_disk + limits::files_for_owner)) {
+            refused.add("--redis",
+                        too_many ? "there are too many clients already" : too_many_files);
+            socket.non_blocking(true, failure);
+            socket.write_some(
+                net::buffer(std::string_view("-ERR max number of clients reached\r\n")), failure);
+            continue;
+        }
+        socket.set_option(net::ip::tcp::no_delay(true), failure);
+        socket.set_option(net::socket_base::keep_alive(true), failure);
+        std::string address = address_of(socket);
+        auto fresh =
+            std::make_shared<redis_connection>(*this, std::move(socket), std::move(address));
+        connections[fresh.get()] = fresh;
+        net::co_spawn(context, fresh->greet(), [fresh](const std::exception_ptr& thrown) {
+            if (thrown) fresh->close();
+        });
+    }
+}
+
+net::awaitable<void> redis_server::state::look_at_clients() {
+    net::steady_timer pause(context);
+    for (;;) {
+        pause.expires_after(std::chrono::seconds(redis_bounds::token_check_s));
+        co_await pause.async_wait(no_throw);
+        for (const auto& [unused, one] : std::map(connections)) one->check_token();
+    }
+}
+
+void redis_server::state::run() {
+    while (!context.stopped()) {
+        try {
+            context.run();
+        } catch (const std::exception& why) {
+            where.on_event({severity::error, "redis.threw", why.what()});
+        }
+    }
+}
+
+result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places where) {
+    const redis_settings given = where.settings;
+    auto ack = parse_ack(given.ack);
+    if (!ack) {
+        return fail(errc::invalid_argument,
+                    "--redis-ack is memory, disk, replicated=K or majority, not '" + given.ack +
+                        "'");
+    }
+    if (auto good = given.area.empty() ? result<void>() : check_area_name(given.area); !good)
+        return fail(good.error().code, "--redis-area: " + good.error().detail);
+    auto owned = std::make_unique<state>(node, std::move(where), *ack);
+    for (int database = 1; database < redis_bounds::databases; ++database) {
+        if (owned->hub.area_name(database) == given.area)
+            return fail(errc::invalid_argument, "--redis-area " + given.area + " is database " +
+                                                    std::to_string(database) + " already");
+    }
+    auto listens = listen_at(owned->context, owned->door, given.listen,
+                             owned->where.keys || owned->where.plain);
+    if (!listens) return fail(listens.error());
+    owned->listener = std::move(*listens);
+    error_code ignored;
+    auto own = owned->listener->local_endpoint(ignored);
+    std::ostringstream url;
+    url << (owned->door.open && owned->where.keys ? "rediss://" : "redis://") << own;
+    owned->url = url.str();
+    owned->hub.port = own.port();
+    net::co_spawn(owned->context, owned->accept(), net::detached);
+    net::co_spawn(owned->context, owned->look_at_clients(), net::detached);
+    owned->thread = std::thread([of = owned.get()] { of->run(); });
+    return std::unique_ptr<redis_server>(new redis_server(std::move(owned)));
+}
+
+redis_server::redis_server(std::unique_ptr<state> owned) : state_(std::move(owned)) {}
+
+redis_server::~redis_server() { stop(); }
+
+std::string redis_server::url() const { return state_->url; }
+std::size_t redis_server::clients() const { return state_->door.connections; }
+
+void redis_server::on_its_thread(std::function<void()> what) {
+    net::post(state_->context, std::move(what));
+}
+
+void redis_server::stop() {
+    if (!state_->thread.joinable()) return;
+    state_->hub.stops = true;
+    state_->context.stop();
+    state_->thread.join();
+    state_->aside.stop();
+    state_->aside.join();
+    state_->listener.reset();
+    for (const auto& [unused, one] : std::map(state_->connections)) one->close();
+}
+
+} // namespace weft

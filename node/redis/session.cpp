@@ -1,0 +1,306 @@
+#include "node/redis/session.hpp"
+
+#include "node/redis/look_ahead.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+using flag = redis_command::flag;
+
+std::string unknown_command(std::span<const std::string_view> words) {
+    constexpr std::size_t shown_max = 128;
+    auto shown = [](std::string_view word, std::size_t most) {
+        return std::string(word.substr(0, std::min(most, word.find('\0'))));
+    };
+    std::string others;
+    for (std::size_t at = 1; at < words.size() && others.size() < shown_max; ++at)
+        others += "'" + shown(words[at], shown_max - others.size()) + "' ";
+    return "ERR unknown command '" + shown(words[0], shown_max) +
+           "', with args beginning with: " + others;
+}
+
+std::optional<int> database_in(std::string_view word) {
+    auto number = integer_in(word);
+    if (!number || *number < 0 || *number >= redis_bounds::databases) return std::nullopt;
+    return static_cast<int>(*number);
+}
+
+} // namespace
+
+redis_session::redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_token)
+    : client{.id = ++hub.clients_ever, .address = std::move(address)}, hub_(hub), ack_(ack) {
+    client.needs_token = needs_token;
+    hub.clients[client.id] = &client;
+}
+
+void redis_session::end() {
+    if (std::exchange(has_ended_, true)) return;
+    hub_.channels.unsubscribe_all(client);
+    hub_.clients.erase(client.id);
+    client.wake = [] {};
+}
+
+void redis_session::take(std::string_view more) {
+    if (next_ < requests_.size() || waits_ || !arrived_.empty()) {
+        arrived_ += more;
+        return;
+    }
+    input_.erase(0, std::exchange(read_, 0));
+    input_ += more;
+}
+
+// False if no request is whole.
+bool redis_session::read_requests() {
+    requests_.clear();
+    words_.clear();
+    next_ = singly_upto_ = 0;
+    if (read_ == input_.size()) {
+        read_ = 0;
+        input_.clear();
+        if (input_.capacity() > redis_bounds::own_bytes) {
+            std::string().swap(input_);
+            std::vector<std::string_view>().swap(words_);
+        }
+    }
+    std::array<std::size_t, redis_bounds::commands_at_once> ends; // NOLINT(*-member-init)
+    // AUTH decides how large the next request may be.
+    std::size_t most = client.is_admitted() ? ends.size() : 1;
+    std::size_t count = 0;
+    using outcome = redis_request_reader::outcome;
+    while (count < most && reader_.problem().empty()) {
+        std::span<char> rest = std::span(input_).subspan(read_);
+        std::size_t before = words_.size();
+        outcome found = reader_.read(rest, client.is_admitted(), words_);
+        read_ = input_.size() - rest.size();
+        if (found == outcome::whole) {
+            if (words_.size() > before) ends[count++] = words_.size();
+        } else if (count == 0 && !arrived_.empty()) {
+            take(std::exchange(arrived_, {}));
+        } else {
+            break;
+        }
+    }
+    for (std::size_t at = 0, first = 0; at < count; first = ends[at++])
+        requests_.push_back({find_redis_command(words_[first]),
+                             std::span(words_).subspan(first, ends[at] - first)});
+    if (count == 0 && !reader_.problem().empty()) {
+        client.out.error(reader_.problem());
+        client.leaves = true;
+    }
+    return count > 0;
+}
+
+bool redis_session::work() {
+    if (waits_ || client.leaves || (next_ == requests_.size() && !read_requests())) return false;
+    std::size_t enough = client.out.bytes.size() + redis_bounds::answer_bytes_at_once;
+    while (next_ < requests_.size() && !waits_ && !client.leaves &&
+           client.out.bytes.size() < enough)
+        run_next();
+    return !waits_ && !client.leaves &&
+           (next_ < requests_.size() || input_bytes() > 0 || !reader_.problem().empty());
+}
+
+// Empty if the command may run.
+std::string redis_session::refusal_of(const request& one) const {
+    if (one.command == nullptr) return unknown_command(one.words);
+    const redis_command& what = *one.command;
+    auto given = static_cast<int>(one.words.size());
+    if (what.words > 0 ? given != what.words : given < -what.words)
+        return "ERR " + wrong_count_of(what.name);
+    if (what.is(flag::before_auth)) return {};
+    if (!client.is_admitted()) return "NOAUTH Authentication required.";
+    if ((what.is(flag::writes) && client.role == access_role::read) ||
+        (what.is(flag::whole_node) && !client.prefix.empty()))
+        return "NOPERM this user has no permissions to run the '" + std::string(what.name) +
+               "' command";
+    if (client.subscriptions() > 0 && !client.out.is_resp3 && !what.is(flag::while_subscribed)) {
+        return "ERR Can't execute '" + std::string(what.name) +
+               "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in "
+               "this context";
+    }
+    return {};
+}
+
+void redis_session::run_next() {
+    const request& one = requests_[next_];
+    // A web page can make a browser send a request of HTTP here, with commands in its body.
+    if (one.command == nullptr &&
+        (is_word(one.words[0], "post") || is_word(one.words[0], "host:"))) {
+        client.leaves = true;
+        return;
+    }
+    if (std::string why = refusal_of(one); !why.empty()) {
+        ++next_;
+        if (client.queued && one.command != nullptr && one.command->name == "exec") {
+            client.queued.reset();
+            client.watched.clear();
+            why = "EXECABORT Transaction discarded because of: " +
+                  why.substr(why.starts_with("ERR ") ? 4 : 0);
+        }
+        if (client.queued) client.queued->is_spoiled = true;
+        return client.out.error(why);
+    }
+    const redis_command& what = *one.command;
+    if (client.queued && !what.is(flag::at_once)) return queue(requests_[next_++]);
+    if (what.is(flag::reads | flag::writes | flag::of_session) && hub_.is_arriving(client.database))
+        return pause();
+    auto is_simple = [this](const request& next) {
+        return next.command != nullptr && next.command->is(flag::reads | flag::writes) &&
+               !next.command->is(flag::of_session) && refusal_of(next).empty();
+    };
+    if (what.is(flag::reads | flag::writes) && !what.is(flag::of_session)) {
+        std::size_t count = 1;
+        // Keyspace events are told for each change.
+        bool is_alone = next_ < singly_upto_ || client.queued || hub_.tells_events();
+        while (!is_alone && next_ + count < requests_.size() && is_simple(requests_[next_ + count]))
+            ++count;
+        return run_together(count);
+    }
+    ++next_;
+    if (!what.is(flag::of_session)) {
+        try {
+            perform(one, {}, false);
+        } catch (const not_just_now&) {
+            --next_;
+            return pause();
+        }
+        return hub_.after_commands(true);
+    }
+    ++hub_.commands_ever;
+    try {
+        if (what.name == "exec") return exec();
+        what.name == "wait" ? wait_for_members(one) : flush(one);
+    } catch (const redis_error& why) {
+        client.out.error(why.text);
+    }
+}
+
+void redis_session::queue(const request& one) {
+    redis_client::queue& to = *client.queued;
+    for (std::string_view word : one.words) to.bytes += word.size() + sizeof(std::string);
+    if (to.bytes > redis_bounds::request_bytes_max) {
+        to.is_spoiled = true;
+        return client.out.error("ERR the commands of one transaction have at most " +
+                                std::to_string(redis_bounds::request_bytes_max >> 20U) + " MiB");
+    }
+    to.commands.emplace_back(one.words.begin(), one.words.end());
+    client.out.status("QUEUED");
+}
+
+void redis_session::perform(const request& one, const redis_databases& with, bool may_move_aside) {
+    redis_call call{*one.command, one.words, client.out, client, hub_, with, may_move_aside};
+    std::size_t from = client.out.bytes.size();
+    try {
+        one.command->run(call);
+    } catch (const redis_error& why) {
+        client.out.bytes.resize(from);
+        client.out.error(why.text);
+    }
+    ++hub_.commands_ever;
+}
+
+redis_session::database_set redis_session::databases_of(const request& one, int selected) const {
+    database_set out;
+    out.set(static_cast<std::size_t>(selected));
+    bool copies = one.command->name == "copy";
+    if (!copies && one.command->name != "move") return out;
+    for (std::size_t at = 2; at < one.words.size(); ++at) {
+        auto other =
+            !copies || is_word(one.words[at - 1], "db") ? database_in(one.words[at]) : std::nullopt;
+        if (other) out.set(static_cast<std::size_t>(*other));
+    }
+    return out;
+}
+
+void redis_session::run_together(std::size_t count) {
+    std::span<const request> some = std::span(requests_).subspan(next_, count);
+    database_set which;
+    bool writes = false;
+    for (const request& one : some) {
+        which |= databases_of(one, client.database);
+        writes = writes || one.command->is(flag::writes);
+    }
+    std::string& answers = client.out.bytes;
+    std::size_t from = answers.size();
+    std::size_t done = 0;
+    bool moves_aside = false;
+    auto made = locked(which, writes, [&](const redis_databases& with) {
+        if (count > 1) {
+            std::array<std::span<const std::string_view>, redis_bounds::commands_at_once> words;
+            std::ranges::transform(some, words.begin(), &request::words);
+            look_ahead(with.at(static_cast<std::size_t>(client.database))->root(),
+                       std::span(words).first(count));
+        }
+        for (; done < count && answers.size() - from < redis_bounds::answer_bytes_at_once; ++done) {
+            std::size_t before = answers.size();
+            try {
+                perform(some[done], with, !some[done].command->is(flag::writes));
+            } catch (const too_much_at_once&) {
+                answers.resize(before);
+                moves_aside = done == 0;
+                return;
+            }
+        }
+    });
+    if (!made) {
+        answers.resize(from);
+        singly_upto_ = std::max(singly_upto_, next_ + count);
+        if (count > 1) return;
+        ++next_;
+        return client.out.error(redis_words_for(made.error()));
+    }
+    if (moves_aside) return read_aside(requests_[next_++]);
+    next_ += done;
+    acknowledge(*made, from, done);
+}
+
+result<std::optional<commit>> redis_session::locked(database_set which, bool writes,
+                                                    const locked_work& work) {
+    std::array<std::shared_ptr<replica>, redis_bounds::databases> areas;
+    replica* first = nullptr;
+    std::vector<std::string> others;
+    for (std::size_t at = 0; at < areas.size(); ++at) {
+        if (!which[at]) continue;
+        auto opened = hub_.area(static_cast<int>(at));
+        if (!opened) return fail(opened.error());
+        areas[at] = std::move(*opened);
+        if (auto may = writes ? hub_.prepare_write(static_cast<int>(at)) : result<void>(); !may)
+            return fail(may.error());
+        if (first != nullptr) others.push_back(areas[at]->area_name());
+        if (first == nullptr) first = areas[at].get();
+    }
+    auto run = [&](transaction* change) -> result<void> {
+        std::array<std::optional<redis_database>, redis_bounds::databases> views;
+        redis_databases with{};
+        for (std::size_t at = 0; at < areas.size(); ++at) {
+            if (!areas[at]) continue;
+            with[at] = &views[at].emplace(
+                *areas[at], change == nullptr ? nullptr : &change->area(areas[at]->area_name()));
+        }
+        try {
+            work(with);
+        } catch (const refused_write& refused) {
+            return fail(refused.why);
+        }
+        return {};
+    };
+    result<std::optional<commit>> out;
+    if (first == nullptr || (!writes && others.empty())) {
+        result<void> done;
+        auto read = first == nullptr ? run(nullptr)
+                                     : first->read([&](const state_view&) { done = run(nullptr); });
+        if (!read || !done) out = fail(read ? done.error() : read.error());
+    } else {
+        auto change = [&](transaction& t) { return run(&t); };
+        auto made =
+            others.empty() ? first->transact(change) : first->transact(std::move(others), change);
+        out = made ? decltype(out)(*made) : fail(made.error());
+        written_ |= which;
+    }
+    if (!out) hub_.note_failure(out.error());
+    return out;
+}
+
+} // namespace weft

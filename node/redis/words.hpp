@@ -1,0 +1,40 @@
+#pragma once
+#include "crdt/value.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+// The words of Redis, which are any bytes, as weft's names, values and numbers; and back.
+namespace weft {
+
+// A name of weft is UTF-8. So each byte that is not becomes U+007F and two hexadecimal digits; so does U+007F
+// itself. The result lies in `raw`, or in `store`.
+[[nodiscard]] std::string_view escaped(std::string_view raw, std::string& store);
+// The same for a key, field or channel, which weft never has empty: the empty one is U+007F alone. The first
+// byte of weft's own keys is escaped, too.
+[[nodiscard]] std::string_view escaped_name(std::string_view raw, std::string& store);
+[[nodiscard]] std::string_view unescaped(std::string_view name, std::string& store);
+
+// An integer if the bytes are one as Redis writes it; else text, or binary. It borrows `raw`.
+[[nodiscard]] value value_for(std::string_view raw);
+// What Redis clients read of a value. The result lies in `content`, or in `store`.
+[[nodiscard]] std::string_view bytes_of(const value& content, std::string& store);
+
+// Only as Redis writes them: no '+', no spaces, no zeros in front.
+[[nodiscard]] std::optional<std::int64_t> integer_in(std::string_view word);
+// Also "inf", never NaN.
+[[nodiscard]] std::optional<long double> long_real_in(std::string_view word);
+[[nodiscard]] std::optional<double> real_in(std::string_view word);
+
+// `lower` is in small letters.
+[[nodiscard]] bool is_word(std::string_view word, std::string_view lower);
+
+// Patterns of KEYS and PSUBSCRIBE: * ? [a-c] [^a], and \ in front of a sign.
+//   cost    the product of both lengths, at worst
+[[nodiscard]] bool matches_pattern(std::string_view pattern, std::string_view text);
+// What the escaped names of all matches begin with.
+[[nodiscard]] std::string_view beginning_of_pattern(std::string_view pattern);
+
+} // namespace weft
