@@ -74,7 +74,8 @@ BOOST_AUTO_TEST_CASE(names_of_no_type_are_refused) {
 BOOST_AUTO_TEST_CASE(every_type_encodes_to_a_byte_of_its_own_and_other_bytes_are_refused) {
     std::array<bool, 256> used{};
     std::vector<type_id> stored = all_types();
-    stored.insert(stored.end(), {{type_kind::expiry}, {type_kind::remove_wins_map}});
+    stored.insert(stored.end(),
+                  {{type_kind::expiry}, {type_kind::remove_wins_map}, {type_kind::sorted_set}});
     for (type_id type : stored) {
         byte_writer out;
         encode(out, type);

@@ -55,7 +55,7 @@ void redis(byte_view data) {
         }
     }
     for (std::string_view left = session->client.out.bytes; !left.empty();) skip_answer(left);
-    WEFT_CHECK(piece != 0 || one->areas().value().size() <= 1); // a stranger opens no database
+    WEFT_CHECK(piece != 0 || hub.used_databases().empty()); // a stranger opens no database
     session->end();
     (void)one.stop();
 }

@@ -81,6 +81,20 @@ BOOST_AUTO_TEST_CASE(a_state_comes_back_from_its_image) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_text_that_lacks_a_chunk_has_holes) {
+    int with_holes = 0;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        const std::vector<bytes> all = chunks_of(busy_state(seed), 1);
+        BOOST_TEST(!loaded(all).value().has_holes());
+        for (std::size_t lost = 0; lost < all.size(); ++lost) {
+            std::vector<bytes> others = all;
+            others.erase(others.begin() + static_cast<std::ptrdiff_t>(lost));
+            with_holes += loaded(others).value().has_holes() ? 1 : 0;
+        }
+    }
+    BOOST_TEST(with_holes > 0);
+}
+
 BOOST_AUTO_TEST_CASE(an_image_is_of_the_moment_it_was_taken) {
     tests::operation_source source(5);
     author a(1);
