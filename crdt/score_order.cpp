@@ -62,7 +62,7 @@ void score_order::insert(entry fresh) {
                                         std::make_move_iterator(into.end()));
     into.erase(into.begin() + half, into.end());
     into.shrink_to_fit();
-    pages_->ends.insert(pages_->ends.begin() + behind - 1, into.back());
+    pages_->ends.insert(pages_->ends.begin() + (behind - 1), into.back());
     pages_->all.insert(pages_->all.begin() + behind, std::move(upper));
     pages_->sizes[number] = half;
     pages_->sizes.insert(pages_->sizes.begin() + behind, half);

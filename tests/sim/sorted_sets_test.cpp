@@ -57,7 +57,7 @@ BOOST_FIXTURE_TEST_CASE(members_are_in_order_and_have_ranks, two) {
     BOOST_TEST(!best.rank("dan").value());
     BOOST_TEST((best.set("x", NAN).error().code == errc::invalid_argument));
     BOOST_TEST((best.set(std::string(1'022, 'x'), 1).error().code == errc::over_limit));
-    BOOST_TEST(!a->map("best").put("x", 1));
+    BOOST_TEST(!a->map("game").sorted_set("best").set("x", 1));
 }
 
 BOOST_FIXTURE_TEST_CASE(increments_add_up_and_a_write_survives_a_remove, two) {
