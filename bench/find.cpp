@@ -1,6 +1,6 @@
 #include "bench/support/support.hpp"
 #include "find/collection.hpp"
-#include "find/sql.hpp"
+#include "find/sql.hpp" // IWYU pragma: keep
 
 #include <array>
 #include <atomic>

@@ -1,4 +1,4 @@
-#include "base/one_line.hpp"
+#include "base/bytes.hpp"
 #include "base/reserved_key.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
@@ -31,7 +31,7 @@ public:
         refused_.clear();
         node_.use_area(area);
         redis_record_sink to{
-            [this](const std::string& key, std::string line) { return take(key, line); },
+            [this](const std::string& key, const std::string& line) { return take(key, line); },
             [this](const std::string& key, const std::string& why) {
                 meet(key);
                 leave_out(key, why);

@@ -1,6 +1,6 @@
 #include "node/import/redis_link.hpp"
 
-#include "base/one_line.hpp"
+#include "base/bytes.hpp"
 #include "node/redis/words.hpp"
 #include "transport/tls_keys.hpp"
 

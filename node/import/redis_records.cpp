@@ -78,7 +78,8 @@ result<void> hand_over_page(const found_key& key, const std::vector<redis_answer
                 {"field", name},
                 {"value", json_of(is_hash ? value_for(text) : value(real_in(text).value_or(0)))}});
         }
-        if ((size += name.size() + text.size()) < line_bytes) continue;
+        size += name.size() + text.size();
+        if (size < line_bytes) continue;
         if (auto taken = to.take(key.name, line_of(key, std::exchange(some, {}))); !taken)
             return taken;
         size = 0;

@@ -63,7 +63,7 @@ private:
     void exec();
     void flush(const request& one);
     void wait_for_members(const request& one);
-    void count_members(std::vector<commit> changes, std::uint32_t known);
+    void count_members(const std::vector<commit>& changes, std::uint32_t known);
     void read_aside(const request& one);
     // Keeps back the answers from `from` on, which are `count`, until the change is as safe as OK means.
     void acknowledge(const std::optional<commit>& change, std::size_t from, std::size_t count);

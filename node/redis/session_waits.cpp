@@ -11,7 +11,7 @@ constexpr std::int64_t without_end_ms = 1'000'000'000'000;
 
 // Calls `done` once, with whether all changes have reached so many members in time.
 void when_all_reach(const std::vector<commit>& changes, std::uint32_t members,
-                    std::int64_t timeout_ms, std::function<void(bool)> done) {
+                    std::int64_t timeout_ms, const std::function<void(bool)>& done) {
     struct tally {
         std::atomic<std::size_t> left;
         std::atomic<bool> all = true;
@@ -211,7 +211,7 @@ void redis_session::wait_for_members(const request& one) {
 }
 
 // `known` members have the changes, this one among them.
-void redis_session::count_members(std::vector<commit> changes, std::uint32_t known) {
+void redis_session::count_members(const std::vector<commit>& changes, std::uint32_t known) {
     when_all_reach(changes, known + 1, 0, wait_then<bool>([this, changes, known](bool reached) {
                        reached ? count_members(changes, known + 1) : client.out.integer(known - 1);
                    }));
