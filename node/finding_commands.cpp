@@ -2,8 +2,6 @@
 
 #include <CLI/CLI.hpp>
 
-#include <memory>
-
 // The words of the command line that find objects: SQL and indexes.
 namespace weft {
 namespace {

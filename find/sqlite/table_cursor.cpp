@@ -1,7 +1,6 @@
 // The functions through which SQLite reads a table.
 #include "find/sqlite/table.hpp"
 
-#include <algorithm>
 #include <new>
 #include <sqlite3.h>
 

@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(conditions_and_orders_read_members_as_the_struct_has_them) 
     BOOST_REQUIRE(r->lww_register("c:5").set("no map"));
     BOOST_REQUIRE(r->map("d:1").put("owner", "ann"));
     for (int indexed = 0; indexed < 2; ++indexed) {
-        auto found = [&](auto... parts) { return keys_of(all.find(parts...).value()); };
+        auto found = [&](const auto&... parts) { return keys_of(all.find(parts...).value()); };
         BOOST_TEST(found() == "1 2 3 4");
         BOOST_TEST(found(where(&chore::owner) == "ann") == "1 3");
         BOOST_TEST(found(where(&chore::owner) > "ann", where(&chore::done) == false) == "4");

@@ -165,6 +165,7 @@ const char* const queries[] = {
     "select tag.value, count(*) from item, json_each(item.tags) tag group by 1",
     "select key from item where json_array_length(tags) = 2 and n = 1",
     "select key, late from item where late is not null",
+    // NOLINTNEXTLINE(bugprone-suspicious-missing-comma): long queries have several lines
     "select i.key, I.late, name from item i left join person p on p.key = owner where i.\"late\" = "
     "4",
     "select name, count(*) from item join person on person.key = item.owner group by 1",
