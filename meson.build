@@ -64,6 +64,9 @@ add_project_arguments('-fno-semantic-interposition', language: 'cpp')
 # Two numbers that were just written apart are not read together: the processor would wait until both are in its cache.
 add_project_arguments('-fno-tree-slp-vectorize', language: 'cpp')
 
+# All processors must round alike, or replicas differ. On arm64 compilers would fuse a product and a sum into one step.
+add_project_arguments('-ffp-contract=off', language: 'cpp')
+
 if get_option('fuzzers')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
 endif

@@ -12,18 +12,43 @@
 #include <utility>
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__aarch64__) && defined(__linux__)
+#include <sys/auxv.h>
 #endif
 
 namespace weft {
 namespace {
 
+// The processor's instructions for eight bytes and for one. Older processors of both kinds lack them.
 #if defined(__x86_64__)
-#define WEFT_SSE42 __attribute__((target("sse4.2")))
+#define WEFT_CRC __attribute__((target("sse4.2")))
+bool has_instructions() { return __builtin_cpu_supports("sse4.2") != 0; }
+WEFT_CRC std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
+    return _mm_crc32_u64(crc, word);
+}
+WEFT_CRC std::uint32_t add_byte(std::uint32_t crc, std::uint8_t byte) {
+    return _mm_crc32_u8(crc, byte);
+}
+#elif defined(__aarch64__) && defined(__linux__)
+#define WEFT_CRC __attribute__((target("+crc")))
+bool has_instructions() { return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+WEFT_CRC std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
+    asm("crc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    return crc;
+}
+WEFT_CRC std::uint32_t add_byte(std::uint32_t crc, std::uint8_t byte) {
+    asm("crc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+    return crc;
+}
+#else
+bool has_instructions() { return false; }
+#endif
 
-WEFT_SSE42 std::uint64_t crc32c_word(std::uint64_t crc, const std::byte* at) {
+#ifdef WEFT_CRC
+WEFT_CRC std::uint64_t crc32c_word(std::uint64_t crc, const std::byte* at) {
     std::uint64_t word = 0;
     std::memcpy(&word, at, sizeof word);
-    return _mm_crc32_u64(crc, word);
+    return add_word(crc, word);
 }
 
 // What a CRC register becomes after a lane of zeros. The result is linear in the bits of the register, so
@@ -32,10 +57,10 @@ WEFT_SSE42 std::uint64_t crc32c_word(std::uint64_t crc, const std::byte* at) {
 constexpr std::size_t lane_bytes = 1024;
 class over_a_lane {
 public:
-    WEFT_SSE42 over_a_lane() {
+    WEFT_CRC over_a_lane() {
         for (unsigned bit = 0; bit < 32; ++bit) {
             std::uint64_t crc = std::uint64_t{1} << bit;
-            for (std::size_t i = 0; i < lane_bytes; i += 8) crc = _mm_crc32_u64(crc, 0);
+            for (std::size_t i = 0; i < lane_bytes; i += 8) crc = add_word(crc, 0);
             auto& table = tables_[bit / 8];
             for (std::size_t b = 0; b < table.size(); ++b) {
                 if ((b >> bit % 8 & 1U) != 0) table[b] ^= static_cast<std::uint32_t>(crc);
@@ -52,7 +77,7 @@ private:
 };
 
 // The instruction takes three cycles, and one can begin in each cycle. So three lanes are computed at once.
-WEFT_SSE42 std::uint32_t crc32c_sse42(byte_view data, std::uint32_t before) {
+WEFT_CRC std::uint32_t crc32c_by_instructions(byte_view data, std::uint32_t before) {
     static const over_a_lane shift;
     std::uint64_t crc = ~before;
     const std::byte* at = data.data();
@@ -69,7 +94,7 @@ WEFT_SSE42 std::uint32_t crc32c_sse42(byte_view data, std::uint32_t before) {
     }
     for (; left >= 8; left -= 8, at += 8) crc = crc32c_word(crc, at);
     auto crc32 = static_cast<std::uint32_t>(crc);
-    for (; left > 0; --left, ++at) crc32 = _mm_crc32_u8(crc32, std::to_integer<unsigned char>(*at));
+    for (; left > 0; --left, ++at) crc32 = add_byte(crc32, std::to_integer<std::uint8_t>(*at));
     return ~crc32;
 }
 #endif
@@ -89,10 +114,14 @@ std::uint32_t crc32c_portable(byte_view data, std::uint32_t before) {
     return crc.checksum();
 }
 
+bool crc32c_uses_instructions() {
+    static const bool has = has_instructions();
+    return has;
+}
+
 std::uint32_t crc32c(byte_view data, std::uint32_t before) {
-#if defined(__x86_64__)
-    static const bool has_sse42 = __builtin_cpu_supports("sse4.2") != 0;
-    if (has_sse42) return crc32c_sse42(data, before);
+#ifdef WEFT_CRC
+    if (crc32c_uses_instructions()) return crc32c_by_instructions(data, before);
 #endif
     return crc32c_portable(data, before);
 }

@@ -12,7 +12,8 @@ namespace weft {
 // CRC-32C (Castagnoli, RFC 3720 B.4) of `data`, going on from `before`.
 [[nodiscard]] std::uint32_t crc32c(byte_view data, std::uint32_t before = 0);
 
-// The same on a processor without the instruction for it; crc32c chooses.
+// Whether crc32c uses this processor's instructions. Otherwise it calls crc32c_portable.
+[[nodiscard]] bool crc32c_uses_instructions();
 [[nodiscard]] std::uint32_t crc32c_portable(byte_view data, std::uint32_t before = 0);
 
 // A frame on a link: u32 body length, u32 CRC-32C of length and body, body; little-endian. The body

@@ -73,6 +73,13 @@ BOOST_AUTO_TEST_CASE(crc32c_is_the_same_with_and_without_the_instruction) {
     }
 }
 
+#if defined(__x86_64__) || defined(__aarch64__)
+// Otherwise the case above would compare the portable code with itself.
+BOOST_AUTO_TEST_CASE(crc32c_uses_the_instructions_of_x86_and_arm64) {
+    BOOST_TEST(crc32c_uses_instructions());
+}
+#endif
+
 BOOST_AUTO_TEST_CASE(crc32c_goes_on_from_where_it_stopped) {
     random_generator draw(seeds::unit);
     bytes data = random_bytes(draw, 40);
