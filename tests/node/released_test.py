@@ -11,6 +11,7 @@ import pathlib
 import tarfile
 import urllib.parse
 
+from all_types import read
 from program import DONE, Case, Node, main, run
 
 RELEASED = pathlib.Path(__file__).resolve().parent / "released"
@@ -23,8 +24,13 @@ class Released(Case):
             self.assertEqual(status, 200, key)
             self.assertEqual({name: got.get(name) for name in want}, want)
 
+    def has_areas(self, node, expected):
+        for area, objects in expected.get("areas", {}).items():
+            self.assertEqual(read(node, area), objects)
+
     def reads_as_written(self, node, expected):
         self.has_objects(node, expected["objects"])
+        self.has_areas(node, expected)
         self.assertEqual(node.status()["digest"], expected["digest"])
         self.assertEqual(len(node.do("audit", "--json").splitlines()), expected["audit"])
         listed = [json.loads(line)["key"] for line in node.do("conflicts list", "--json").splitlines()]
@@ -67,8 +73,16 @@ class Released(Case):
     def test_0_1_0(self):
         self.opens(RELEASED / "0.1.0")
 
+    def test_0_2_0(self):
+        self.opens(RELEASED / "0.2.0")
+
     def test_the_archive_of_0_1_0(self):
-        version = RELEASED / "0.1.0"
+        self.restores(RELEASED / "0.1.0")
+
+    def test_the_archive_of_0_2_0(self):
+        self.restores(RELEASED / "0.2.0")
+
+    def restores(self, version):
         expected = json.loads((version / "expected.json").read_text())
         self.unpack(version, "archive")
         archive = (self.place / "archive", "--key", self.place / "key")
@@ -81,26 +95,40 @@ class Released(Case):
             node = Node(self, moment)
             self.assertEqual(node.value("counter"), counter)
         self.has_objects(node, expected["objects"])
+        self.has_areas(node, expected)
 
-    def test_the_bundle_of_0_1_0(self):
-        version = RELEASED / "0.1.0"
-        node = Node(self, "new", cluster="golden")
-        node.do("apply", version / "changes.bundle")
-        self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
+    def test_bundles(self):
+        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0"):
+            node = Node(self, version.name, cluster="golden")
+            node.do("apply", version / "changes.bundle")
+            self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
+
+    def test_a_partial_member_of_0_2_0(self):
+        version = RELEASED / "0.2.0"
+        self.unpack(version, "partial")
+        node = Node(self, "partial", cluster="golden")
+        self.assertEqual(read(node, "site:1"), json.loads((version / "expected.json").read_text())["areas"]["site:1"])
+        self.assertIn("not_held", node.weft("keys", "--area", "site:2").err)
 
     def test_a_member_and_primary_of_0_1_0(self):
-        version = RELEASED / "0.1.0"
+        node = self.is_member_and_primary(RELEASED / "0.1.0")
+        self.assertEqual(node.status()["presence"]["older_members"], ["other"])
+        self.assertIn("'other' gets no presence and no messages", node.do("status"))
+
+    def test_a_member_and_primary_of_0_2_0(self):
+        node = self.is_member_and_primary(RELEASED / "0.2.0")
+        self.assertEqual(node.status()["presence"]["older_members"], [])
+
+    def is_member_and_primary(self, version):
         expected = json.loads((version / "expected.json").read_text())["member"]
         self.unpack(version, "member")
         node = Node(self, "member")
         listed = json.loads(node.do("members", "--json"))["members"]
         self.assertEqual(sorted(one["name"] for one in listed), expected["members"])
-        others = [name for name in expected["members"] if name != "member"]
-        self.assertEqual(node.status()["presence"]["older_members"], others)
-        self.assertIn(f"'{others[0]}' gets no presence and no messages", node.do("status"))
         found = json.loads(node.do("primary", "--json"))
         self.assertTrue(found["enabled"])
         self.assertGreaterEqual(found["failovers"][-1]["token"], expected["token"])
+        return node
 
 
 if __name__ == "__main__":

@@ -44,6 +44,7 @@ replica_tests = files(
   'read_gate_test.cpp',
   'receiver_test.cpp',
   'released_0_1_0_test.cpp',
+  'released_0_2_0_test.cpp',
   'released_api_test.cpp',
   'removals_test.cpp',
   'replica_test.cpp',
