@@ -14,9 +14,9 @@ constexpr std::size_t million = 1'000'000;
 // One pause of the scheduler of 3 ms is 30 calls that were due: enough of them that it is not p99.9.
 constexpr int snapshots = 10;
 
-// Writes a register of the million each 100 µs, until told to stop; how long each call took, in
+// Writes one of the registers each 100 µs, until told to stop; how long each call took, in
 // milliseconds. A call that was due while one before it was still under way counts from when it was due.
-std::vector<double> write_steadily(replica& r, const std::atomic<bool>& stop) {
+std::vector<double> write_steadily(replica& r, std::size_t keys, const std::atomic<bool>& stop) {
     bench::noise values;
     random_generator random(seeds::bench);
     std::vector<double> waits;
@@ -29,18 +29,17 @@ std::vector<double> write_steadily(replica& r, const std::atomic<bool>& stop) {
             began = bench::clock::now();
             due = began;
         }
-        (void)r.lww_register(bench::key(random.below(bench::sized(million))))
-            .set(values.fresh(random, 100));
+        (void)r.lww_register(bench::key(random.below(keys))).set(values.fresh(random, 100));
         waits.push_back(bench::seconds_since(began) * 1e3);
     }
     return waits;
 }
 
 template <class Meanwhile>
-std::vector<double> waits_during(replica& r, Meanwhile meanwhile) {
+std::vector<double> waits_during(replica& r, std::size_t keys, Meanwhile meanwhile) {
     std::atomic<bool> stop = false;
     std::vector<double> waits;
-    std::thread writer([&] { waits = write_steadily(r, stop); });
+    std::thread writer([&] { waits = write_steadily(r, keys, stop); });
     meanwhile();
     stop = true;
     writer.join();
@@ -54,13 +53,13 @@ void wait_added_to_writers(benchmark::State& state) {
         bench::scratch place;
         auto r = bench::open(place, "a", bench::plain());
         bench::fill(*r, bench::sized(million));
-        auto without = waits_during(*r, [] {
+        auto without = waits_during(*r, bench::sized(million), [] {
             std::this_thread::sleep_for(std::chrono::milliseconds(bench::sized(5'000)));
         });
         std::vector<double> with;
         double snapshots_s = 0;
         for (int i = 0; i < snapshots; ++i) {
-            auto some = waits_during(*r, [&] {
+            auto some = waits_during(*r, bench::sized(million), [&] {
                 auto began = bench::clock::now();
                 if (!r->snapshot()) state.SkipWithError("no snapshot");
                 auto elapsed = bench::clock::now() - began;
@@ -96,6 +95,33 @@ double write_raw_s(const bench::scratch& place, double size) {
     close(file);
     return elapsed;
 }
+
+// How long does a snapshot of ten million registers take while they are written? The longest of three, and the
+// median. Each leaves memory behind that the next one finds.
+void snapshot_while_written(benchmark::State& state) {
+    std::size_t keys = bench::sized(10 * million);
+    for (auto _ : state) {
+        bench::scratch place;
+        auto r = bench::open(place, "a", bench::plain());
+        bench::fill(*r, keys);
+        ::sync(); // else the disk still writes the log
+        std::vector<double> times_s;
+        double size = 0;
+        auto waits = waits_during(*r, keys, [&] {
+            while (times_s.size() < 3) {
+                std::this_thread::sleep_for(std::chrono::milliseconds(bench::sized(2'000)));
+                auto began = bench::clock::now();
+                size = static_cast<double>(r->snapshot().value().size_bytes);
+                times_s.push_back(bench::seconds_since(began));
+            }
+        });
+        state.counters["seconds"] = bench::quantile(times_s, 0.5);
+        state.counters["longest_s"] = bench::quantile(times_s, 1);
+        state.counters["p99.9_wait_ms"] = bench::quantile(waits, 0.999);
+        state.counters["raw_write_s"] = write_raw_s(place, size);
+    }
+}
+BENCHMARK(snapshot_while_written)->Iterations(1)->UseRealTime()->Unit(benchmark::kMillisecond);
 
 // A virtual machine may get its memory from the host only where it touches that for the first time, and the
 // host may take free memory back. So as much as process B will need, with its files in the cache, is touched
