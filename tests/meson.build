@@ -17,7 +17,7 @@ foreach module : modules
   if sources.length() > 0
     program = executable('test_' + module, sources,
       link_whole: test_main, link_with: sim_world, dependencies: test_needs, cpp_args: test_arguments,
-      include_directories: root, override_options: without_work)
+      include_directories: root, override_options: meson.is_cross_build() ? ['optimization=0'] : without_work)
     # The simulator's take longest, so they run in two processes.
     parts = {module: []}
     if module == 'sim'

@@ -60,9 +60,9 @@ class Node:
     """One `weft serve` in a directory of its own."""
 
     def __init__(self, test, name, *options, listen="tcp://127.0.0.1:0", cluster=None,
-                 under=()):
+                 under=(), program=WEFT):
         self.dir = test.place / name
-        self.words = [*under, WEFT, "serve", "--dir", self.dir, "--name", name, *options]
+        self.words = [*under, program, "serve", "--dir", self.dir, "--name", name, *options]
         self.words += ["--listen", listen] if listen else []
         self.words += ["--cluster", cluster] if cluster else []
         self.process = None
