@@ -83,8 +83,8 @@ audited_value audited(const value& content) {
         text && text->size() <= limits::audit_value_bytes_max && !is_utf8(*text))
         return {value::of_bytes(as_bytes(*text))};
     if (content.content_bytes() <= limits::audit_value_bytes_max) return {content};
-    auto text = content.as_text();
-    byte_view data = text ? as_bytes(*text) : *content.as_binary();
+    auto text = content.kind() == value_kind::json ? content.as_json() : content.as_text();
+    byte_view data = text ? as_bytes(*text) : content.as_binary().value_or(byte_view());
     XXH128_hash_t hash = XXH3_128bits(data.data(), data.size());
     byte_writer both;
     both.u64(hash.low64);

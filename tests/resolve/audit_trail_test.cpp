@@ -67,6 +67,13 @@ BOOST_AUTO_TEST_CASE(it_is_named_by_path_kind_siblings_rules_and_outcome) {
     BOOST_TEST((audit_of_settled(sample(), {}, settled_by_write, 1).id != base));
 }
 
+BOOST_AUTO_TEST_CASE(large_json_is_kept_as_the_hash_of_its_text) {
+    std::string json_text = "[\"" + std::string(limits::audit_value_bytes_max, 'x') + "\"]";
+    audited_value kept = audited(*value::of_json(json_text));
+    BOOST_TEST(kept.hashed_bytes == json_text.size());
+    BOOST_TEST((kept == audited(json_text)));
+}
+
 BOOST_AUTO_TEST_CASE(what_is_large_is_kept_as_its_hash) {
     std::string large(limits::audit_value_bytes_max + 1, 'x');
     audited_value kept = audited(large);
