@@ -1,6 +1,7 @@
 #include "election/primary_record.hpp"
 
 #include "base/limits.hpp"
+#include "base/whole_characters.hpp"
 
 #include <array>
 #include <utility>
@@ -17,7 +18,7 @@ void write(byte_writer& out, const failover& what) {
     out.u64(what.token);
     out.text(what.from);
     out.text(what.to);
-    out.text(what.why);
+    out.text(whole_characters(what.why, why_bytes_max));
     out.u64(what.missed_ms);
     out.u64(what.elected_ms);
     out.u64(what.caught_up_ms);
@@ -104,7 +105,7 @@ std::string encode_record(const primary_record& what) {
     out.text(what.region);
     out.u64(what.token);
     out.u64(what.since_ms);
-    out.text(std::string_view(what.why).substr(0, why_bytes_max));
+    out.text(whole_characters(what.why, why_bytes_max));
     out.text(what.next);
     out.u8(what.released ? 1 : 0);
     out.u8(what.off ? 1 : 0);

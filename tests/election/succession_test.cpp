@@ -113,4 +113,15 @@ BOOST_AUTO_TEST_CASE(a_record_is_read_as_it_was_written) {
         BOOST_TEST(!decode_record(std::string_view(whole).substr(0, size)).has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_long_reason_is_cut_between_two_characters) {
+    primary_record record;
+    record.why = "x";
+    for (int i = 0; i < 300; ++i) record.why += "ü";
+    record.past.emplace_back().why = record.why;
+    auto read = decode_record(encode_record(record));
+    BOOST_REQUIRE(read.has_value());
+    BOOST_TEST(read->why == record.why.substr(0, 511));
+    BOOST_TEST(read->past.front().why == read->why);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
