@@ -209,9 +209,10 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
                                 : printed("fill=\"%s\"", fill.c_str());
         out += printed("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" %s><title>", places[i].x,
                        places[i].y, members[i].partial ? radius * 0.75 : radius, paint.c_str());
-        out += name + (members[i].partial ? ", partial" : "") +
-               (arrival < 0 ? ": not reached" : printed(": %.4g ", arrival) + colours.unit) +
-               "</title></circle>\n";
+        out +=
+            name + (members[i].partial ? ", partial" : "") +
+            (arrival < 0 ? ": not reached" : printed(": %.4g ", arrival) + escaped(colours.unit)) +
+            "</title></circle>\n";
         if (!labelled) continue;
         out += printed("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" stroke=\"#fff\" "
                        "stroke-width=\"3\" paint-order=\"stroke\">",
