@@ -1,6 +1,7 @@
 #include "base/bytes.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace weft {
 
@@ -22,6 +23,18 @@ std::string to_hex(std::uint64_t number) {
         big_endian[7 - i] = static_cast<std::byte>(number >> (8 * i));
     }
     return to_hex(byte_view(big_endian));
+}
+
+std::optional<bytes> parse_hex_bytes(std::string_view digits) {
+    if (digits.size() % 2 != 0) return std::nullopt;
+    bytes out;
+    for (std::size_t at = 0; at < digits.size(); at += 2) {
+        const char* pair = digits.data() + at;
+        std::uint8_t number = 0;
+        if (std::from_chars(pair, pair + 2, number, 16).ptr != pair + 2) return std::nullopt;
+        out.push_back(std::byte{number});
+    }
+    return out;
 }
 
 bool is_utf8(std::string_view text) {

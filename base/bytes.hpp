@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -95,6 +96,8 @@ struct shared_bytes {
 // Lower-case hexadecimal, two digits a byte.
 [[nodiscard]] std::string to_hex(byte_view data);
 [[nodiscard]] std::string to_hex(std::uint64_t number); // 16 digits
+// Reads pairs of hexadecimal digits, in either case; nothing for any other text.
+[[nodiscard]] std::optional<bytes> parse_hex_bytes(std::string_view digits);
 
 // True if `text` is well-formed UTF-8 (Unicode 15, table 3-7: no surrogates, no overlong forms).
 [[nodiscard]] bool is_utf8(std::string_view text);

@@ -21,12 +21,12 @@ void idle_thread::end() {
 bool idle_thread::wait() {
     for (;;) {
         unsigned now = state_;
-        if ((now & ready) != 0 && !worked_) {
+        if ((now & ready) != 0 && !work_done_) {
             std::exchange(work_, nullptr)();
-            worked_ = true;
+            work_done_ = true;
             return false;
         }
-        if ((now & ended) != 0 && (worked_ || (now & given) == 0)) return true;
+        if ((now & ended) != 0 && (work_done_ || (now & given) == 0)) return true;
         state_.wait(now);
     }
 }

@@ -23,7 +23,7 @@ private:
 
     std::atomic<unsigned> state_{0};
     std::function<void()> work_; // only the waiting thread takes it
-    bool worked_ = false;
+    bool work_done_ = false;
 };
 
 } // namespace weft

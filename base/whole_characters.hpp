@@ -4,14 +4,22 @@
 
 namespace weft {
 
-// The beginning of a UTF-8 text, of at most so many bytes, that ends between two characters.
+// Whether a byte of UTF-8 is the first byte of its character.
+[[nodiscard]] constexpr bool begins_character(char c) {
+    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
+}
+
+// The size in bytes of the UTF-8 character whose first byte is `lead`.
+[[nodiscard]] constexpr std::size_t character_bytes(char lead) {
+    auto bits = static_cast<unsigned char>(lead);
+    return bits < 0x80 ? 1 : bits < 0xE0 ? 2 : bits < 0xF0 ? 3 : 4;
+}
+
+// Cuts a UTF-8 text to at most `bytes_max` bytes, between two characters.
 [[nodiscard]] inline std::string_view whole_characters(std::string_view text,
                                                        std::size_t bytes_max) {
     if (text.size() <= bytes_max) return text;
-    auto goes_on = [&](std::size_t at) {
-        return (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
-    };
-    while (bytes_max > 0 && goes_on(bytes_max)) --bytes_max;
+    while (bytes_max > 0 && !begins_character(text[bytes_max])) --bytes_max;
     return text.substr(0, bytes_max);
 }
 

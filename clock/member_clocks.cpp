@@ -25,7 +25,7 @@ void member_clocks::hear(const std::string& member, const clock_report& said, st
     agree();
     // A member that the peer does not name any more is not ahead any more. If it is, a peer that knows better
     // will say so.
-    std::erase_if(others_, [&](const auto& e) {
+    std::erase_if(hearsay_, [&](const auto& e) {
         bool said_again =
             said.clocks == 0 || std::any_of(said.ahead.begin(), said.ahead.end(),
                                             [&](auto& one) { return one.member == e.first; });
@@ -34,9 +34,9 @@ void member_clocks::hear(const std::string& member, const clock_report& said, st
     for (const clock_ahead& one : said.ahead) {
         if (one.age_ms > std::uint64_t{limits::clock_hearsay_ms_max}) continue;
         hearsay fresh{one.ahead_ms, now.after_ms(-static_cast<std::int64_t>(one.age_ms))};
-        auto known = others_.find(one.member);
-        if (known == others_.end()) {
-            if (others_.size() < limits::clocks_ahead_max) others_.emplace(one.member, fresh);
+        auto known = hearsay_.find(one.member);
+        if (known == hearsay_.end()) {
+            if (hearsay_.size() < limits::clocks_ahead_max) hearsay_.emplace(one.member, fresh);
         } else if (known->second.found < fresh.found) {
             known->second = fresh;
         }
@@ -52,7 +52,7 @@ void member_clocks::agree() {
     for (const auto& [member, its] : linked_) all.push_back(its.wall);
     auto middle = all.begin() + static_cast<std::ptrdiff_t>((all.size() - 1) / 2);
     std::nth_element(all.begin(), middle, all.end());
-    agreed_ = agreed_here_ = *middle;
+    agreed_ = own_median_ = *middle;
     latest_ = *std::max_element(all.begin(), all.end());
     auto alike = std::count_if(all.begin(), all.end(),
                                [&](std::int64_t ms) { return std::abs(ms - agreed_) <= drift_ms; });
@@ -105,7 +105,7 @@ std::vector<clock_ahead> member_clocks::ahead(const std::string& self, hlc newes
     };
     look_at(self, 0, from_to(wall_ms, newest.ms()));
     for (const auto& [member, its] : linked_) look_at(member, its.wall, its.newest);
-    for (const auto& [member, its] : others_) {
+    for (const auto& [member, its] : hearsay_) {
         std::int64_t age_ms = now.ms_since(its.found);
         if (member == self || linked_.contains(member) || age_ms > limits::clock_hearsay_ms_max)
             continue;
@@ -120,7 +120,7 @@ std::vector<clock_ahead> member_clocks::ahead(const std::string& self, hlc newes
 clock_report member_clocks::report(const std::string& self, hlc newest, std::uint64_t wall_ms,
                                    instant now) const {
     return {wall_ms, newest,
-            static_cast<std::uint64_t>(static_cast<std::int64_t>(wall_ms) + agreed_here_), clocks_,
+            static_cast<std::uint64_t>(static_cast<std::int64_t>(wall_ms) + own_median_), clocks_,
             ahead(self, newest, wall_ms, now)};
 }
 

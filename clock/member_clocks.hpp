@@ -98,12 +98,12 @@ private:
     void agree();
 
     std::map<std::string, linked> linked_;
-    std::map<std::string, hearsay> others_;
+    std::map<std::string, hearsay> hearsay_;
     // Relative to this replica's wall clock, in ms.
-    std::int64_t agreed_here_ = 0; // the median of the clocks that are seen here
-    std::int64_t agreed_ = 0;      // the median of whoever sees most clocks
-    std::int64_t latest_ = 0;      // the latest clock that is seen here
-    std::uint32_t clocks_ = 1;     // as in clock_report
+    std::int64_t own_median_ = 0; // the median of the clocks that are seen here
+    std::int64_t agreed_ = 0;     // the median of whoever sees most clocks
+    std::int64_t latest_ = 0;     // the latest clock that is seen here
+    std::uint32_t clocks_ = 1;    // as in clock_report
     bool in_doubt_ = false;
 };
 

@@ -10,27 +10,6 @@ namespace {
 // Amounts in all stay below 2^62, so no sum of a few of them leaves 64 bits.
 constexpr std::uint64_t amount_max = std::uint64_t{1} << 62U;
 
-template <class Rows>
-auto bounded_row_place(Rows& rows, replica_id replica) {
-    return std::lower_bound(
-        rows.begin(), rows.end(), replica,
-        [](const bounded_store::row& r, replica_id id) { return r.replica < id; });
-}
-
-template <class Sent>
-auto sent_place(Sent& sent, replica_id to) {
-    return std::lower_bound(
-        sent.begin(), sent.end(), to,
-        [](const bounded_store::sent_rights& s, replica_id id) { return s.to < id; });
-}
-
-template <class Instances>
-auto instance_place(Instances& instances, const bounded_spec& spec) {
-    return std::lower_bound(
-        instances.begin(), instances.end(), spec,
-        [](const bounded_store::instance& i, const bounded_spec& s) { return i.spec < s; });
-}
-
 std::uint64_t magnitude(std::int64_t by) {
     return by < 0 ? ~static_cast<std::uint64_t>(by) + 1 : static_cast<std::uint64_t>(by);
 }
@@ -101,7 +80,7 @@ bounded_store bounded_store::create(dot fresh, const bounded_spec& spec) {
 bounded_store::row bounded_store::own_row(dot fresh, const bounded_spec& spec) const {
     row own{fresh.replica, 0, 0, 0, {}};
     if (const instance* here = find(spec)) {
-        auto found = bounded_row_place(here->rows, fresh.replica);
+        auto found = std::ranges::lower_bound(here->rows, fresh.replica, {}, &row::replica);
         if (found != here->rows.end() && found->replica == fresh.replica) own = *found;
     }
     own.last_op = fresh.counter;
@@ -119,7 +98,7 @@ bounded_store bounded_store::add(dot fresh, const bounded_spec& spec, std::int64
 bounded_store bounded_store::transfer(dot fresh, const bounded_spec& spec, replica_id to,
                                       std::uint64_t amount) const {
     row own = own_row(fresh, spec);
-    auto place = sent_place(own.sent, to);
+    auto place = std::ranges::lower_bound(own.sent, to, {}, &sent_rights::to);
     if (place == own.sent.end() || place->to != to) place = own.sent.insert(place, {to, 0});
     place->amount += amount;
     bounded_store out;
@@ -176,7 +155,7 @@ result<void> bounded_store::check_transfer(std::span<const replica_id> self,
 }
 
 const bounded_store::instance* bounded_store::find(const bounded_spec& spec) const {
-    auto found = instance_place(instances_, spec);
+    auto found = std::ranges::lower_bound(instances_, spec, {}, &instance::spec);
     return found != instances_.end() && found->spec == spec ? &*found : nullptr;
 }
 
@@ -187,10 +166,10 @@ void bounded_store::join(const bounded_store& other) {
 }
 
 void bounded_store::join(const bounded_spec& spec, const row& theirs) {
-    auto mine = instance_place(instances_, spec);
+    auto mine = std::ranges::lower_bound(instances_, spec, {}, &instance::spec);
     if (mine == instances_.end() || mine->spec != spec)
         mine = instances_.insert(mine, instance{spec, {}});
-    auto place = bounded_row_place(mine->rows, theirs.replica);
+    auto place = std::ranges::lower_bound(mine->rows, theirs.replica, {}, &row::replica);
     if (place != mine->rows.end() && place->replica == theirs.replica) {
         *place = joined_rows(*place, theirs);
     } else {

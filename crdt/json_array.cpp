@@ -88,14 +88,8 @@ value value_in(std::string_view text) {
         if (auto ms = number_in(*time).as_int()) return value::of_time_ms(*ms);
     }
     if (auto digits = only_field(text, "bytes"); digits && digits->starts_with('"')) {
-        std::string_view pairs = digits->substr(1, digits->size() - 2);
-        bytes data;
-        for (std::size_t at = 0; at + 1 < pairs.size(); at += 2) {
-            std::uint8_t one = 0;
-            if (std::from_chars(&pairs[at], &pairs[at] + 2, one, 16).ptr != &pairs[at] + 2) break;
-            data.push_back(std::byte{one});
-        }
-        if (2 * data.size() == pairs.size()) return value::of_bytes(data);
+        if (auto data = parse_hex_bytes(digits->substr(1, digits->size() - 2)))
+            return value::of_bytes(*data);
     }
     if (auto name = only_field(text, "real")) {
         if (*name == "\"nan\"") return std::numeric_limits<double>::quiet_NaN();

@@ -35,7 +35,7 @@ void raft::found(std::uint64_t term, const std::string& member, instant now) {
 }
 
 void raft::leave(instant now) {
-    left_ = std::max(left_, mine_.group);
+    left_group_ = std::max(left_group_, mine_.group);
     mine_ = {0, mine_.self, mine_.term, mine_.voted_for, {}};
     committed_ = {};
     held_.clear();
@@ -83,8 +83,8 @@ void raft::to_others(const raft_message& what) {
 raft::output raft::take_output() {
     output out;
     out.send = std::exchange(out_, {});
-    if (version_ > asked_ && asked_ == stored_) {
-        asked_ = version_;
+    if (version_ > store_asked_ && store_asked_ == stored_) {
+        store_asked_ = version_;
         out.store = std::pair(version_, mine_);
     }
     return out;
@@ -112,7 +112,7 @@ void raft::take(const raft_message& said, instant now) {
     if (said.group != mine_.group) {
         // A newer group takes this voter in, also from an older one that was given up.
         if (said.what != raft_step::append || said.answer ||
-            said.group < std::max(mine_.group, left_ + 1))
+            said.group < std::max(mine_.group, left_group_ + 1))
             return;
         auto entry = decode_entry(said.entry);
         if (!entry || !entry->has(mine_.self)) return;

@@ -134,14 +134,15 @@ private:
     raft_times times_;
     ballot mine_;
     role role_ = role::follower;
-    std::uint64_t left_ = 0; // the newest group that was given up: its late messages are ignored
-    instant now_;            // the time of the last call
+    std::uint64_t left_group_ =
+        0;        // the newest group that was given up: its late messages are ignored
+    instant now_; // the time of the last call
     std::set<voter_id> linked_;
 
     // What is on disk, and what waits for it.
-    std::uint64_t version_ = 0; // counts the changes of mine_
-    std::uint64_t stored_ = 0;  // the version that is on disk
-    std::uint64_t asked_ = 0;   // the version that was last given out to be stored
+    std::uint64_t version_ = 0;     // counts the changes of mine_
+    std::uint64_t stored_ = 0;      // the version that is on disk
+    std::uint64_t store_asked_ = 0; // the version that was last given out to be stored
     struct waiting {
         std::uint64_t version = 0;
         raft_message what;

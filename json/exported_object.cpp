@@ -15,6 +15,12 @@ constexpr std::int64_t export_format = 1;
 // Holds the text of a JSON value that would be read as something else: as a time, say.
 constexpr std::string_view json_tag = "json";
 
+// `from`, parsed one level deep if it is a verbatim part.
+result<json::value> outer_level_of(const json::value& from) {
+    auto text = verbatim_text(from);
+    return text ? parse_json(*text, verbatim::parts) : result<json::value>(from);
+}
+
 result<value> exact_value(const json::value& from) {
     if (auto text = verbatim_text(from); text && text->starts_with('{')) {
         auto parsed = parse_json(*text);
@@ -72,13 +78,11 @@ std::optional<json::array> parts_of_text(const object& there) {
 }
 
 result<std::vector<text_part>> text_parts_of(const json::value& from) {
-    auto kept = verbatim_text(from);
-    auto parsed = kept ? parse_json(*kept, verbatim::parts) : result<json::value>(from);
+    auto parsed = outer_level_of(from);
     const json::array* all = parsed ? parsed->if_array() : nullptr;
     std::vector<text_part> out;
     for (const json::value& one : all == nullptr ? json::array() : *all) {
-        auto inside = verbatim_text(one);
-        auto opened = inside ? parse_json(*inside, verbatim::parts) : result<json::value>(one);
+        auto opened = outer_level_of(one);
         const json::object* part = opened ? opened->if_object() : nullptr;
         if (part == nullptr) break;
         text_part fresh;
@@ -91,9 +95,7 @@ result<std::vector<text_part>> text_parts_of(const json::value& from) {
             fresh.embedded = std::move(*content);
         }
         if (const json::value* attributes = part->if_contains("attributes")) {
-            auto text = verbatim_text(*attributes);
-            auto named =
-                text ? parse_json(*text, verbatim::parts) : result<json::value>(*attributes);
+            auto named = outer_level_of(*attributes);
             if (!named || !named->is_object()) break;
             for (const auto& each : named->get_object()) {
                 auto content = exact_value(each.value());
@@ -183,6 +185,11 @@ bool describe(json::object& out, const map_store& around, const object& there, t
 
 auto unfit(std::string detail) { return fail(errc::invalid_argument, std::move(detail)); }
 
+// The type that a JSON string names; nothing for null and for any other value.
+std::optional<type_id> type_named_by(const json::value* name) {
+    return name != nullptr && name->is_string() ? parse_type(name->get_string()) : std::nullopt;
+}
+
 // Writes the parts of one object, each at its place below the key.
 class writer {
 public:
@@ -191,7 +198,7 @@ public:
     result<void> write(const untyped_handle& at, const json::object& from) {
         type_id type;
         if (const json::value* name = from.if_contains("type")) {
-            auto found = name->is_string() ? parse_type(name->get_string()) : std::nullopt;
+            auto found = type_named_by(name);
             if (!found) return unfit(at.place() + ": no type " + to_text(*name));
             type = *found;
         }
@@ -265,8 +272,7 @@ private:
                 if (auto done = list.insert({}, {&*plain, 1}); !done) return done;
                 continue;
             }
-            auto named = type != nullptr && type->is_string() ? parse_type(type->get_string())
-                                                              : std::nullopt;
+            auto named = type_named_by(type);
             if (!named) return unfit(list.place() + ": an element has \"value\" or a \"type\"");
             auto object = list.insert_object({}, named->kind);
             if (!object) return fail(object.error());
@@ -279,8 +285,7 @@ private:
     }
 
     static result<std::vector<value>> elements_of(const json::value& content) {
-        auto text = verbatim_text(content);
-        auto parsed = text ? parse_json(*text, verbatim::parts) : result<json::value>(content);
+        auto parsed = outer_level_of(content);
         if (!parsed || !parsed->is_array()) return unfit("no array");
         std::vector<value> out;
         for (const json::value& one : parsed->get_array()) {
@@ -352,8 +357,7 @@ json::array entries_of(const json::object& from) {
         return fields->is_array() ? fields->get_array() : json::array();
     const json::value* name = from.if_contains("type");
     const json::value* content = from.if_contains("value");
-    auto type =
-        name != nullptr && name->is_string() ? parse_type(name->get_string()) : std::nullopt;
+    auto type = type_named_by(name);
     auto text =
         type && is_set(type->kind) && content != nullptr ? verbatim_text(*content) : std::nullopt;
     auto elements = text ? parse_json(*text, verbatim::parts) : result<json::value>(nullptr);

@@ -2,11 +2,9 @@
 
 #include "base/known_names.hpp"
 #include "base/limits.hpp"
-#include "crdt/json_array.hpp"
 #include "crdt/score_order.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <limits>
 
@@ -14,19 +12,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-result<bytes> from_hex(std::string_view digits) {
-    bytes out;
-    for (std::size_t at = 0; at + 1 < digits.size(); at += 2) {
-        std::uint8_t byte = 0;
-        auto read = std::from_chars(&digits[at], &digits[at] + 2, byte, 16);
-        if (read.ptr != &digits[at] + 2) break;
-        out.push_back(std::byte{byte});
-    }
-    if (out.size() * 2 != digits.size()) {
-        return fail(errc::invalid_argument, "bytes that are not pairs of hexadecimal digits");
-    }
-    return out;
-}
+constexpr const char* not_hex_pairs = "bytes that are not pairs of hexadecimal digits";
 
 // With what is escaped.
 std::size_t text_bytes(std::string_view text) {
@@ -39,7 +25,7 @@ std::size_t text_bytes(std::string_view text) {
 }
 
 // Of verbatim parts: else it is a number.
-bool is_container(std::string_view json_text) {
+bool is_array_or_object(std::string_view json_text) {
     return json_text.starts_with('[') || json_text.starts_with('{');
 }
 
@@ -106,7 +92,7 @@ result<void> check_fields(const json::object& given, const std::vector<std::stri
 }
 
 result<value> scalar_of(const json::value& content) {
-    if (auto text = verbatim_text(content); text && !is_container(*text)) {
+    if (auto text = verbatim_text(content); text && !is_array_or_object(*text)) {
         return fail(errc::invalid_argument,
                     std::string(*text) +
                         " has more than 64 bits; keep it as text: in quotes, or with --string");
@@ -129,7 +115,7 @@ result<value> scalar_of(const json::value& content) {
 namespace {
 
 // An object that says bytes, a number or a time, but for a slip: kept as an object, nobody would notice.
-std::optional<error> nearly_special(std::string_view compact) {
+std::optional<error> misspelt_tagged_value(std::string_view compact) {
     auto between = [&](std::string_view before, std::string_view behind) {
         bool there = compact.starts_with(before) && compact.ends_with(behind);
         return there ? compact.substr(before.size(), compact.size() - before.size() - behind.size())
@@ -140,8 +126,7 @@ std::optional<error> nearly_special(std::string_view compact) {
     };
     auto slip = [](const char* wanted) { return error{errc::invalid_argument, wanted}; };
     std::string_view hex = between(R"({"bytes":")", R"("})");
-    if (only(hex, "0123456789abcdefABCDEF") && hex.size() % 2 == 1)
-        return slip("bytes that are not pairs of hexadecimal digits");
+    if (only(hex, "0123456789abcdefABCDEF") && hex.size() % 2 == 1) return slip(not_hex_pairs);
     std::string_view name = between(R"({"real":")", R"("})");
     if (only(name, "nNaAiIfF-") && name != "nan" && name != "inf" && name != "-inf")
         return slip(R"("real" is "nan", "inf" or "-inf")");
@@ -154,11 +139,11 @@ std::optional<error> nearly_special(std::string_view compact) {
 } // namespace
 
 result<value> value_of(const json::value& content) {
-    if (auto text = verbatim_text(content); text && is_container(*text)) {
+    if (auto text = verbatim_text(content); text && is_array_or_object(*text)) {
         auto kept = value::of_json(*text);
         if (!kept) return kept;
         std::string_view compact = kept->as_json().value_or("");
-        if (auto typo = nearly_special(compact)) return fail(*typo);
+        if (auto typo = misspelt_tagged_value(compact)) return fail(*typo);
         for (std::string_view tag : {R"({"time":)", R"({"bytes":)", R"({"real":)"}) {
             if (!compact.starts_with(tag)) continue;
             auto parsed = parse_json(compact);
@@ -173,8 +158,8 @@ result<value> value_of(const json::value& content) {
     const json::value& what = only->begin()->value();
     if (tag == "time" && what.is_int64()) return value::of_time_ms(what.get_int64());
     if (tag == "bytes" && what.is_string()) {
-        auto data = from_hex(what.get_string());
-        if (!data) return fail(data.error());
+        auto data = parse_hex_bytes(what.get_string());
+        if (!data) return fail(errc::invalid_argument, not_hex_pairs);
         return value::of_bytes(*data);
     }
     if (tag == "real" && what.is_string()) {
@@ -416,7 +401,7 @@ std::string shown_items(const sequence& of) {
 
 std::optional<std::vector<item_range>> shown_items_of(std::string_view text) {
     if (text.empty()) return std::vector<item_range>(); // of a text that was not there
-    auto data = from_hex(text);
+    auto data = parse_hex_bytes(text);
     if (!data) return std::nullopt;
     byte_reader in(*data);
     std::vector<item_range> out = decode_ranges(in, no_item.author);

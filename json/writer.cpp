@@ -18,6 +18,11 @@ namespace {
 
 auto bad(std::string detail) { return fail(errc::invalid_argument, std::move(detail)); }
 
+// The same error, with the place of `at` in front of its text.
+auto failure_at(const untyped_handle& at, const error& why) {
+    return fail(why.code, at.place() + ": " + why.detail);
+}
+
 result<std::string_view> text_at(const json::object& operation, std::string_view name) {
     const json::value* found = operation.if_contains(name);
     auto text = found == nullptr ? std::nullopt : string_in(*found);
@@ -97,8 +102,7 @@ result<std::vector<value>> members_of(const untyped_handle& of, const json::arra
     std::vector<value> out;
     for (const json::value& member : named) {
         auto element = value_of(member);
-        if (!element)
-            return fail(error{element.error().code, of.place() + ": " + element.error().detail});
+        if (!element) return failure_at(of, element.error());
         out.push_back(std::move(*element));
     }
     return out;
@@ -336,9 +340,7 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
     std::vector<value> values;
     for (const json::value& one : given->get_array()) {
         auto element = whole_value_of(one);
-        if (!element)
-            return fail(
-                error{element.error().code, target.place() + ": " + element.error().detail});
+        if (!element) return failure_at(target, element.error());
         values.push_back(std::move(*element));
     }
     return target.insert(place, values);
@@ -384,7 +386,7 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
                                                                 const value& content) {
     std::optional<std::vector<value>> out;
     if (!content.as_json()) return out;
-    auto same = [](const json::value& one) { return *parse_json(to_text(one)); };
+    auto reparsed = [](const json::value& one) { return *parse_json(to_text(one)); };
     std::unordered_multimap<json::value, value> objects;
     auto looked = list.look([&](const state_view& now, std::span<const std::string_view> path) {
         const object* there = now.objects.find(path, {type_kind::list});
@@ -396,7 +398,7 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
         there->as<sequence_store>().items().for_each_shown(
             0, [&](item_id, std::string_view, const value* element) {
                 if (element != nullptr && element->as_object())
-                    objects.emplace(same(all[at]), *element);
+                    objects.emplace(reparsed(all[at]), *element);
                 ++at;
                 return true;
             });
@@ -405,7 +407,7 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
     if (!objects.empty()) out = elements_of_json(content);
     if (!out) return out;
     for (value& one : *out) {
-        auto object = objects.find(same(json_of(one)));
+        auto object = objects.find(reparsed(json_of(one)));
         if (object == objects.end()) continue;
         one = object->second;
         objects.erase(object);
@@ -521,9 +523,7 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         if (given_value == nullptr) return bad("\"" + std::string(what) + "\" needs \"value\"");
         if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
         auto content = value_of(*given_value);
-        if (!content)
-            return fail(
-                error{content.error().code, target.place() + ": " + content.error().detail});
+        if (!content) return failure_at(target, content.error());
         if (to->is_value) {
             done = target.replace(*to->position, *content);
         } else {

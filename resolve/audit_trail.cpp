@@ -16,14 +16,12 @@ std::array<std::uint64_t, 2> id_of(const conflict& what, std::uint64_t rules_ver
     for (const std::string& part : what.path) out.text(part);
     encode(out, what.type);
     out.u8(static_cast<std::uint8_t>(what.kind));
-    bool named =
-        what.type.kind == type_kind::lww_register || what.type.kind == type_kind::mv_register;
+    bool dots_name_values = is_register(what.type.kind) && what.kind != conflict_kind::type_clash;
     for (const sibling& s : what.siblings) {
         encode(out, s.at);
         // The dot of a write names its value. The dot of a counter's part and the number of a type do not, so
         // their content is hashed, too.
-        bool whole = named && what.kind != conflict_kind::type_clash;
-        if (!whole && s.content) encode(out, *s.content);
+        if (!dots_name_values && s.content) encode(out, *s.content);
         if (s.holds != 0) out.u64(s.holds);
     }
     out.u64(rules_version);
@@ -33,8 +31,8 @@ std::array<std::uint64_t, 2> id_of(const conflict& what, std::uint64_t rules_ver
     return {hash.low64, hash.high64};
 }
 
-audit_entry about(const conflict& what, std::uint64_t rules_version, audit_outcome outcome,
-                  dot by = {}) {
+audit_entry entry_about(const conflict& what, std::uint64_t rules_version, audit_outcome outcome,
+                        dot by = {}) {
     audit_entry out;
     out.id = id_of(what, rules_version, outcome, by);
     out.kind = what.kind;
@@ -102,8 +100,8 @@ std::string_view to_string(audit_outcome outcome) {
 }
 
 audit_entry audit_of(const conflict& what, const decision& made, std::uint64_t rules_version) {
-    audit_entry out =
-        about(what, rules_version, made.read ? audit_outcome::resolved : audit_outcome::waits);
+    audit_entry out = entry_about(what, rules_version,
+                                  made.read ? audit_outcome::resolved : audit_outcome::waits);
     out.strategy = shortened(made.strategy);
     if (made.read) keep_result(out, *made.read);
     // One for each strategy, and one for a bound.
@@ -115,7 +113,7 @@ audit_entry audit_of(const conflict& what, const decision& made, std::uint64_t r
 
 audit_entry audit_of_settled(const conflict& was, const reading& read, std::string_view strategy,
                              std::uint64_t rules_version) {
-    audit_entry out = about(was, rules_version, audit_outcome::settled);
+    audit_entry out = entry_about(was, rules_version, audit_outcome::settled);
     out.strategy = strategy;
     keep_result(out, read);
     return out;
@@ -123,7 +121,7 @@ audit_entry audit_of_settled(const conflict& was, const reading& read, std::stri
 
 audit_entry audit_of_resolution(const conflict& was, const reading& read, std::string who, dot by,
                                 std::uint64_t rules_version) {
-    audit_entry out = about(was, rules_version, audit_outcome::settled, by);
+    audit_entry out = entry_about(was, rules_version, audit_outcome::settled, by);
     out.strategy = settled_by_person;
     out.who = presentable(std::move(who), limits::who_bytes_max);
     keep_result(out, read);

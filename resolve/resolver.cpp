@@ -23,7 +23,7 @@ std::optional<error> too_large(const conflict& what) {
 }
 
 // Why readers cannot be given this; nothing if they can. The rules are those for a write.
-std::optional<error> wrong(const reading& made) {
+std::optional<error> mistake_in_reading(const reading& made) {
     if (made.values.size() > limits::siblings_max) {
         return error{errc::over_limit, "it returned " + std::to_string(made.values.size()) +
                                            " values, limit " +
@@ -50,7 +50,7 @@ result<std::optional<reading>> ask(const strategy& who, const conflict& what) {
     try {
         auto made = who.resolve(what);
         if (!made || !*made) return made;
-        if (auto why = wrong(**made)) return fail(std::move(*why));
+        if (auto why = mistake_in_reading(**made)) return fail(std::move(*why));
         return made;
     } catch (const std::exception& thrown) {
         return fail(errc::aborted, "it threw: " + std::string(thrown.what()));

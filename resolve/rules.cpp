@@ -34,19 +34,14 @@ bool applies(const rule& one, std::span<const std::string_view> path, type_id ty
     return key_fits && (one.field.empty() || (path.size() > 1 && path.back() == one.field));
 }
 
-// How specific a rule is: more specific ones compare as greater.
-auto reach(const rule& one) {
+// A more specific rule compares as greater.
+auto specificity(const rule& one) {
     return std::tuple(exact(one), stem(one).size(), !one.field.empty(), one.type.has_value());
 }
 
 // Equal for two rules that apply to exactly the same objects.
 auto scope(const rule& one) {
     return std::tuple(exact(one), stem(one), std::string_view(one.field), one.type);
-}
-
-// The first eight bytes as a number. Most texts differ there already, and numbers compare faster.
-std::uint64_t head_of(std::string_view text) {
-    return text.size() < 8 ? first_bytes(text) : first_bytes(text.substr(0, 8));
 }
 
 bool is_number(const value& v) {
@@ -64,7 +59,7 @@ std::string violated(const bound_check& by, const value& read) {
     }
 }
 
-std::optional<error> wrong(const rule& one) {
+std::optional<error> mistake_in_rule(const rule& one) {
     auto bad = [&](std::string why) {
         return error{errc::invalid_argument, "rule '" + to_string(one) + "': " + std::move(why)};
     };
@@ -118,14 +113,14 @@ result<rules> rules::make(std::vector<rule> all) {
                                           std::to_string(limits::rules_max));
     }
     for (const rule& one : all) {
-        if (auto why = wrong(one)) return fail(std::move(*why));
+        if (auto why = mistake_in_rule(one)) return fail(std::move(*why));
     }
     for (rule& one : all) {
         bool only_bounds = one.bounded() && !one.keeps_removes;
         if (!one.how && !only_bounds) one.how.emplace();
     }
     std::sort(all.begin(), all.end(), [](const rule& a, const rule& b) {
-        return std::tuple(reach(b), scope(b)) < std::tuple(reach(a), scope(a));
+        return std::tuple(specificity(b), scope(b)) < std::tuple(specificity(a), scope(a));
     });
     auto twice = std::adjacent_find(
         all.begin(), all.end(), [](const rule& a, const rule& b) { return scope(a) == scope(b); });
@@ -186,9 +181,10 @@ rules::keys::keys(std::vector<std::pair<std::string, bool>> stems) {
 // The stem before the place of `key` is the only one that can cover it: no stem lies between a stem and the
 // keys that begin with it, because it would begin with that stem itself, and was left out.
 bool rules::keys::find(std::string_view key) const {
+    // Most texts differ in their first eight bytes, and numbers compare faster.
     auto after = std::upper_bound(stems_.begin(), stems_.end(), key,
-                                  [head = head_of(key)](std::string_view k, const auto& one) {
-                                      std::uint64_t other = head_of(one.first);
+                                  [head = first_bytes(key)](std::string_view k, const auto& one) {
+                                      std::uint64_t other = first_bytes(one.first);
                                       return head != other ? head < other : k < one.first;
                                   });
     if (after == stems_.begin()) return false;

@@ -71,7 +71,7 @@ std::strong_ordering compare(wide_integer whole, double real) {
                       : std::strong_ordering::equal;
 }
 
-tl::unexpected<error> mixed(const std::vector<value>& values) {
+tl::unexpected<error> cannot_fold(const std::vector<value>& values) {
     std::string kinds;
     for (std::size_t i = 0; i < values.size(); ++i) {
         if (i > 0 && values[i].kind() == values[i - 1].kind()) continue;
@@ -86,7 +86,7 @@ strategy extreme(std::string name, bool largest) {
         if (values.empty()) return reading{};
         bool one_kind = values.front().kind() == values.back().kind();
         bool numbers = std::all_of(values.begin(), values.end(), is_numeric);
-        if (!one_kind && !numbers) return mixed(values);
+        if (!one_kind && !numbers) return cannot_fold(values);
         // Where an integer and a double are equal as numbers, the order of values decides.
         auto less = [&](const value& a, const value& b) {
             if (one_kind || !(number_less(a, b) || number_less(b, a))) return a < b;
@@ -101,7 +101,7 @@ strategy extreme(std::string name, bool largest) {
 result<std::optional<reading>> sum(const conflict& what) {
     auto values = values_of(what);
     if (values.empty()) return reading{};
-    if (!std::all_of(values.begin(), values.end(), is_numeric)) return mixed(values);
+    if (!std::all_of(values.begin(), values.end(), is_numeric)) return cannot_fold(values);
     if (!std::all_of(values.begin(), values.end(), as_whole)) {
         double total = 0;
         for (const value& v : values) total += as_real(v);
@@ -120,7 +120,7 @@ result<std::optional<reading>> sum(const conflict& what) {
 result<std::optional<reading>> average(const conflict& what) {
     auto values = values_of(what);
     if (values.empty()) return reading{};
-    if (!std::all_of(values.begin(), values.end(), is_numeric)) return mixed(values);
+    if (!std::all_of(values.begin(), values.end(), is_numeric)) return cannot_fold(values);
     auto count = static_cast<double>(values.size());
     double total = 0;
     for (const value& v : values) total += as_real(v);

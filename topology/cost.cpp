@@ -63,10 +63,11 @@ std::map<std::string, std::string> sole_servers(const std::vector<member>& membe
             at->second.push_back(link.dialer);
     }
     std::map<std::string, std::string> out;
-    for (auto& [name, near] : neighbours) {
-        if (near.size() > 1)
-            std::erase_if(near, [&](std::string_view other) { return neighbours.contains(other); });
-        if (near.size() == 1) out.emplace(name, near.front());
+    for (auto& [name, servers] : neighbours) {
+        if (servers.size() > 1)
+            std::erase_if(servers,
+                          [&](std::string_view other) { return neighbours.contains(other); });
+        if (servers.size() == 1) out.emplace(name, servers.front());
     }
     return out;
 }

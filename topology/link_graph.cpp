@@ -63,17 +63,17 @@ void link_graph::find_ways(std::size_t origin, ways& out) const {
 }
 
 bool link_graph::relays(std::size_t which) const {
-    const std::vector<std::size_t>& near = linked_[which];
-    std::vector<bool> is_near(size());
-    for (std::size_t one : near) is_near[one] = true;
-    bool between = std::any_of(near.begin(), near.end(), [&](std::size_t one) {
+    const std::vector<std::size_t>& neighbours = linked_[which];
+    std::vector<bool> is_neighbour(size());
+    for (std::size_t one : neighbours) is_neighbour[one] = true;
+    bool between = std::any_of(neighbours.begin(), neighbours.end(), [&](std::size_t one) {
         auto shared = std::count_if(linked_[one].begin(), linked_[one].end(),
-                                    [&](std::size_t other) { return is_near[other]; });
-        return static_cast<std::size_t>(shared) + 1 < near.size();
+                                    [&](std::size_t other) { return is_neighbour[other]; });
+        return static_cast<std::size_t>(shared) + 1 < neighbours.size();
     });
     if (!between || !is_end_[which]) return between;
     ways found;
-    find_ways(near.front(), found);
+    find_ways(neighbours.front(), found);
     return std::find(found.before.begin(), found.before.end(), which) != found.before.end();
 }
 

@@ -76,13 +76,13 @@ result<void> edit_history::make(sequence_target& to, const edit& how) {
     recorder noting(to);
     if (auto done = how(noting); !done) return done;
     if (noting.noted.empty()) return {};
-    redone_from_.clear();
-    if (open_) {
-        steps& last = undone_from_.back();
+    redo_stack_.clear();
+    if (group_has_edit_) {
+        steps& last = undo_stack_.back();
         std::move(noting.noted.begin(), noting.noted.end(), std::back_inserter(last));
     } else {
-        undone_from_.push_back(std::move(noting.noted));
-        open_ = grouped_;
+        undo_stack_.push_back(std::move(noting.noted));
+        group_has_edit_ = grouped_;
     }
     return {};
 }
@@ -103,7 +103,7 @@ std::vector<item_range> edit_history::with_successors(std::vector<item_range> it
 
 result<bool> edit_history::take_back(std::vector<steps>& from, std::vector<steps>& onto,
                                      sequence_target& to) {
-    open_ = false;
+    group_has_edit_ = false;
     if (from.empty()) return false;
     recorder noting(to);
     const steps& last = from.back();

@@ -27,13 +27,13 @@ public:
     // Makes an edit and remembers it. What was undone can no longer be redone then.
     result<void> make(sequence_target& to, const edit& how);
     // False if there is nothing to undo or redo.
-    result<bool> undo(sequence_target& to) { return take_back(undone_from_, redone_from_, to); }
-    result<bool> redo(sequence_target& to) { return take_back(redone_from_, undone_from_, to); }
+    result<bool> undo(sequence_target& to) { return take_back(undo_stack_, redo_stack_, to); }
+    result<bool> redo(sequence_target& to) { return take_back(redo_stack_, undo_stack_, to); }
     // Edits from here on are undone together with the last one, until `end_group`.
     void begin_group() { grouped_ = true; }
     void end_group() {
         grouped_ = false;
-        open_ = false;
+        group_has_edit_ = false;
     }
 
 private:
@@ -55,12 +55,12 @@ private:
     [[nodiscard]] std::vector<item_range> with_successors(std::vector<item_range> items) const;
 
     std::vector<std::string> object_; // the parts of its path, if it is a replica's
-    std::vector<steps> undone_from_;  // the newest last
-    std::vector<steps> redone_from_;
+    std::vector<steps> undo_stack_;   // the newest last
+    std::vector<steps> redo_stack_;
     // Items that were deleted, and those that were written in their place when that was undone.
     std::vector<std::pair<item_range, item_range>> successors_;
     bool grouped_ = false;
-    bool open_ = false; // the last edit belongs to the group
+    bool group_has_edit_ = false; // the last edit belongs to the group
 };
 
 } // namespace weft

@@ -241,7 +241,7 @@ void sequence::append_from(byte_reader& in) {
             run.items = extent_of(text.substr(0, size)).units;
             text.remove_prefix(size);
         }
-        bool whole = text.empty() || (static_cast<unsigned char>(text[0]) & 0xC0U) != 0x80U;
+        bool whole = text.empty() || begins_character(text[0]);
         if (run.items == 0 || run.clock >= UINT32_MAX || run.items >= UINT32_MAX - run.clock ||
             !whole)
             return in.reject("run without a sensible size");

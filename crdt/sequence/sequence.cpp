@@ -9,8 +9,15 @@ constexpr std::size_t page_runs_max = 512; // of an author's index
 // Less than this is not worth a pass over all runs.
 constexpr std::uint64_t dead_bytes_min = 4'096;
 
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
-bool is_pair(char lead) { return static_cast<unsigned char>(lead) >= 0xF0; } // in UTF-16
+// Whether the character that begins with `lead` takes two UTF-16 units.
+bool is_pair(char lead) { return static_cast<unsigned char>(lead) >= 0xF0; }
+
+// The run that follows a place in the index of an author; `none` if that place is the last.
+std::uint32_t following_run(const std::vector<std::vector<std::uint32_t>>& pages, std::size_t page,
+                            std::size_t place) {
+    if (place + 1 < pages[page].size()) return pages[page][place + 1];
+    return page + 1 < pages.size() ? pages[page + 1][0] : counted_order::none;
+}
 
 std::uint64_t bytes_of(std::span<const value> values) {
     std::uint64_t out = 0;
@@ -122,12 +129,11 @@ std::uint32_t sequence::run_with_or_behind(reference item) const {
     std::uint32_t out = pages[page][place];
     if (runs_[out].end() > item.clock) return out;
     // A saved sequence that is not whole has holes.
-    if (place + 1 < pages[page].size()) return pages[page][place + 1];
-    return page + 1 < pages.size() ? pages[page + 1][0] : none;
+    return following_run(pages, page, place);
 }
 
 std::uint32_t sequence::run_with(reference item) const {
-    std::uint32_t known = std::atomic_ref(found_).load(std::memory_order_relaxed);
+    std::uint32_t known = last_found_.get();
     if (known != none) {
         const run_entry& last = runs_[known];
         if (last.author == item.author && last.clock <= item.clock && item.clock < last.end())
@@ -135,7 +141,7 @@ std::uint32_t sequence::run_with(reference item) const {
     }
     std::uint32_t out = run_with_or_behind(item);
     if (out == none || runs_[out].clock > item.clock) return none;
-    note_found(out);
+    last_found_.set(out);
     return out;
 }
 
@@ -252,7 +258,7 @@ void sequence::remove(std::uint32_t number) {
     order_.erase(order_.of(number));
     marks_ -= gone.kind == item_kind::mark ? 1 : 0;
     free_.push_back(number);
-    found_ = none;
+    last_found_.set(none);
     typed_ = none;
 }
 
@@ -362,8 +368,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
         fresh.at = static_cast<std::uint32_t>(by.text.size());
         append_to(by.text, what.text);
         for (std::string_view left = what.text; !left.empty(); left.remove_prefix(fresh.bytes)) {
-            std::size_t size = std::min<std::size_t>(left.size(), run_bytes_max);
-            while (size < left.size() && !begins_character(left[size])) --size;
+            std::size_t size = whole_characters(left, run_bytes_max).size();
             fresh.bytes = static_cast<std::uint32_t>(size);
             extent shown = extent_of(left.substr(0, size));
             fresh.units = shown.units;
@@ -380,7 +385,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
 }
 
 // Makes the run that was written last longer, if `what` belongs behind it.
-bool sequence::type_on(const item_run& what) {
+bool sequence::extend_typed_run(const item_run& what) {
     if (typed_ == none || what.kind != item_kind::text || what.deleted) return false;
     run_entry& last = runs_[typed_];
     author_entry& by = authors_[last.author];
@@ -402,7 +407,7 @@ bool sequence::type_on(const item_run& what) {
 
 void sequence::insert(const item_run& what) {
     WEFT_CHECK(what.first.clock == next_clock(what.first.author));
-    if (type_on(what)) return;
+    if (extend_typed_run(what)) return;
     reference after = refer(what.after);
     reference before = refer(what.before);
     std::uint32_t first = after.author == none ? order_.at(order_.first()) : run_behind(after);
@@ -439,14 +444,7 @@ bool sequence::append(const item_run& what) {
         const run_entry& before = runs_[pages[page][place]];
         bool none_before = before.clock > what.first.clock;
         if (!none_before && before.end() > what.first.clock) return false;
-        std::uint32_t after = none;
-        if (none_before) {
-            after = pages[0][0];
-        } else if (place + 1 < pages[page].size()) {
-            after = pages[page][place + 1];
-        } else if (page + 1 < pages.size()) {
-            after = pages[page + 1][0];
-        }
+        std::uint32_t after = none_before ? pages[0][0] : following_run(pages, page, place);
         if (after != none && runs_[after].clock < end) return false;
     }
     write(what, none);
@@ -622,7 +620,7 @@ void sequence::restore(const item_range& items) {
 // ---- looking after itself
 
 // All but what lies in the buffers of each author.
-std::size_t sequence::frame_bytes() const {
+std::size_t sequence::structure_bytes() const {
     return sizeof *this + runs_.capacity() * sizeof(run_entry) + order_.memory_bytes() +
            (free_.capacity() + by_id_.capacity()) * sizeof(std::uint32_t) +
            authors_.capacity() * sizeof(author_entry);
@@ -631,11 +629,11 @@ std::size_t sequence::frame_bytes() const {
 std::uint64_t sequence::state_bytes() const {
     std::uint64_t content = live_bytes_ + dead_bytes_;
     std::uint64_t indexes = runs() * (sizeof(std::uint32_t) + 1) + authors_.size() * 96;
-    return frame_bytes() + 64 + content + content / 8 + indexes;
+    return structure_bytes() + 64 + content + content / 8 + indexes;
 }
 
 std::size_t sequence::memory_bytes() const {
-    std::size_t out = frame_bytes();
+    std::size_t out = structure_bytes();
     for (const author_entry& each : authors_) {
         out += each.text.capacity() + each.values.capacity() * sizeof(value) +
                each.pages.capacity() * sizeof(std::vector<std::uint32_t>);

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/codec.hpp"
+#include "base/whole_characters.hpp"
 #include "crdt/sequence/counted_order.hpp"
 #include "crdt/sequence/item_id.hpp"
 #include "crdt/value.hpp"
@@ -221,6 +222,22 @@ private:
             return out;
         }
     };
+    // The number of a run. Several threads may read or copy one sequence, and reading sets this number. So
+    // it is atomic. It needs no order, because no other data is published through it.
+    class run_hint {
+    public:
+        run_hint() = default;
+        run_hint(const run_hint& other) noexcept : number_(other.get()) {}
+        run_hint& operator=(const run_hint& other) noexcept {
+            if (this != &other) set(other.get());
+            return *this;
+        }
+        [[nodiscard]] std::uint32_t get() const { return number_.load(std::memory_order_relaxed); }
+        void set(std::uint32_t number) const { number_.store(number, std::memory_order_relaxed); }
+
+    private:
+        mutable std::atomic<std::uint32_t> number_{none};
+    };
     struct author_entry {
         author_id id{};
         std::uint32_t next = 0;                        // clock
@@ -236,13 +253,10 @@ private:
     [[nodiscard]] std::uint32_t run_with(reference item) const; // none if it is not here
     [[nodiscard]] std::uint32_t
     run_with_or_behind(reference item) const; // or the author's next run
-    void note_found(std::uint32_t number) const {
-        std::atomic_ref(found_).store(number, std::memory_order_relaxed);
-    }
     [[nodiscard]] item_run view(const run_entry& of) const;
     [[nodiscard]] std::string_view text_of(const run_entry& of) const;
     [[nodiscard]] std::uint64_t content_bytes(const run_entry& of) const;
-    [[nodiscard]] std::size_t frame_bytes() const;
+    [[nodiscard]] std::size_t structure_bytes() const;
     [[nodiscard]] cut cut_at(const run_entry& of, std::uint32_t amount,
                              std::uint32_t extent::* measure) const;
 
@@ -263,7 +277,7 @@ private:
     void hide(std::uint32_t number, cut from, cut to);
     void merge_with_next(std::uint32_t number);
     void write(const item_run& what, std::uint32_t in_front_of);
-    bool type_on(const item_run& what);
+    bool extend_typed_run(const item_run& what);
 
     std::vector<run_entry> runs_;
     std::vector<std::uint32_t> free_; // numbers of runs that are no more
@@ -278,9 +292,7 @@ private:
     std::uint32_t typed_ = none;
     counted_order::place typed_at_;
     extent typed_end_;
-    // The run that was found last: the next search is likely to want it again. Several threads may read one
-    // sequence, so this is only touched as an atomic.
-    mutable std::uint32_t found_ = none;
+    run_hint last_found_; // the next search is likely to want this run again
 };
 
 template <class Visit>
@@ -310,8 +322,7 @@ void sequence::for_each_shown(std::uint32_t at, Visit visit) const {
         cut from = cut_at(here, inside, &extent::points);
         std::string_view left = text_of(here).substr(from.bytes);
         for (std::uint32_t clock = here.clock + from.units; !left.empty();) {
-            auto lead = static_cast<unsigned char>(left.front());
-            std::size_t size = lead < 0x80 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
+            std::size_t size = character_bytes(left.front());
             if (!visit(id_of({here.author, clock}), left.substr(0, size),
                        static_cast<const value*>(nullptr)))
                 return;

@@ -12,7 +12,7 @@ sequence::gap sequence::gap_at(std::uint32_t position, std::uint32_t extent::* m
     // next.
     counted_order::place at;
     auto inside = [&](counted_order::place of, std::uint32_t amount) -> std::optional<gap> {
-        note_found(order_.at(of));
+        last_found_.set(order_.at(of));
         const run_entry& here = runs_[order_.at(of)];
         cut behind = cut_at(here, amount, measure);
         at = behind.units == 0 ? of : order_.next(of);
@@ -35,7 +35,7 @@ sequence::gap sequence::gap_at(std::uint32_t position, std::uint32_t extent::* m
     }
     gap out;
     if (std::uint32_t left = order_.at(order_.previous(at)); left != none) {
-        note_found(left);
+        last_found_.set(left);
         out.after = id_of(runs_[left].last());
     }
     if (at.leaf != none) {
@@ -73,7 +73,7 @@ std::vector<item_range> sequence::items_at(std::uint32_t position, std::uint32_t
         count -= taken;
         std::uint32_t first = here.clock + cut_at(here, inside, measure).units;
         std::uint32_t end = here.clock + cut_at(here, inside + taken, measure).units;
-        note_found(order_.at(at));
+        last_found_.set(order_.at(at));
         author_id who = authors_[here.author].id;
         if (!out.empty() && out.back().author == who && out.back().end == first) {
             out.back().end = end;

@@ -44,7 +44,7 @@ words hash_beside(item_id before, item_id item, std::uint64_t content) {
 }
 
 // A mark counts by itself: where it stands follows from its item.
-words mark(item_id item, std::span<const value> name_and_value) {
+words hash_of_mark(item_id item, std::span<const value> name_and_value) {
     return hash_beside(no_item, item, hash_of(name_and_value[0]) * 31 + hash_of(name_and_value[1]));
 }
 
@@ -76,7 +76,8 @@ stretch stretch_at(const sequence& items, std::uint32_t position, std::uint32_t 
 words marks_of(const sequence& items) {
     words out{};
     items.for_each_run([&](const item_run& run) {
-        if (run.kind == item_kind::mark && !run.deleted) add(out, mark(run.first, run.values));
+        if (run.kind == item_kind::mark && !run.deleted)
+            add(out, hash_of_mark(run.first, run.values));
     });
     return out;
 }
@@ -94,7 +95,7 @@ sequence_store::body::body(const body& other)
     : written(other.written), items(other.items), order(other.order) {}
 sequence_store::body::~body() = default;
 
-void sequence_store::destroy(body* last) noexcept { delete last; }
+void sequence_store::body::destroy() noexcept { delete this; }
 
 const sequence_store::body& sequence_store::nothing() {
     static const body empty;
@@ -102,14 +103,12 @@ const sequence_store::body& sequence_store::nothing() {
 }
 
 sequence_store::body& sequence_store::own() {
-    if (body_ == nullptr) {
-        body_ = new body;
-    } else if (body_->owners.load(std::memory_order_acquire) != 1) {
-        // Others have the body, too. See ordered_map.
-        sequence_store shared; // lets go of the old body
-        shared.body_ = std::exchange(body_, new body(*body_));
+    if (!body_) {
+        body_ = counted_pointer<body>(new body);
+    } else if (body_.shared()) {
+        body_ = counted_pointer<body>(new body(*body_.get()));
     }
-    return *body_;
+    return *body_.get();
 }
 
 void sequence_store::insert_items(const insertion& what, author_id by, sequence_undo* undo,
@@ -121,7 +120,7 @@ void sequence_store::insert_items(const insertion& what, author_id by, sequence_
     body_->items.insert(run);
     if (undo != nullptr) undo->inserted = run.first;
     if (run.kind == item_kind::mark) {
-        add(body_->order, mark(run.first, run.values));
+        add(body_->order, hash_of_mark(run.first, run.values));
         if (std::uint32_t points = body_->items.reach_of(run.first).points; points > 0)
             shown.push_back({body_->items.position_of(run.first).points,
                              0,
@@ -164,7 +163,7 @@ bool sequence_store::erase(const std::vector<item_range>& what, sequence_undo* u
                                      0,
                                      reach.points,
                                      {{std::string(name->as_text().value_or("")), reach.before}}});
-                return subtract(mine.order, mark(first, {name, 2}));
+                return subtract(mine.order, hash_of_mark(first, {name, 2}));
             }
             std::uint32_t count =
                 mine.items.position_of({part.author, part.end - 1}).points + 1 - position;
@@ -187,7 +186,7 @@ void sequence_store::take_back(sequence_undo&& undo) {
 }
 
 void sequence_store::tidy() {
-    if (body_ != nullptr && items().is_untidy()) own().items.tidy();
+    if (body_ && items().is_untidy()) own().items.tidy();
 }
 
 void sequence_store::join_items(const sequence& other) {
@@ -197,7 +196,7 @@ void sequence_store::join_items(const sequence& other) {
 
 sequence_store sequence_store::removed() const {
     sequence_store out = *this;
-    if (out.body_ == nullptr) return out;
+    if (!out.body_) return out;
     body& mine = out.own();
     mine.written = {};
     mine.order = {};
@@ -230,7 +229,8 @@ sequence_store sequence_store::decode_from(byte_reader& in) {
 }
 
 bool sequence_store::operator==(const sequence_store& other) const {
-    return body_ == other.body_ || (written() == other.written() && items() == other.items());
+    return body_.get() == other.body_.get() ||
+           (written() == other.written() && items() == other.items());
 }
 
 void sequence_store::check_invariants() const {

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/counted_pointer.hpp"
 #include "crdt/dot_store.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 
@@ -43,20 +44,6 @@ struct sequence_undo {
 //   threads one copy belongs to one thread at a time; different copies are independent
 class sequence_store {
 public:
-    sequence_store() = default;
-    sequence_store(const sequence_store& other) noexcept : body_(other.body_) {
-        if (body_ != nullptr) body_->owners.fetch_add(1, std::memory_order_relaxed);
-    }
-    sequence_store(sequence_store&& other) noexcept : body_(std::exchange(other.body_, nullptr)) {}
-    sequence_store& operator=(sequence_store other) noexcept {
-        std::swap(body_, other.body_);
-        return *this;
-    }
-    ~sequence_store() {
-        if (body_ != nullptr && body_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1)
-            destroy(body_);
-    }
-
     [[nodiscard]] const sequence& items() const { return content().items; }
     [[nodiscard]] const dot_set& written() const { return content().written; }
     [[nodiscard]] const std::array<std::uint64_t, 2>& order() const { return content().order; }
@@ -81,7 +68,7 @@ public:
 
     template <seen Mine, seen Theirs>
     void join(const sequence_store& other, const Mine& my_seen, const Theirs& their_seen) {
-        if (body_ == nullptr && other.body_ == nullptr) return;
+        if (!body_ && !other.body_) return;
         own().written.join(other.written(), my_seen, their_seen);
         if (other.items().runs() > 0) join_items(other.items());
     }
@@ -113,17 +100,17 @@ private:
         body(const body& other);
         body& operator=(const body&) = delete;
         ~body();
+        void destroy() noexcept; // for counted_pointer
     };
 
-    static void destroy(body* last) noexcept;
     [[nodiscard]] static const body& nothing();
-    [[nodiscard]] const body& content() const { return body_ == nullptr ? nothing() : *body_; }
+    [[nodiscard]] const body& content() const { return body_ ? *body_.get() : nothing(); }
     body& own();
     void insert_items(const insertion& what, author_id by, sequence_undo* undo,
                       std::vector<shown_change>& shown);
     void join_items(const sequence& other);
 
-    body* body_ = nullptr;
+    counted_pointer<body> body_; // null: never written
 };
 
 } // namespace weft

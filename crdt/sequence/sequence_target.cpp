@@ -66,11 +66,8 @@ result<void> insert_in_gap(sequence_target& to, item_run run) {
     std::string_view text = run.text;
     std::span<const value> values = run.values;
     while (!text.empty() || !values.empty()) {
-        std::size_t size = std::min(text.size(), text_bytes_at_once);
-        while (size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U)
-            --size;
-        run.text = text.substr(0, size);
-        text.remove_prefix(size);
+        run.text = whole_characters(text, text_bytes_at_once);
+        text.remove_prefix(run.text.size());
         run.values = values.first(values_at_once(run.kind, values));
         values = values.subspan(run.values.size());
         if (auto done = to.insert(run); !done) return done;

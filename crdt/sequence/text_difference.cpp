@@ -1,5 +1,7 @@
 #include "crdt/sequence/text_difference.hpp"
 
+#include "base/whole_characters.hpp"
+
 #include <algorithm>
 #include <numeric>
 #include <optional>
@@ -15,7 +17,7 @@ constexpr std::ptrdiff_t differences_max = 1'000;
 constexpr std::size_t steps_max = 20'000'000;
 
 bool is_cut(std::string_view text, std::size_t at) { // between two characters
-    return at >= text.size() || (static_cast<unsigned char>(text[at]) & 0xC0U) != 0x80U;
+    return at >= text.size() || begins_character(text[at]);
 }
 
 // An equal part of both: where it begins, and how long it is.
@@ -198,7 +200,7 @@ std::vector<replacement> between(const std::vector<common>& equal, std::size_t o
 }
 
 // Of equal bytes those that are whole characters on both sides.
-std::vector<common> whole_characters(std::string_view before, std::string_view after,
+std::vector<common> equal_characters(std::string_view before, std::string_view after,
                                      const std::vector<common>& equal) {
     std::vector<common> out;
     for (const common& part : equal) {
@@ -245,7 +247,7 @@ void add_differences(std::string_view before, std::string_view after, std::size_
     if (before.empty() || after.empty()) return add({0, before.size(), 0, after.size()});
     if (auto equal = few_differences(before, after, steps_left)) {
         for (const replacement& one :
-             between(whole_characters(before, after, *equal), before.size(), after.size()))
+             between(equal_characters(before, after, *equal), before.size(), after.size()))
             add(one);
         return;
     }
