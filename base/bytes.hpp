@@ -26,8 +26,8 @@ struct shared_bytes {
 
     // The part [first, first + size) of the same buffer.
     [[nodiscard]] shared_bytes part(std::size_t first, std::size_t size) const;
-    // For a holder that keeps the part for long: a copy if the buffer is more than twice as large as the
-    // part.
+    // The same bytes, for a holder that keeps them long. They are copied if the buffer is more than twice as
+    // large as this part.
     [[nodiscard]] shared_bytes compact() const;
 };
 
@@ -39,8 +39,8 @@ struct shared_bytes {
     return {reinterpret_cast<const char*>(data.data()), data.size()};
 }
 
-// The first eight bytes as a big-endian number, with zeros for those that are missing. So the number of a
-// text that is less is never the greater one.
+// The first eight bytes as a big-endian number; missing bytes count as zeros. The numbers keep the order of
+// the texts: if a < b, then first_bytes(a) <= first_bytes(b).
 [[nodiscard]] inline std::uint64_t first_bytes(std::string_view text) {
     std::uint64_t out = 0;
     if (text.size() < sizeof out) {

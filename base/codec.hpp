@@ -11,7 +11,7 @@
 
 namespace weft {
 
-// To the order in which bytes of numbers are written, and back.
+// Converts between the machine's byte order and little-endian, in either direction.
 template <std::unsigned_integral Number>
 [[nodiscard]] Number little_endian(Number number) {
     if constexpr (std::endian::native == std::endian::little) {
@@ -21,7 +21,8 @@ template <std::unsigned_integral Number>
     }
 }
 
-// The number at a place in bytes that are there: for headers of a fixed size.
+// Read and write a little-endian number, for headers of a fixed size. The caller makes sure that four bytes
+// are there.
 [[nodiscard]] inline std::uint32_t load_u32(const std::byte* from) {
     std::uint32_t number = 0;
     std::memcpy(&number, from, sizeof number);
@@ -63,8 +64,8 @@ private:
     bytes out_;
 };
 
-// Reads the same. It remembers the first error and from then on gives zeros and empty views, so a
-// decoder of many fields asks once, at the end. Never reads outside `data`, which it borrows.
+// Reads what byte_writer writes. It remembers the first error, and from then on gives zeros and empty views.
+// So a decoder of many fields checks once, at the end. It borrows `data`, and never reads outside it.
 class byte_reader {
 public:
     explicit byte_reader(byte_view data) : data_(data) {}
@@ -94,7 +95,8 @@ public:
         return out;
     }
     [[nodiscard]] std::string_view text(std::size_t bytes_max);
-    // A count of things that take at least `bytes_each` bytes: refused if they cannot be there.
+    // Reads a count of things that take at least `bytes_each` bytes each. It is an error if so many cannot
+    // fit into the rest of the data.
     [[nodiscard]] std::size_t count(std::size_t bytes_each);
 
     // Records a decoding error at the current place, unless there is one already.

@@ -16,8 +16,8 @@ enum class codec : std::uint8_t { none = 0, lz4 = 1, zstd = 2, gzip = 3 };
 
 // `data` in that codec, at its fast level.
 [[nodiscard]] bytes compress(codec which, byte_view data);
-// The same, written behind the first `at` bytes of `out`. Whoever compresses often passes the same `out` each
-// time, and so allocates no memory again.
+// Compresses into `out`, behind its first `at` bytes. A caller that passes the same `out` each time saves the
+// allocation.
 void compress_behind(bytes& out, std::size_t at, codec which, byte_view data);
 
 // The `raw_bytes` bytes that `data` stands for. Never writes more than that, nor more than

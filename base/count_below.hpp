@@ -5,8 +5,9 @@
 
 namespace weft {
 
-// How many of the sorted `numbers` are less than `limit`. No branch depends on them: the processor could
-// only guess which way the search goes, and a wrong guess costs more than the rest.
+// How many of the sorted `numbers` are less than `limit`. The search has no branch that depends on the
+// numbers: the processor could only guess such a branch, and a wrong guess costs more than the rest of the
+// search.
 [[nodiscard]] inline std::size_t count_below(const std::uint64_t* numbers, std::size_t count,
                                              std::uint64_t limit) {
     const std::uint64_t* from = numbers;

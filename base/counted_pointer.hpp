@@ -4,8 +4,8 @@
 
 namespace weft {
 
-// Owns a node of a tree together with other pointers to it. The node counts them in its atomic `owners`, and
-// the last one calls its `destroy`.
+// A shared pointer whose count lies in the node. `Node` has an atomic member `owners`, which starts at 1, and
+// a function `destroy`, which the last pointer calls.
 template <class Node>
 class counted_pointer {
 public:
@@ -26,7 +26,8 @@ public:
     explicit operator bool() const { return to_ != nullptr; }
     Node* operator->() const { return to_; }
     Node* get() const { return to_; }
-    // Acquire: what the last other owner read, it read before we write.
+    // Whether another pointer owns the node, too. If not, the caller may change the node: the acquire orders
+    // the reads of earlier owners before the caller's writes.
     [[nodiscard]] bool shared() const { return to_->owners.load(std::memory_order_acquire) != 1; }
 
 private:

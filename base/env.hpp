@@ -61,13 +61,13 @@ public:
     virtual ~file() = default;
     // All of `data` or an error; after an error the end of the file is unspecified.
     [[nodiscard]] virtual result<void> append(byte_view data) = 0;
-    // The same with data in parts, one behind the other.
+    // Appends all `parts`, in order.
     [[nodiscard]] virtual result<void> append_all(std::span<const byte_view> parts);
     // Writes over bytes that are there already; after an error each of them is the old or the new one.
     [[nodiscard]] virtual result<void> overwrite(std::uint64_t offset, byte_view data) = 0;
     // Up to `size` bytes from `offset`; fewer only at the end of the file.
     [[nodiscard]] virtual result<bytes> read(std::uint64_t offset, std::size_t size) = 0;
-    // The same, in the memory of `spare`, for who reads piece after piece.
+    // Like `read`, but may reuse the memory of `spare`. For callers that read piece after piece.
     // NOLINTNEXTLINE(performance-unnecessary-value-param): those that use `spare` take it over
     [[nodiscard]] virtual result<bytes> read_into(bytes /*spare*/, std::uint64_t offset,
                                                   std::size_t size) {
@@ -85,8 +85,8 @@ public:
     // The same without waiting; `done` is called once, on the loop. At most one runs at a time per
     // file; the file stays open until `done` was called.
     virtual void sync_later(std::function<void(result<void>)> done) = 0;
-    // The same; after a good sync `synced` is called before `done`, on any thread: a real disk does so at
-    // once, on the thread that synced.
+    // Like `sync_later`. After a successful sync `synced` is called before `done`, on any thread. A real disk
+    // calls it at once, on the thread that synced.
     virtual void sync_and_note(std::function<void()> synced,
                                std::function<void(result<void>)> done);
 };
@@ -134,8 +134,9 @@ public:
     virtual void sync_directory_later(std::function<void(result<void>)> done) = 0;
     [[nodiscard]] virtual disk_space space() { return {}; }
     [[nodiscard]] virtual std::string place() const = 0; // the directory's path, for messages
-    // `waiting` is a thread that waits for a sync, and the disk may have it do one: the next that is asked
-    // for, or else one that was asked for and has not begun. From any thread.
+    // Offers the disk a thread that waits for a sync anyway; the disk may run one sync on it. With `next`
+    // that is the next sync that is asked for. Without, it is one that was asked for and has not begun. From
+    // any thread.
     virtual void lend(const std::shared_ptr<idle_thread>& /*waiting*/, bool /*next*/) {}
 };
 

@@ -118,7 +118,7 @@ std::string remedy_of_denied(const std::string& path, const std::string& whole) 
                ". As root: chgrp -R " + group + " " + word_for_shell(whole) +
                " && chmod -R g+rwX " + word_for_shell(whole);
     }
-    // Nothing is there yet that a command could give away.
+    // The file and its directory do not exist yet, so the command creates instead of changing an owner.
     const bool begins = missing && (whole.empty() || !facts_of(whole));
     const bool for_all = !whole.empty() && !begins;
     const std::string& place = for_all ? whole : subject;

@@ -1,11 +1,13 @@
 #pragma once
 #include <string>
 
-// Files that another user left behind, as root does who starts a node of a service once by hand.
+// Files that belong to another user. For example, root leaves such files behind by starting the node of a
+// service once by hand.
 namespace weft {
 
-// After the system refused `path`: whose it is, who this process is, and the command that mends it, to follow
-// the refusal in a message. Empty if owners and modes do not explain the refusal.
+// Text to append to a message after the system refused access to `path`. It names the owner of the file, the
+// user of this process, and the command that mends the rights. Empty if owners and modes do not explain the
+// refusal.
 //
 //   whole   the directory that `path` is in, if all of it is weft's: then the command is for all of it. Where
 //           a group shares the directory, the command gives that group its rights
@@ -17,11 +19,12 @@ namespace weft {
 // The user as whom this process runs: by number if the system knows no name.
 [[nodiscard]] std::string own_user();
 
-// Text as a shell takes it for one word, for commands in messages.
+// Quotes `text` so that a shell reads it as one word. For commands in messages.
 [[nodiscard]] std::string word_for_shell(const std::string& text);
 
-// What root makes in a directory of another user belongs to that user. To be called right after the file or
-// folder was made; does nothing in a process of any other user. The place is an open file, or a path.
+// When root creates a file or folder in the directory of another user, these give it to that user. Call them
+// right after creating it. They do nothing unless the process runs as root. The arguments are descriptors, or
+// paths.
 void give_to_owner_of(int directory, int made);
 void give_to_owner_of(const std::string& directory, const std::string& made);
 // The same for an open file, made as `path`.

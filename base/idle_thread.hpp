@@ -4,21 +4,22 @@
 
 namespace weft {
 
-// A thread that waits for an answer. Until it comes, another thread may give it one piece of work. So two
-// threads take turns where a third would have to wake up.
+// A thread that waits for an answer. While it waits, another thread may give it one piece of work. That saves
+// waking a third thread for the work.
 class idle_thread {
 public:
-    // False if this thread had work already, or waits no more: then `work` is as it was.
+    // Hands `work` to the waiting thread. False if that thread was given work before, or has its answer: then
+    // `work` is untouched.
     [[nodiscard]] bool give(std::function<void()>& work);
     // The answer is there. From any thread, any number of times.
     void end();
-    // Returns true once the answer is there, and before that false once the work that was given is done.
+    // Blocks. Returns false after it has run the work that was given, and true when the answer is there.
     [[nodiscard]] bool wait();
 
 private:
     // Bits of state_.
-    static constexpr unsigned given = 1; // work_ belongs to who gives it
-    static constexpr unsigned ready = 2; // work_ is there
+    static constexpr unsigned given = 1; // a caller of `give` has claimed work_
+    static constexpr unsigned ready = 2; // that caller has stored work_
     static constexpr unsigned ended = 4;
 
     std::atomic<unsigned> state_{0};

@@ -44,8 +44,8 @@ inline constexpr std::size_t peers_max = 1'000;        // sessions at once, dial
 inline constexpr std::size_t credit_bytes = 4U << 20U; // sent and not yet taken by the peer
 inline constexpr std::size_t link_queue_bytes_max = 2 * credit_bytes + frame_bytes_max;
 inline constexpr std::size_t held_back_runs_max = 100'000;
-// Runs that a linked peer still lacks stay in memory, up to the first bound. Of the others the newest stay,
-// up to the second.
+// Runs that a linked peer still lacks stay in memory, up to log_tail_bytes_max. Of the other runs the newest
+// stay, up to log_tail_bytes_kept.
 inline constexpr std::size_t log_tail_bytes_max = 32U << 20U;
 inline constexpr std::size_t log_tail_bytes_kept = 4U << 20U;
 inline constexpr std::uint32_t handshake_ms_max = 5'000;
@@ -81,7 +81,8 @@ inline constexpr std::uint32_t ack_delay_ms = 250;
 // once.
 inline constexpr std::uint32_t ack_at_once_ms = 1'000;
 inline constexpr std::uint32_t repair_ms = 300; // then a missing cause is asked for again
-// A close waits so long until peers and the archive have the last changes, unless the application chose.
+// How long a close waits for peers and the archive to get the last changes, unless the application sets
+// another time.
 inline constexpr std::uint32_t close_ms_max = 5'000;
 
 // Checks whether the states of two replicas are equal (replica/checks.hpp).
@@ -96,22 +97,23 @@ inline constexpr unsigned digest_narrow_steps_max = 64; // messages
 // Areas.
 inline constexpr std::size_t areas_max = 100'000;   // that one member holds
 inline constexpr std::size_t change_areas_max = 64; // that one transaction names
-// An area that nobody uses leaves the memory after this time; after the second while many are open.
+// An unused area leaves the memory after area_idle_ms; after area_idle_ms_min while many areas are open.
 inline constexpr std::int64_t area_idle_ms = 30'000;
 inline constexpr std::int64_t area_idle_ms_min = 2'000;
 inline constexpr std::size_t areas_open_many = 256;
 inline constexpr std::size_t areas_open_max = 2'048; // beyond these, areas leave the memory at once
 // A larger area stays in memory, because reading it again would hold up the loop.
 inline constexpr std::uint64_t area_stays_bytes = 4U << 20U;
-// An area's snapshot is due when its log has grown by this much, and by as much as its state is large.
+// An area's snapshot is due when its log has grown by this much, and also by the size of its state.
 inline constexpr std::uint64_t area_snapshot_log_bytes = 128U << 10U;
-// Of an area's newest runs so much stays in memory, beside those that a linked peer still lacks.
+// How much of an area's newest runs stays in memory, beside the runs that a linked peer still lacks.
 inline constexpr std::size_t area_tail_bytes = 64U << 10U;
 inline constexpr std::size_t areas_catching_up_max = 32; // at the same time, on one link
-// A part of a change waits so long for the parts in other areas.
+// How long one part of a change waits for its parts in other areas.
 inline constexpr std::int64_t parts_wait_ms = 10'000;
-inline constexpr std::size_t joint_changes_kept =
-    8'192; // of which a member knows where their parts are
+// For this many changes in several areas a member remembers where their parts are.
+inline constexpr std::size_t joint_changes_kept = 8'192;
+
 // The election of a primary.
 inline constexpr std::size_t voters_max = 7;
 inline constexpr std::size_t raft_content_bytes_max = 24U << 10U; // what the voters agree on
@@ -126,18 +128,19 @@ inline constexpr std::size_t presence_name_bytes_max = 256;  // of an entry, and
 inline constexpr std::int64_t presence_ms = 10'000;          // then a member's newest step vanishes
 inline constexpr std::int64_t presence_repeat_ms = 2'000;    // between two steps of an idle member
 inline constexpr std::int64_t presence_remembered_ms = 600'000; // the number of a vanished step
-// Processes of which a replica keeps the newest step. It knows the messages of as many.
+// A replica keeps the newest step of this many processes, and tracks the messages of as many.
 inline constexpr std::size_t presence_lives_max = 4'096;
 inline constexpr std::size_t published_bytes_max = 64U << 10U; // the text of one message
-// Messages wait for slow links until they are so old, or take so much memory. As much waits for one callback.
+// Messages wait for slow links up to this age and this size in memory. The same size may wait for one
+// callback.
 inline constexpr std::int64_t message_age_ms_max = 10'000;
 inline constexpr std::size_t messages_waiting_bytes_max = 8U << 20U;
 inline constexpr std::size_t message_gaps_max = 256; // in the numbers that came of one publisher
-// A frame takes steps until it has so many bytes of them, and then as many bytes of messages.
+// A frame is filled with this many bytes of steps, and then with as many bytes of messages.
 inline constexpr std::size_t presence_batch_bytes = 64U << 10U;
 inline constexpr std::size_t presence_frame_bytes_max = 256U << 10U;
-// A link gets no further frame while frames of this cost are under way. A frame costs its records and the
-// second number, so few small frames are under way, too.
+// A link gets no further frame while frames that cost presence_credit_bytes are under way. A frame costs the
+// size of its records plus presence_frame_cost_bytes, which also bounds the number of small frames.
 inline constexpr std::size_t presence_credit_bytes = 16U << 10U;
 inline constexpr std::size_t presence_frame_cost_bytes = 1U << 10U;
 static_assert(silence_ms_max + 2 * presence_repeat_ms < presence_ms,
@@ -154,11 +157,11 @@ inline constexpr std::size_t strategy_says_bytes_max = 1'024; // its reason for 
 inline constexpr std::size_t rules_max = 1'000;
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
-// An object that has expired is only hidden for so long. An extension that arrives meanwhile counts.
+// An expired object is hidden for this long before it is removed. An extension that arrives meanwhile counts.
 inline constexpr std::int64_t expired_kept_ms = 3'600'000;
 inline constexpr std::int64_t expiry_look_ms = 5'000; // between looks for objects to remove
-inline constexpr std::int64_t leftovers_look_ms =
-    1'000; // between looks for increments that a write took
+// Between two searches for increments that a write has replaced.
+inline constexpr std::int64_t leftovers_look_ms = 1'000;
 
 // The audit trail. It drops whole segments when they are too old or the trail is too large.
 inline constexpr std::size_t audit_value_bytes_max = 256; // of a larger value only a hash is kept
@@ -180,16 +183,16 @@ static_assert(audit_look_ms < audit_age_ms_min && audit_age_ms_min <= audit_age_
 inline constexpr std::size_t audit_page_entries = 1'000; // in one answer
 // Entries that wait in memory while the disk takes none.
 inline constexpr std::size_t audit_waiting_max = 10'000;
-// A strategy that takes this long is reported, but not again within the second time.
+// A strategy that takes strategy_ms_slow is reported, at most once in strategy_slow_said_ms.
 inline constexpr std::int64_t strategy_ms_slow = 20;
 inline constexpr std::int64_t strategy_slow_said_ms = 600'000;
 
 // Clocks.
 inline constexpr std::uint64_t clock_drift_ms_max = 60'000;
-// For applications that persist a ceiling of their stamps (clock/hlc.hpp). The ceiling is this far ahead of
-// the newest stamp …
+// For applications that persist a ceiling of their stamps (clock/hlc.hpp): how far a new ceiling is ahead of
+// the newest stamp.
 inline constexpr std::uint64_t clock_ceiling_ms = 5'000;
-// … and is raised when only this much is left.
+// The ceiling is raised when the newest stamp is this close to it.
 inline constexpr std::uint64_t clock_ceiling_left_ms = 1'000;
 // Members whose clocks are ahead (clock/member_clocks.hpp).
 inline constexpr std::size_t clocks_ahead_max = 100; // told to a peer
@@ -245,8 +248,8 @@ inline constexpr std::int64_t bad_state_ms = 60'000;
 inline constexpr std::uint64_t snapshot_log_bytes = 128U << 20U;
 inline constexpr std::uint64_t snapshot_interval_ms = 3'600'000;
 inline constexpr std::uint64_t log_bytes_max = std::uint64_t{1} << 30U;
-// If it chose none, these divide the size of a small disk: a snapshot is made after a 16th of it, and the log
-// gets a quarter.
+// For an application that sets none, on a small disk: a snapshot is made when the log has grown by a 16th of
+// the disk, and the log may take a quarter of the disk.
 inline constexpr std::uint64_t disk_per_snapshot_log = 16;
 inline constexpr std::uint64_t disk_per_log = 4;
 // The log that is kept for other members leaves this much of the disk free, or a 16th of the disk if that is
@@ -262,12 +265,13 @@ inline constexpr std::size_t unlogged_bytes_max = 10U << 20U;
 // A transaction on the loop cannot wait for it, and is refused from here on.
 inline constexpr std::size_t unlogged_on_loop_bytes_max = 2 * unlogged_bytes_max;
 inline constexpr std::size_t subscriptions_max = 10'000;
-// Events that wait for slow callbacks get a share of the memory budget for buffers. Beyond it only the keys
-// that changed are kept, up to this. Then of these only the removed ones are: all others may have changed.
+// Events that wait for slow callbacks get a share of the memory budget for buffers. When the share is full,
+// only the changed keys are kept, up to this size. Beyond this size only the removed keys are kept, and all
+// other keys count as possibly changed.
 inline constexpr std::size_t late_keys_bytes_max = 32U << 20U;
 inline constexpr std::size_t late_conflicts_max = 10'000;     // of which the newest event is kept
 inline constexpr std::size_t log_events_waiting_max = 10'000; // for the application's function
-// Callbacks that the application's own loop has, and did not run yet. More wait for it here.
+// Callbacks that were posted to the application's own loop and have not run yet. Further ones wait in weft.
 inline constexpr std::size_t tasks_elsewhere_max = 1'000;
 // After a state transfer subscribers are told of the keys that it changed: this many at once, this often.
 inline constexpr std::size_t state_keys_told_max = 1'000;
@@ -277,7 +281,8 @@ inline constexpr std::int64_t state_keys_ms = 10;
 inline constexpr std::size_t indexes_max = 64;             // in one area
 inline constexpr std::size_t keys_indexed_at_once = 1'000; // writers wait that long
 inline constexpr std::int64_t follower_pause_ms = 10;      // between two looks of a live result
-// Of the keys that a live result has not looked at. Beyond it the result reads its collection anew.
+// Size of the keys that a live result has yet to look at. Beyond it the result reads its whole collection
+// again.
 inline constexpr std::size_t touched_keys_bytes_max = 4U << 20U;
 inline constexpr std::size_t sql_bytes_max = 100'000; // of a query
 inline constexpr std::int64_t sql_ms_max = 10'000;
@@ -289,10 +294,9 @@ inline constexpr std::size_t sql_columns_max = 1'000;
 inline constexpr std::size_t sql_tables_searched = 10'000; // for a name with other capitals
 inline constexpr std::size_t sql_watches_max = 64;         // at a node; each has a thread
 
-// The memory budget for data on its way: the one that a replica starts with, and the least, which lets a
-// frame, a run and a transaction of every legal size pass. The newest runs of the log get log_tail_bytes_max
-// of it. Five other uses get an equal share of the rest, so that one that is full takes nothing from the
-// others.
+// The memory budget for data on its way: the default, and the minimum. The minimum lets a frame, a run and a
+// transaction of every legal size pass. The newest runs of the log get log_tail_bytes_max of the budget. Five
+// other uses get equal shares of the rest, so a use that is full takes nothing from the others.
 inline constexpr std::uint64_t buffer_bytes_max = 352U << 20U;
 inline constexpr std::uint64_t buffer_bytes_min = 160U << 20U;
 constexpr std::size_t buffer_share(std::uint64_t of_bytes) {
@@ -308,7 +312,7 @@ inline constexpr std::size_t http_header_bytes_max = 128U << 10U;    // a positi
 inline constexpr std::size_t http_body_bytes_max = change_bytes_max; // a body is one transaction
 inline constexpr std::uint32_t http_idle_ms_max = 60'000;            // then a connection is closed
 inline constexpr std::uint32_t http_silence_ms_max = 5'000;          // before its first request
-// Then a watcher that takes nothing is cut off.
+// A watcher that takes nothing for this long is cut off.
 inline constexpr std::uint32_t http_stall_ms_max = 10'000;
 inline constexpr std::size_t http_keys_max = 100'000; // in one answer
 inline constexpr std::size_t http_keys_bytes_max = 4U << 20U;

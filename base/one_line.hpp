@@ -7,12 +7,12 @@ namespace weft {
 
 struct utf8_character {
     char32_t code = 0;
-    std::size_t size = 0; // in bytes; 0: what begins there is none
+    std::size_t size = 0; // in bytes; 0: the text does not begin with valid UTF-8
 };
-[[nodiscard]] utf8_character first_character(std::string_view text); // which is not empty
+[[nodiscard]] utf8_character first_character(std::string_view text); // `text` is not empty
 
-// The same on one line: control characters, what turns the direction of writing, and bytes that are no UTF-8
-// as "\n", "\u001b", "\x9b". JSON on one line stays the same JSON.
+// `text` on one line. Control characters, characters that turn the direction of writing, and bytes that are
+// not UTF-8 are escaped: "\n", "\u001b", "\x9b". JSON that is on one line keeps its meaning.
 [[nodiscard]] std::string one_line(std::string_view text);
 
 } // namespace weft

@@ -5,8 +5,8 @@
 
 namespace weft {
 
-// A path as messages name it: one that does not begin at the root, with the folder that it is seen from. Who
-// reads a log, or typed the command in another folder than he thinks, knows where to look.
+// A path for messages. A relative path is followed by the current folder, so that the reader of a log, or
+// somebody who typed the command in the wrong folder, knows where to look.
 [[nodiscard]] inline std::string path_text(const std::string& path) {
     std::error_code gone;
     std::string folder = std::filesystem::current_path(gone).string();

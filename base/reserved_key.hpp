@@ -24,7 +24,8 @@ inline constexpr std::string_view holders_key{"\0weft-holders", 13};
 // Which indexes all members keep: replica/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 
-// Where this register is, and in areas whose names begin so, an increment of a new name makes a register.
+// An increment of a new name makes a register where this key exists, and in areas whose names begin with
+// `redis_area_prefix`.
 inline constexpr std::string_view registers_key{"\0weft-registers", 15};
 inline constexpr std::string_view redis_area_prefix = "redis:";
 

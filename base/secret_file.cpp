@@ -9,7 +9,8 @@
 namespace weft {
 namespace {
 
-// Whoever reads the file only because everybody can must become its owner first.
+// The command that closes the file to others. A user who does not own the file must become its owner first,
+// or could not read it afterwards.
 std::string command_for(const std::string& file, const struct stat& found) {
     std::string name = word_for_shell(file);
     if (name.starts_with('-')) name.insert(0, "./");

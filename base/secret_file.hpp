@@ -6,11 +6,11 @@
 
 namespace weft {
 
-// A file that holds a secret: a warning if every user of this machine can read or change it, with the command
-// that ends that. Nothing for a pipe, and for a file that is not there.
+// Checks a file that holds a secret. Gives a warning if every user of this machine can read or change the
+// file; the warning has the command that mends the rights. Gives nothing for a pipe or a missing file.
 //
-// On a file system that is mounted read-only nobody can change the rights, and whoever mounts secrets into a
-// container chose them. There it is told as information.
+// On a read-only file system the event is only information: nobody can change the rights there, and whoever
+// mounts secrets into a container has chosen them.
 [[nodiscard]] std::optional<log_event> exposed_secret(const std::string& file);
 
 } // namespace weft

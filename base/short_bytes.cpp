@@ -8,7 +8,7 @@ void short_bytes::take(short_bytes&& from) {
     byte_view content = from.view();
     bool outside =
         from.size_ == elsewhere || (from.size_ == on_heap && content.size() <= copied_max);
-    // Acquire: what the last other owner read, it read before we write.
+    // The acquire orders the reads of earlier owners before our write.
     bool fits = outside && size_ == on_heap && view().size() == content.size() &&
                 shared()->owners.load(std::memory_order_acquire) == 1;
     if (fits) {

@@ -13,7 +13,7 @@ namespace weft {
 struct clock_ahead {
     std::string member;
     std::uint64_t ahead_ms = 0;
-    std::uint64_t age_ms = 0; // since a member that has a link with it found that
+    std::uint64_t age_ms = 0; // since one of its linked peers noticed this
 
     bool operator==(const clock_ahead&) const = default;
 };

@@ -17,7 +17,8 @@ public:
     // Vectors of one member grow; an older one that arrives late changes nothing.
     void seen_by(const std::string& name, const version_vector& durable);
 
-    // Lowers what is known of a member. It may come back without its disk, and says then what it still has.
+    // Lowers what a member is known to have. A member that comes back without its disk reports what it still
+    // has.
     void has_at_most(const std::string& name, const version_vector& applied);
 
     // Empty for a name that is no member.

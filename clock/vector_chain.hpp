@@ -35,7 +35,8 @@ public:
     // Replaces the vectors of the owners that `wanted` accepts by those of `other`.
     void take(vector_chain other, const std::function<bool(replica_id)>& wanted);
 
-    // All vectors as a chain, none whole; and back.
+    // `links` moves the whole vectors into the chain, and gives the chain. `assign` replaces all vectors by
+    // such a chain.
     [[nodiscard]] const std::vector<link>& links();
     void assign(std::vector<link> links);
 

@@ -40,8 +40,8 @@ public:
     void join(const version_vector& other); // entry-wise maximum
     void meet(const version_vector& other); // entry-wise minimum
 
-    // The entries of this vector that are above those of `other`: what it lacks, or what changed. That of
-    // `but` is left out.
+    // The entries of this vector that are above those of `other`: what `other` lacks, or what changed since
+    // `other`. The entry of `but` is left out.
     [[nodiscard]] std::vector<entry> above(const version_vector& other, replica_id but = {}) const;
     // How many operations this vector covers that `other` does not.
     [[nodiscard]] std::uint64_t operations_beyond(const version_vector& other) const;

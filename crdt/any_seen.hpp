@@ -5,7 +5,8 @@
 
 namespace weft {
 
-// Borrows anything that is `seen`, for joins that are too rare to be compiled for each kind of it.
+// A type-erased reference to any type that satisfies `seen`. For joins that are too rare to be compiled once
+// for each such type.
 class any_seen {
 public:
     template <seen Seen>
@@ -18,7 +19,7 @@ public:
     }
 
     [[nodiscard]] bool covers(dot d) const { return covers_(of_, d); }
-    // If this is what one operation has seen: who wrote it. Otherwise it is the context of a whole state.
+    // The writer, if this is what one operation has seen. Nothing if this is the context of a whole state.
     [[nodiscard]] const std::optional<replica_id>& writer() const { return writer_; }
 
 private:

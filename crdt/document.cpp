@@ -41,7 +41,7 @@ writer_progress progress_at(const document_writer& of, const std::string& place)
     return found != of.before.end() && found->place == place ? *found : writer_progress{};
 }
 
-// The operations that go, for each writer: from `first` on, and before `end` if there is one.
+// For each writer, the operations that are lost: from `first` on, and before `end` if `end` is set.
 struct lost_stretches {
     struct stretch {
         const document_writer* first = nullptr;

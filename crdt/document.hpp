@@ -12,19 +12,20 @@ class map_store;
 // The field of a map under which its creations lie.
 inline constexpr std::string_view creations_field = ".";
 
-// What makes a map a remove_wins_map, a document. A write lives while one of the creations does that it saw.
-// A remove takes the creations that it saw.
+// The creations that make a map a remove_wins_map, also called a document. A write lives as long as at least
+// one creation lives that the write saw. A remove ends the creations that it saw.
 //
-// A replica that has seen a creation sees it in all later writes. So each creation only notes where each
-// writer began. When creations go, each writer loses one stretch of its operations: up to the first that saw
-// a creation which stays.
+// A replica that has seen a creation sees it in all later writes. So a creation only notes each writer's
+// first operation under it. When creations end, each writer loses one stretch of its operations. The stretch
+// ends at the writer's first operation that saw a surviving creation.
 //
 //   state   the creations, each with its writers. Dots do not tell which part of a counter or text lies in a
 //           stretch, so a writer's entry also says how far its counters and texts were when it began
 //   cost    a write: O(creations * writers); a writer's first write, and a remove: O(size of the map)
 class creation_store {
 public:
-    // Of one counter: the writer's last operation and its sum. Of one text or list: the writer's next clock.
+    // How far a writer was in one child. For a counter: the writer's last operation and its sum. For a text
+    // or list: the writer's next clock.
     struct progress {
         std::string place; // names and types below the map
         std::uint64_t at = 0;
@@ -50,14 +51,15 @@ public:
     [[nodiscard]] static bool live() { return false; } // it is no field
 
     enum class standing : std::uint8_t { dead, first, known };
-    // Of a write of `who`: it saw no creation that lives; or one that does not know `who` yet; or neither.
+    // Classifies a write of `who`. `dead`: it saw no living creation. `first`: it saw a creation that does
+    // not know `who` yet. `known`: neither.
     [[nodiscard]] standing of_write(replica_id who, const any_seen& seen) const;
-    // The newest operation with which `who` began to write under a creation; the highest counter if its next
-    // write begins so.
+    // The counter of the newest operation that was the first write of `who` under a creation. UINT64_MAX if
+    // `who` has not written under some creation yet.
     [[nodiscard]] std::uint64_t newest_beginning(replica_id who) const;
 
     void create(dot fresh);
-    // Notes the writer at each creation that it saw and that does not know it.
+    // Adds the writer to each creation that the writer saw and that does not know it yet.
     void add(const writer& fresh, const any_seen& seen);
     // The map's join calls end_creations before this.
     void join(const creation_store& other, const any_seen& my_seen, const any_seen& their_seen);

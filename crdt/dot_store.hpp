@@ -87,7 +87,8 @@ template <class T>
     }
 }
 
-// What a type of its own was decoded to, or bad_message if `in` has found a mistake or has bytes left.
+// Ends the decoding of a stand-alone type. Gives `made`, or bad_message if `in` has an error or has bytes
+// left.
 template <class T>
 [[nodiscard]] result<T> decoded_whole(byte_reader& in, T made) {
     if (in.good() && !in.at_end()) in.reject("bytes after the end");
@@ -143,8 +144,8 @@ public:
         return &entries_[0].payload;
     }
 
-    void
-    insert(entry fresh) { // keeps what is there under the same dot: equal dots have equal payloads
+    // An entry with the same dot stays: equal dots have equal payloads.
+    void insert(entry fresh) {
         auto place = std::lower_bound(entries_.begin(), entries_.end(), fresh.at,
                                       [](const entry& e, dot d) { return e.at < d; });
         if (place == entries_.end() || place->at != fresh.at)

@@ -9,8 +9,9 @@ namespace weft {
 // The moment of an object that does not expire.
 inline constexpr std::int64_t never_ms = INT64_MAX;
 
-// When the objects of one key expire, in Unix milliseconds. Of concurrent moments the latest holds, so
-// `never_ms` holds over all. It stands beside the objects, and is no object for readers.
+// When the objects of one key expire, in Unix milliseconds. Of concurrent moments the latest wins, so
+// `never_ms` wins over all others. The store lies beside the key's objects, and readers do not see it as an
+// object.
 //
 //   state   dot -> moment, one dot per concurrent write
 //   cost    O(k), k concurrent writes

@@ -10,7 +10,7 @@ namespace weft {
 // Makes one value of several: a JSON array in which each value stands as to_string writes it. JSON arrays and
 // objects among them are nested, and not quoted.
 [[nodiscard]] value json_array_of(std::span<const value> elements);
-// The same. Compiling a call of it takes a tenth of the time.
+// Like json_array_of, but a call compiles in a tenth of the time.
 [[nodiscard]] value json_array_of_vector(const std::vector<value>& elements);
 
 // The elements of a JSON array; nothing if the value is not one.

@@ -2,9 +2,9 @@
 #include <string>
 #include <string_view>
 
-// A sorted set is a map of registers: one for each member, which holds the member's score. The register's
-// name is the member behind a mark. No name that people give begins so, so a path tells by a name whether it
-// lies in a sorted set or in a map.
+// A sorted set is a map with one register for each member. The register holds the member's score. Its name is
+// `member_mark` followed by the member. No name that people give begins with that mark, so a name in a path
+// shows whether its parent is a sorted set or a map.
 namespace weft {
 
 inline constexpr std::string_view member_mark = "\x7F\x1E=";
@@ -15,7 +15,7 @@ inline constexpr std::string_view member_mark = "\x7F\x1E=";
 [[nodiscard]] inline std::string member_name(std::string_view member) {
     return std::string(member_mark).append(member);
 }
-// Any other name stays as it is.
+// The member that `name` stands for. A name without the mark is returned as it is.
 [[nodiscard]] constexpr std::string_view member_in(std::string_view name) {
     return is_member_name(name) ? name.substr(member_mark.size()) : name;
 }

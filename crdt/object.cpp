@@ -168,8 +168,8 @@ object& map_store::find_or_insert(const child_ref& child, bool* alone,
                                   const children_type::glimpse* found) {
     kinds_ |= bit_of(child.type.kind);
     auto make = [&] { return object::of_type(child.type.kind); };
-    bool asked =
-        alone != nullptr && kinds_ != bit_of(child.type.kind); // else `lives_beside` is at once
+    // In a map of one kind `lives_beside` costs nothing, so `alone` is not worked out.
+    bool asked = alone != nullptr && kinds_ != bit_of(child.type.kind);
     auto other = [&](const child_key* beside) { return !beside || beside->name() != child.name; };
     auto between = [&](const child_key* before, const child_key* after) {
         if (asked) *alone = other(before) && other(after);

@@ -34,8 +34,8 @@ enum class type_kind : std::uint8_t {
     map = 11,
     text = 12, // format level 3, like `list`
     list = 13,
-    list_objects =
-        14,      // a map of the objects that stand in the list of that name; readers look there
+    // A map of the objects that stand in the list of the same name. Readers reach them through the list.
+    list_objects = 14,
     expiry = 15, // format level 4, like the next two. It stands beside the objects of its key
     // A `map` whose field `creations_field` is of this kind. See shown_type and stored_type.
     remove_wins_map = 16,
@@ -89,14 +89,14 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 [[nodiscard]] constexpr type_id stored_type(type_id shown) {
     return shown.kind == type_kind::remove_wins_map ? type_id{type_kind::map} : shown;
 }
-// What a child of that name lies in.
+// The type of the parent of a child with that name.
 [[nodiscard]] inline type_id container_of(std::string_view child) {
     if (is_member_name(child)) return {type_kind::sorted_set};
     return {is_object_name(child) ? type_kind::list_objects : type_kind::map};
 }
 void encode(byte_writer& out, type_id type);
 [[nodiscard]] type_id decode_type(byte_reader& in);
-// The element kind of a set that is made for `element`: `any` where no other names its kind.
+// The element kind of a new set for `element`. `any` if no element kind matches the kind of the value.
 [[nodiscard]] element_kind element_kind_for(const value& element);
 // Whether a set of that element kind may hold `element`.
 [[nodiscard]] bool admits(element_kind kind, const value& element);
@@ -109,8 +109,8 @@ template <class E>
     }
 }
 
-// The children of a map, or the objects of a keyspace, in order of name, then type. A replica has millions
-// of them: 15 bytes for a name of up to 12.
+// Identifies a child of a map, or an object of a keyspace. Children are ordered by name, then by type. A
+// replica has millions of them, so a child_key takes only 15 bytes for a name of up to 12.
 struct child_ref { // borrowed
     std::string_view name;
     type_id type;
@@ -176,11 +176,12 @@ public:
     // For type_kind::list_objects: never live by itself.
     [[nodiscard]] static map_store of_list(bool partial = false);
 
-    // Also without a live dot, but no hidden one.
+    // Finds a child, also one without a live dot. The const version does not find hidden children.
     [[nodiscard]] const object* find(const child_ref& child) const;
     [[nodiscard]] object* find(const child_ref& child);
-    // `alone`, if given, becomes true where a child is new and it is known, without another look, that none
-    // of another type is under its name; else it stays as it is. `found` is what is known of that name.
+    // `*alone` is set to true if the child is new and the insertion shows that no child of another type has
+    // its name. Otherwise `*alone` is not set to true. `found` is what ordered_map::approach gave for the
+    // child.
     [[nodiscard]] object& find_or_insert(const child_ref& child, bool* alone = nullptr,
                                          const children_type::glimpse* found = nullptr);
     void erase(const child_ref& child);
@@ -190,7 +191,7 @@ public:
     // Lets `change` change each child, and settles it.
     void change_children(const std::function<void(const child_key&, object&)>& change);
     void hide(const child_ref& child, bool hidden); // see object::unhidden
-    // Whether an object of another type lives under that name, too. At once where a map never held others.
+    // Whether a live object of another type has the same name. O(1) if this map never held another type.
     [[nodiscard]] bool lives_beside(const child_ref& child) const;
 
     [[nodiscard]] const children_type& children() const { return children_; }
@@ -340,7 +341,7 @@ public:
     [[nodiscard]] const summed_register* summed() const {
         return std::get_if<summed_register>(&data_);
     }
-    // Lets `change` change a register as a summed one. It stays one only while it has rows.
+    // Calls `change` with this register as a summed_register. Afterwards it stays one only if it has rows.
     void change_sums(const std::function<void(summed_register&)>& change);
     // The object itself, also if it is hidden. A hidden object is neither joined nor changed.
     [[nodiscard]] const object& unhidden() const {
@@ -348,7 +349,7 @@ public:
         return hidden == nullptr ? *this : hidden->inner();
     }
 
-    // Asks memory for what a write of it is going to look at.
+    // Prefetches the memory that a write of this object will read.
     [[gnu::always_inline]] void fetch() const {
         const auto* siblings = std::get_if<register_store<value>>(&data_);
         if (siblings != nullptr && siblings->size() == 1)
@@ -360,7 +361,7 @@ public:
     [[nodiscard]] bool blank() const; // the same, but a delta may still name what it removes
     [[nodiscard]] bool is_partial() const;
 
-    // Both of one type.
+    // Both objects must have the same type.
     template <seen Mine, seen Theirs>
     void join(const object& other, const Mine& my_seen, const Theirs& their_seen) {
         if (summed() != nullptr || other.summed() != nullptr) [[unlikely]]
@@ -396,7 +397,7 @@ private:
     [[no_unique_address]] data_type data_; // its last bytes are free for others: see ordered_map
 };
 
-// The type that people are told: a map with creations is a remove_wins_map.
+// The type that users see: a map with creations is a remove_wins_map.
 [[nodiscard]] type_id shown_type(type_id stored, const object& there);
 
 template <class Visit>

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t page_members_max = 128;
 
-// Only a peer that is wrong writes what is no number. It counts as 0.
+// A score that is no number counts as 0. Only a faulty peer writes one.
 double score_of(const object& live) {
     double score =
         value_traits<double>::unwrap(latest(*live.writes())->payload.content).value_or(0);
@@ -21,11 +21,12 @@ auto before_member(double score, std::string_view name) {
     };
 }
 
-// Gives what is not shared with a copy. Whatever the last other owner read, it read before we write.
+// Gives the object for writing, and copies it first if it is shared. The reads of earlier owners happen
+// before our writes.
 template <class T>
 T& unshared(std::shared_ptr<T>& which) {
     if (which.use_count() > 1) return *(which = std::make_shared<T>(*which));
-    (void)std::shared_ptr<T>(which); // its end acquires, and use_count does not
+    (void)std::shared_ptr<T>(which); // destroying a copy acquires; use_count does not
     return *which;
 }
 

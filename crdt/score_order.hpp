@@ -31,9 +31,9 @@ public:
 
     [[nodiscard]] std::size_t size() const { return size_; }
     void insert(entry fresh);
-    void erase(double score, std::string_view name); // which is there
+    void erase(double score, std::string_view name); // the member must be there
 
-    // How many members `is_before` holds for. These must be the first ones.
+    // Counts the members for which `is_before` is true. They must come before all others in the order.
     template <class IsBefore>
     [[nodiscard]] std::size_t count_before(IsBefore is_before) const {
         if (size_ == 0) return 0;
@@ -53,7 +53,7 @@ private:
         std::vector<entry> ends = {};
     };
 
-    // The page and the place behind the members that are before.
+    // The page of the first member for which `is_before` is false, and its place there.
     template <class IsBefore>
     [[nodiscard]] std::pair<std::size_t, std::size_t> find(IsBefore is_before) const {
         auto passed = [&](const page& in) {

@@ -13,7 +13,7 @@ bool row_before(const sum_row& a, const sum_row& b) {
     return std::tie(a.replica, a.first_op) < std::tie(b.replica, b.first_op);
 }
 
-// The row of `all` that has the name of `like`; null if there is none.
+// The row of `all` with the same replica and `first_op` as `like`; null if there is none.
 template <class Rows>
 auto* row_like(Rows& all, const sum_row& like) {
     auto found = std::lower_bound(all.begin(), all.end(), like, row_before);
@@ -30,8 +30,8 @@ void take_from(sum_row& mine, const sum_row& theirs) {
     mine.taken = theirs.taken;
 }
 
-// Whether a row goes that the other side lacks. A state that lacks a leftover has forgotten it. An operation
-// ends only the leftovers of its own writer.
+// Whether to drop a row that the other side lacks. A state that has seen a leftover and lacks it has
+// forgotten it. An operation ends only the leftovers of its own writer.
 bool is_ended_by(const any_seen& other, const sum_row& row) {
     return other.covers({row.replica, row.last_op}) &&
            (row.live() || other.writer().value_or(row.replica) == row.replica);

@@ -16,7 +16,7 @@ struct number_sum {
     bool operator==(const number_sum&) const = default;
 };
 
-// Increments of one replica, one after the other, between two writes that the replica saw.
+// Consecutive increments of one replica, between two writes that the replica saw.
 struct sum_row {
     replica_id replica{};
     std::uint64_t first_op = 0; // names the row
@@ -74,17 +74,18 @@ public:
     // seen, and that began at `not_before` or later.
     [[nodiscard]] register_increment increment(replica_id replica, number_sum by,
                                                std::uint64_t not_before = 0) const;
-    // What a write of `writer` says that it takes. Its own rows need no word: none of them goes on.
+    // The rows that a write of `writer` states as taken. The writer's own rows are left out, because none of
+    // them continues after its write.
     [[nodiscard]] std::vector<sum_row> taken_by(replica_id writer) const;
 
     // Null if there is no such row.
     [[nodiscard]] const sum_row* row(replica_id replica, std::uint64_t first_op) const;
 
-    void put(const sum_row& before); // takes increments of that row back
+    void put(const sum_row& before); // restores a row, to undo its newest increments
     void add(dot fresh, hlc at, const register_increment& what);
     void take(std::span<const sum_row> taken);
     void write(register_store<value>::entry fresh, const any_seen& seen);
-    void forget(replica_id replica); // its leftovers
+    void forget(replica_id replica); // drops the leftovers of that replica
     void join(const register_store<value>& their_writes, std::span<const sum_row> their_rows,
               const any_seen& my_seen, const any_seen& their_seen);
 

@@ -8,19 +8,19 @@
 
 namespace weft {
 
-// A text or list as a plain value: what both share. Every edit names its author, who must write at one place
-// only (author_of gives a replica's). What others need to make the same edit is appended to `told`, if it is
-// given.
+// The common part of `text` and `list`, as plain values. Every edit names its author. One author must edit
+// only one copy; author_of gives the author for a replica. If `told` is given, an edit appends to it the
+// bytes that others pass to `take`.
 //
 //   join    whole states, in any order
-//   take    what others were told, each author's edits in order and no edit before its causes
+//   take    the `told` bytes of others: each author's edits in order, and no edit before its causes
 //   cost    see crdt/sequence/sequence.hpp
 class shared_sequence {
 public:
-    // The only way that whole states meet: all items of both, and what was deleted in either is.
+    // Joins a whole state. The result has the items of both; an item that is deleted in either is deleted.
     void join(const shared_sequence& other) { items_.join(other.items_); }
-    // not_found if an edit comes before its causes, bad_message for anything that edits do not tell; then
-    // what came before it in `told` was taken.
+    // Applies edits of another copy. not_found if an edit comes before its causes; bad_message for bytes that
+    // are no edits. After an error the edits before the faulty one stay applied.
     result<void> take(byte_view told);
 
     [[nodiscard]] std::size_t size() const { return items_.size().points; }
@@ -29,7 +29,7 @@ public:
 
     result<void> erase(text_index at, std::uint64_t count, byte_writer* told = nullptr);
 
-    // A place that stays right while others edit, and where it is.
+    // `anchor` makes a place that stays right while others edit. `index` gives its present position.
     [[nodiscard]] result<text_anchor> anchor(text_index at, bool behind = true) const {
         return anchor_at(items_, at, behind);
     }
@@ -64,7 +64,7 @@ public:
     result<void> insert(author_id by, text_index at, std::string_view what,
                         byte_writer* told = nullptr);
     result<void> embed(author_id by, text_index at, const value& what, byte_writer* told = nullptr);
-    // Makes the text read so, and only writes what differs.
+    // Changes the text to `wanted`, and writes only what differs.
     result<void> assign(author_id by, std::string_view wanted, byte_writer* told = nullptr);
     // Gives a part an attribute, or takes it away with null.
     result<void> format(author_id by, text_index at, std::uint64_t count, std::string_view name,
@@ -73,7 +73,8 @@ public:
     [[nodiscard]] std::string str() const { return items_.text(); }
     [[nodiscard]] std::vector<text_part> parts() const { return text_parts(items_); }
     [[nodiscard]] static result<text> decoded(byte_view encoded);
-    // What `str` gives once it is decoded, for who only reads: many times faster, and checked less.
+    // The `str` of an encoded text, for callers that only read. Many times faster than decoding, and checks
+    // less.
     [[nodiscard]] static result<std::string> saved_str(byte_view encoded);
 };
 

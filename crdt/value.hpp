@@ -24,8 +24,8 @@ enum class value_kind : std::uint8_t {
     text = 4,    // UTF-8
     binary = 5,
     timestamp = 6, // Unix milliseconds, signed
-    absent =
-        7, // no value: what a remove that is kept leaves in a register; nowhere else is it read or taken
+    // No value. A kept remove leaves this in a register. It is not read or accepted anywhere else.
+    absent = 7,
     uinteger = 8, // 64 bits, unsigned, above all that `integer` holds; format level 2
     json = 9,     // an array or object, as it was written; format level 2
     object = 10,  // in a list: an object of its own, by its name; format level 3
@@ -37,12 +37,13 @@ enum class value_kind : std::uint8_t {
     return kind == value_kind::uinteger || kind == value_kind::json ? 2 : 1;
 }
 
-// Every number of I is a number of 64 signed bits.
+// Whether every value of I fits into a signed integer of 64 bits.
 template <class I>
 inline constexpr bool fits_integer = sizeof(I) < sizeof(std::int64_t) ||
                                      (sizeof(I) == sizeof(std::int64_t) && std::signed_integral<I>);
 
-// The content of a temporary value: a copy, used like the std::optional<View> that a named value gives.
+// A copy of the content of a temporary value. It is used like the std::optional<View> that a named value
+// gives.
 template <class Owner, class View>
 class kept_content {
 public:
@@ -128,18 +129,18 @@ public:
     [[nodiscard]] static result<value> of_json(std::string_view text);
     // What stands in a list for an object: see crdt/sequence/object_name.hpp.
     [[nodiscard]] static value of_object(std::string_view name);
-    // Text, binary or JSON that lies elsewhere, and must do so as long as this value and whatever it was
-    // moved to. Copies have their own.
+    // A value that borrows its text, binary or JSON. `content` must outlive this value and every value that
+    // it is moved to. A copy owns its content.
     [[nodiscard]] static value lent(value_kind kind, byte_view content) {
         return {kind, short_bytes::lent(content)};
     }
     [[nodiscard]] bool is_lent() const { return content_.is_lent(); }
-    // The same, for as long as this value stays as it is. It costs nothing: short content is lent, and long
-    // content is shared.
+    // An equal value that is valid as long as this one is unchanged. It allocates nothing: short content is
+    // borrowed, and long content is shared.
     [[nodiscard]] value borrowed() const {
         return heap_bytes() > short_bytes::copied_max ? *this : lent(kind_, content());
     }
-    // Becomes `from`, if it can in the memory that it has already: see short_bytes.
+    // Assigns `from`, and reuses the memory of this value if it can: see short_bytes::take.
     void take(value&& from) {
         kind_ = from.kind_;
         content_.take(std::move(from.content_));
@@ -163,7 +164,7 @@ public:
     // The content, if the kind is that one; else nothing. Views live as long as this value.
     [[nodiscard]] std::optional<bool> as_bool() const;
     [[nodiscard]] std::optional<std::int64_t> as_int() const;
-    // Of both kinds of integers, if it is not negative.
+    // An integer or uinteger that is not negative.
     [[nodiscard]] std::optional<std::uint64_t> as_uint() const;
     [[nodiscard]] std::optional<double> as_double() const;
     [[nodiscard]] std::optional<std::string_view> as_text() const& WEFT_BORROWED {
@@ -188,17 +189,17 @@ public:
         return weft::as_text(content());
     }
 
-    // Asks memory for the content, if it is on the heap.
+    // Prefetches the content, if it is on the heap.
     [[gnu::always_inline]] void fetch() const { content_.fetch(); }
 
     // Bytes of text, binary or JSON; 0 for the others.
     [[nodiscard]] std::size_t content_bytes() const;
-    // Of these the ones that it needs beyond itself.
+    // The content bytes that lie on the heap.
     [[nodiscard]] std::size_t heap_bytes() const { return heap_bytes_of_text(content_bytes()); }
     [[nodiscard]] static std::size_t heap_bytes_of_text(std::size_t size) {
         return size > short_bytes::inside_max ? size : 0;
     }
-    // What these take from an allocator: with a header, and with what is left free in a block.
+    // What the heap bytes take from an allocator, with its header and the unused rest of a block.
     [[nodiscard]] std::size_t allocated_bytes() const {
         return allocated_bytes_of_text(content_bytes());
     }
@@ -243,10 +244,12 @@ struct value_less : std::less<> {
 [[nodiscard]] std::string to_string(const value& v);
 
 void encode(byte_writer& out, const value& v);
-[[nodiscard]] value
-decode_value(byte_reader& in); // rejects unknown kinds, bad UTF-8, over-long content
-[[nodiscard]] value lend_value(byte_reader& in);             // the same, lent by what is read
-[[nodiscard]] value decode_value_or_absent(byte_reader& in); // of a register
+// Rejects unknown kinds, bad UTF-8, and content that is too long.
+[[nodiscard]] value decode_value(byte_reader& in);
+// Like decode_value, but the value borrows its content from the bytes that `in` reads.
+[[nodiscard]] value lend_value(byte_reader& in);
+// Like decode_value, but accepts `absent`, which registers may hold.
+[[nodiscard]] value decode_value_or_absent(byte_reader& in);
 
 // How a C++ type becomes a value and comes back. Specialise for types of your own.
 template <class T>

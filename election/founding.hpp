@@ -8,9 +8,9 @@
 
 namespace weft {
 
-// Who may found the group that elects the primary, where several members are asked to at the same time, while
-// some are away. A founder needs the consent of most members. Each member states its consent in the
-// replicated data, to one founder at a time.
+// Decides who founds the group that elects the primary. Several members may be asked to found it at the same
+// time, while others are away. A founder needs the consent of a majority of the members. Each member states
+// its consent in the replicated data, to one founder at a time.
 //
 //   attempt   begins when a founder consents to itself. It is over when the founder takes that back, or
 //             replaces it by its next attempt
@@ -34,8 +34,8 @@ using consents = std::map<std::string, consent>; // by the member that states it
 // Whether the founder still tries what `one` was given for.
 [[nodiscard]] bool is_under_way(const consents& all, const consent& one);
 
-// What the member `self` is to state now; nothing: no consent. Only `members` may found. A founder that has
-// not founded yet learns here that it has to yield: the answer names another one.
+// The consent that the member `self` should state now, if any. Only `members` may found. If `self` tries to
+// found and the answer names another founder, `self` has to yield.
 [[nodiscard]] std::optional<consent> next_consent(const consents& all, const std::string& self,
                                                   const std::vector<std::string>& members);
 
@@ -44,7 +44,7 @@ using consents = std::map<std::string, consent>; // by the member that states it
 [[nodiscard]] consents without_lost(consents all, const std::set<std::string>& lost,
                                     bool about_to = false);
 
-// The members of whom the founder lacks the consent to its present attempt.
+// The members that have not consented to the founder's present attempt.
 [[nodiscard]] std::vector<std::string> lacking(const consents& all, const std::string& founder,
                                                const std::vector<std::string>& members);
 

@@ -25,7 +25,7 @@ enum class promotion : std::uint8_t {
     priority, // the highest priority
     lag,      // who lacks the least of what the others have
     load,     // who is least busy
-    hand,     // nobody by itself
+    hand,     // nobody, until an operator names one
 };
 [[nodiscard]] std::string_view to_string(promotion how);
 [[nodiscard]] std::optional<promotion> parse_promotion(std::string_view name);

@@ -64,7 +64,8 @@ public:
     void resign(instant now);
 
     struct output {
-        // To be written to the vote file. `stored` is called with the number then, before the next one comes.
+        // A version and the ballot to write to the vote file. Call `stored` with the version when it is on
+        // disk. No further ballot is given out before that.
         std::optional<std::pair<std::uint64_t, ballot>> store;
         std::vector<raft_message> send;
     };
@@ -73,19 +74,17 @@ public:
     [[nodiscard]] const ballot& state() const { return mine_; }
     [[nodiscard]] bool votes() const { return mine_.newest.has(mine_.self); }
     [[nodiscard]] bool leads() const { return role_ == role::leader; }
-    [[nodiscard]] bool committed() const {
-        return committed_ == mine_.newest.at;
-    } // the newest entry
+    // Whether the newest entry is committed.
+    [[nodiscard]] bool committed() const { return committed_ == mine_.newest.at; }
     // Leads, and an entry of its own term is committed.
     [[nodiscard]] bool reigns() const { return leads() && committed_.term == mine_.term; }
-    // Until then the leader is sure that no other was elected because it was silent.
+    // The end of the leader's lease. Before this time no other voter can be elected for the leader's silence.
     [[nodiscard]] instant reigns_until() const;
     [[nodiscard]] voter_id leader() const { return leader_; } // as far as this one hears; 0: none
     [[nodiscard]] bool hears_leader(instant now) const;
     // The newest operation of the last leader, as it said.
     [[nodiscard]] dot last_operation() const { return last_operation_; }
-    // Since when the leader before this one was missed. If it asked this voter to take over, the time of
-    // that.
+    // When the previous leader was first missed, or when it asked this voter to take over.
     [[nodiscard]] instant missed_since() const { return missed_at_; }
     struct follower {
         entry_place has; // the newest entry on its disk
@@ -171,8 +170,8 @@ private:
     std::uint64_t entry_version_ = 0; // the version that holds the newest entry
     entry_place committed_;
     instant next_beat_;
-    voter_id heir_{};    // the voter that it hands over to …
-    instant heir_until_; // … and when it gives that up
+    voter_id heir_{};    // the voter that the leader hands over to
+    instant heir_until_; // when the leader gives up the handover
 };
 
 } // namespace weft

@@ -54,7 +54,7 @@ json::array all_written(const register_store<value>& writes) {
     return out;
 }
 
-// Of a text that is formatted or has something embedded; else nothing.
+// The parts of a text that has formatting or embedded values; nothing for a plain text.
 std::optional<json::array> parts_of_text(const object& there) {
     std::vector<text_part> parts = text_parts(there.as<sequence_store>().items());
     if (parts.empty() ||
@@ -296,7 +296,7 @@ private:
         return out;
     }
 
-    // Raises or lowers it to what it was.
+    // Increments a counter by the difference to its exported value.
     result<void> count(const untyped_handle& target, type_id type, const json::object& from,
                        const json::value& content) {
         if (!content.is_int64()) return unfit(target.place() + ": a counter holds a whole number");

@@ -20,20 +20,22 @@
 //    "elements":[{"value":1},{"type":"map","fields":[{"field":"a","value":2}]}]}
 namespace weft {
 
-// An object in `around`. Nothing where the rules of the replica say that it is not there.
+// Exports the object `there`, a child of `around`. Nothing if the replica's rules say that the object is
+// absent.
 [[nodiscard]] std::optional<boost::json::object> exported(const map_store& around,
                                                           const object& there, type_id type,
                                                           std::string_view key,
                                                           const conflict_index& conflicts);
 
-// Whether a record of a file is one. Parsed with verbatim::values it can be written.
+// Whether a record of a file is an exported object. To be written, it must be parsed with verbatim::values.
 [[nodiscard]] bool is_exported(const boost::json::object& record);
-// Writes what it says: afterwards a register, flag or counter reads so; fields and elements that are there
-// and not named stay.
+// Writes an exported object. Registers, flags and counters get the exported values. Existing fields and
+// elements that the export does not name stay.
 [[nodiscard]] result<void> write_exported(transaction& to, const std::string& key,
                                           const boost::json::object& from);
 
-// The same object in parts, of some fields or elements and about 1 MiB each; one part where it has few.
+// Splits an exported object into parts of about 1 MiB, each with some of its fields or elements. A small
+// object gives one part.
 [[nodiscard]] std::vector<boost::json::object> parts_of_exported(const boost::json::object& from);
 
 } // namespace weft

@@ -14,8 +14,9 @@ namespace weft {
 // https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/
 [[nodiscard]] std::optional<value> extended_value(const boost::json::object& from);
 
-// Python writes NaN, Infinity and -Infinity, which JSON lacks. Gives the text with objects in their place:
-// for extended_value, and in arrays as values are written ({"real":"nan"}). Nothing if there are none.
+// Python writes NaN, Infinity and -Infinity, which JSON lacks. Gives the text with objects in their place, or
+// nothing if it has none of them. Inside arrays the objects have the form {"real":"nan"}; elsewhere they have
+// the form that extended_value reads.
 [[nodiscard]] std::optional<std::string> with_numbers_of_python(std::string_view json_text);
 
 } // namespace weft

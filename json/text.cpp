@@ -57,9 +57,8 @@ public:
         stack_.reset(std::move(where));
     }
     [[nodiscard]] json::value release() { return stack_.release(); }
-    [[nodiscard]] std::size_t names() const {
-        return names_;
-    } // of all fields outside of what is kept
+    // How many fields were parsed outside of verbatim parts.
+    [[nodiscard]] std::size_t names() const { return names_; }
 
     bool on_document_begin(error_code&) { return true; }
     bool on_document_end(error_code&) { return true; }
@@ -205,8 +204,8 @@ private:
     std::size_t depth_ = 0;      // of what is open and not kept
     std::size_t kept_depth_ = 0; // of what is open and kept
     std::size_t kept_from_ = 0;  // where the outermost of that begins
-    std::size_t at_ = 0;         // find_bracket looked so far, …
-    std::size_t brackets_ = 0;   // … and so many came since
+    std::size_t at_ = 0;         // how far find_bracket has read
+    std::size_t brackets_ = 0;   // brackets that the parser has met since then
 };
 
 std::size_t fields_in(const json::value& content) {

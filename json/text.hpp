@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-// JSON as text, and back without a loss. What boost::json::value cannot hold as it was written is kept as
-// that text: a *verbatim* part, which to_text writes again and value_of makes a value of.
+// Parses and writes JSON without loss. What boost::json::value cannot hold exactly is kept as its source
+// text, called a *verbatim* part. to_text writes such a part unchanged, and value_of turns it into a value.
 namespace weft {
 
 // Which arrays and objects of a document are kept verbatim, with the white space in them. Integers of more
@@ -28,10 +28,11 @@ enum class verbatim : std::uint8_t {
 // JSON text; doubles in their shortest form that is still a double ("2.0").
 [[nodiscard]] std::string to_text(const boost::json::value& content);
 
-// A verbatim part with that text, which must be JSON; and the text of one, or nothing for anything else.
+// verbatim_part makes a verbatim part of `json_text`, which must be JSON. verbatim_text gives the text of a
+// verbatim part, and nothing for any other value.
 [[nodiscard]] boost::json::string verbatim_part(std::string_view json_text);
 [[nodiscard]] std::optional<std::string_view> verbatim_text(const boost::json::value& content);
-// The text of a JSON string; nothing for anything else, a verbatim part among it.
+// The text of a JSON string. Nothing for any other value, and for a verbatim part.
 [[nodiscard]] std::optional<std::string_view> string_in(const boost::json::value& content);
 
 } // namespace weft

@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* not_hex_pairs = "bytes that are not pairs of hexadecimal digits";
 
-// With what is escaped.
+// The size of `text` in JSON, with its escapes.
 std::size_t text_bytes(std::string_view text) {
     std::size_t out = text.size();
     for (char c : text) {
@@ -24,7 +24,7 @@ std::size_t text_bytes(std::string_view text) {
     return out;
 }
 
-// Of verbatim parts: else it is a number.
+// For the text of a verbatim part, which otherwise is a number.
 bool is_array_or_object(std::string_view json_text) {
     return json_text.starts_with('[') || json_text.starts_with('{');
 }
@@ -114,7 +114,8 @@ result<value> scalar_of(const json::value& content) {
 
 namespace {
 
-// An object that says bytes, a number or a time, but for a slip: kept as an object, nobody would notice.
+// An error if an object looks like {"bytes":…}, {"real":…} or {"time":…} with a typing mistake. Stored as a
+// plain object, the mistake would go unnoticed.
 std::optional<error> misspelt_tagged_value(std::string_view compact) {
     auto between = [&](std::string_view before, std::string_view behind) {
         bool there = compact.starts_with(before) && compact.ends_with(behind);

@@ -20,18 +20,19 @@ namespace weft {
 [[nodiscard]] result<value> scalar_of(const boost::json::value& content);
 [[nodiscard]] boost::json::value json_of(const value& content);
 
-// What a reader sees of an object: a scalar, a number, a bool, an array (sets, mv_register) or an
-// object (map). Where a map has two objects under one field, the one that reads without a type give.
-// Registers read as the rules of the replica say; nothing if they say that it is not there. `around` is what
-// the object lies in, under the last name of `path`: a map, or the whole keyspace.
+// What a reader sees of an object: a scalar, a number, a bool, an array (sets, mv_register) or an object
+// (map). If a map has two objects under one field, the result has the one that a read without a type gives.
+// Registers follow the replica's rules; the result is nothing if the rules say that the register is absent.
+// `around` is the parent of the object: a map, or the whole keyspace. The object's name there is the last of
+// `path`.
 [[nodiscard]] std::optional<boost::json::value> json_of(const map_store& around,
                                                         const object& there, type_id type,
                                                         std::vector<std::string_view> path,
                                                         const conflict_index& conflicts);
 // Whether it is a list with objects of their own in it.
 [[nodiscard]] bool holds_objects(const object& there, type_id type);
-// Of a list with objects in it: the name of each element that is one, else null. Changes below such an
-// element begin with its name.
+// For a list that holds objects: the name of each element that is an object, and null for each other element.
+// The path of a change below such an element begins with its name.
 [[nodiscard]] std::optional<boost::json::array> object_names(const object& there, type_id type);
 // The object of that name that stands in a list, and its type; null if it holds nothing yet.
 struct listed_object {
@@ -42,7 +43,7 @@ struct listed_object {
 [[nodiscard]] listed_object object_in_list(const map_store& around, std::string_view list,
                                            std::string_view name);
 
-// Names below a key; that of a member of a sorted set without its mark.
+// The names below a key. The member of a sorted set appears without its mark.
 [[nodiscard]] boost::json::array json_of_fields(std::span<const std::string> names);
 [[nodiscard]] boost::json::object json_of(const version_vector& vector);
 [[nodiscard]] boost::json::object json_of(const error& failure); // {"error":{"code","detail"}}
@@ -53,14 +54,15 @@ struct listed_object {
 
 // How many bytes of text json_of(content) has, with a comma behind it.
 [[nodiscard]] std::size_t text_bytes(const value& content);
-// About how many bytes of text json_of has of an object in `around`, counted no further than to what is above
+// An estimate of the text size of json_of for a child of `around`. Counting stops once the size exceeds
 // `most`.
 [[nodiscard]] std::size_t text_bytes(const map_store& around, child_ref which, std::size_t most);
 
-// The same also of an array or object that is not verbatim: it is kept whole.
+// Like value_of, but also accepts an array or object that is not verbatim, and keeps it as one value.
 [[nodiscard]] result<value> whole_value_of(const boost::json::value& content);
 
-// Which items a text or list shows, as text that a later edit gives back; and read again.
+// shown_items encodes the visible items of a text or list, for a client to send back with a later edit.
+// shown_items_of decodes them.
 [[nodiscard]] std::string shown_items(const sequence& of);
 [[nodiscard]] std::optional<std::vector<item_range>> shown_items_of(std::string_view text);
 

@@ -39,7 +39,7 @@ result<std::int64_t> integer_at(const json::object& operation, std::string_view 
     return found->get_int64();
 }
 
-// Of a list; nothing if `at` is none.
+// The position that `part` names in the list `at`; nothing if `at` is no list.
 result<std::optional<std::uint64_t>> position_in(const untyped_handle& at,
                                                  const json::value& part) {
     auto types = at.types();
@@ -65,7 +65,7 @@ result<std::optional<type_id>> type_of(const json::object& operation) {
     return type;
 }
 
-// Of the operation, and of its fields.
+// Checks the name of the operation, and the names of its fields.
 result<void> check_names(std::string_view what, const json::object& operation) {
     static const std::map<std::string_view, std::vector<std::string_view>> own_fields = {
         {"set", {"value"}},
@@ -118,7 +118,8 @@ result<std::vector<value>> scalars_of(const untyped_handle& of, const json::arra
     return members_of(of, named);
 }
 
-// An array that is to be one value; but a set that is there stays a set, and takes its elements.
+// An array is normally written as one value. If `to` is a set, it stays one: then this gives the elements to
+// add.
 result<std::optional<std::vector<value>>> members_for_set(const untyped_handle& to,
                                                           const value& content) {
     std::optional<std::vector<value>> none;
@@ -135,7 +136,7 @@ result<std::optional<std::vector<value>>> members_for_set(const untyped_handle& 
     return std::optional(std::move(*members));
 }
 
-// The fields of a map. `map` says where, if one has no type here.
+// Converts the fields of a map. `map` gives the existing types, and the place for errors.
 result<std::vector<untyped_field>> content_of(const untyped_handle& map, const json::object& fields,
                                               bool arrays_to_lists) {
     std::vector<untyped_field> out;
@@ -208,7 +209,7 @@ result<void> write_expiry(const untyped_handle& key, std::string_view what,
     return at ? key.expire_at(*ms) : key.expire_after(std::chrono::milliseconds(*ms));
 }
 
-// `which` is true, or the name of a creation as the object was read with.
+// Fails unless the document exists. `which` is true, or the name of the creation that the client has read.
 result<void> expect_document(const untyped_handle& key, const json::value* which) {
     auto name = which == nullptr ? std::nullopt : string_in(*which);
     if (which != nullptr && !name && !which->is_bool())
@@ -346,7 +347,7 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
     return target.insert(place, values);
 }
 
-// Of a text that was read with `items`, which say what it showed then.
+// Applies the "changes" of an "edit". Its "items" say what the text showed when the client read it.
 result<void> merge_changes(const untyped_handle& target, const json::object& operation) {
     auto items = text_at(operation, "items");
     const json::value* changes = operation.if_contains("changes");
@@ -380,8 +381,8 @@ result<void> erase_at(const untyped_handle& target, const json::object& operatio
     return target.erase(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count));
 }
 
-// A list is set to `content`. What reads like an object of its own that stands there is that object, and so
-// stays one. Nothing for other types, and for lists without objects.
+// The elements for setting a list to `content`. An element that equals an object in the list is replaced by
+// that object, so the object survives. Nothing for other types, and for lists without objects.
 result<std::optional<std::vector<value>>> elements_with_objects(const untyped_handle& list,
                                                                 const value& content) {
     std::optional<std::vector<value>> out;

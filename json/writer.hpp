@@ -26,20 +26,21 @@ struct place_below {
                                              const boost::json::value* below,
                                              bool is_sorted_set = false);
 
-// Writes that are given as JSON, inside a transaction. What is written without a type takes that of what is
-// there (replica/untyped.hpp).
+// Applies writes that are given as JSON, inside a transaction. A write without a type takes the type of the
+// existing object (replica/untyped.hpp).
 class json_writer {
 public:
     explicit json_writer(transaction& change) : change_(change) {}
 
-    // One operation of POST /v1/ops; answers what it has to say: the new value of what it incremented, else
-    // null.
+    // Applies one operation of POST /v1/ops. Gives the new value for an increment, the count for a
+    // conversion, and null otherwise.
     result<boost::json::value> apply(const boost::json::value& operation);
 
-    // A map under `key` with what `fields` say: registers, nested maps, and for an array a set of scalars.
-    // A verbatim array (json/text.hpp) is one value, or a list if that is asked for; but a set or list
-    // that is there stays one. Fields and members that are there and not named stay. What is there as it is
-    // named is not written again. Gives how many fields were of another kind, as leave_changes says.
+    // Writes `fields` into the map under `key`, as registers, nested maps, and a set of scalars for each
+    // array. A verbatim array (json/text.hpp) becomes one value, or a list with `arrays_to_lists`. An
+    // existing set or list keeps its type. Existing fields and members that `fields` does not name stay.
+    // Unchanged content is not written again. Gives the number of fields that changed their kind: see
+    // leave_changes.
     result<std::size_t> put_fields(std::string_view key, const boost::json::object& fields,
                                    bool arrays_to_lists = false, bool as_document = false);
 
@@ -49,7 +50,7 @@ private:
                                      const boost::json::object& operation);
     result<void> put_document(std::string_view key, const boost::json::value& content);
     result<void> transfer(const boost::json::object& operation);
-    // Refuses unless `wanted` is read there; without it, unless nothing is.
+    // Fails unless the target reads as `wanted`. If `wanted` is null, fails unless the target is absent.
     result<void> expect(const untyped_handle& target, std::optional<type_id> type,
                         const boost::json::value* wanted);
     // Looks through all of a map for it.

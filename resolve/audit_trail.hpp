@@ -11,9 +11,9 @@
 
 namespace weft {
 
-// A value as the trail keeps it. Of a large text or binary it keeps only the XXH3-128 and the size. Some
-// values cannot be written by anybody, nor returned by a resolver. The trail keeps absent as null, and text
-// that is not UTF-8 as bytes, so that every entry can be read again.
+// A value as the trail keeps it. Of a large text, binary or JSON value it keeps only the XXH3-128 and the
+// size. Two kinds of value could not be decoded again, and no write or resolver may produce them. The trail
+// keeps them in another form: absent as null, and text that is not UTF-8 as bytes.
 struct audited_value {
     value content;                  // the value, or the 16 bytes of its hash
     std::uint64_t hashed_bytes = 0; // how large the value was; 0: it was not hashed
@@ -39,10 +39,10 @@ enum class audit_outcome : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(audit_outcome outcome);
 
-// One decision about one conflict, as one replica came to know it. Which conflicts a replica meets on the way
-// to a state depends on what arrives when. So the trails of two replicas may differ, but they agree about
-// conflicts that are still open. One thing they do not state alike is how far a bound is crossed: an entry
-// names the writes beside each other, not what these added since.
+// One decision about one conflict, as one replica came to know it. Which conflicts a replica meets depends on
+// the order in which changes arrive. So the trails of two replicas may differ. They agree on the conflicts
+// that are still open, except on how far a bound is exceeded: an entry names the concurrent writes, not what
+// they added later.
 struct audit_entry {
     // A hash of the path, kind, type, siblings' dots, rules, outcome and resolution.
     std::array<std::uint64_t, 2> id{};
@@ -57,9 +57,9 @@ struct audit_entry {
     std::vector<audited_value> result; // what readers get from then on; empty: nothing
     std::vector<std::string> failed;   // strategies that could not decide, and why
     std::string who;                   // the person who settled it, as the resolution says
-    replica_id replica{};              // the replica that recorded this …
-    std::string member;                // … its name …
-    hlc at;                            // … and its clock then
+    replica_id replica{};              // the replica that recorded this entry
+    std::string member;                // the name of that replica
+    hlc at;                            // its clock at that time
     log_index run{}; // the run of its log that led to the decision: the same conflict may come back
 
     bool operator==(const audit_entry&) const = default;
@@ -71,7 +71,8 @@ inline constexpr std::string_view settled_by_write = "overwritten";
 // By the state that a peer sent; whose write it was is not known.
 inline constexpr std::string_view settled_within_state = "state_transfer";
 
-// These make an entry, but for who recorded it and when. This one is for a decision of the rules.
+// The next three functions make an entry, without the recording replica and the time. audit_of is for a
+// decision of the rules.
 [[nodiscard]] audit_entry audit_of(const conflict& what, const decision& made,
                                    std::uint64_t rules_version);
 // For a conflict that is settled by nobody in particular. `read` is what readers get then.

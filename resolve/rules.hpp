@@ -112,8 +112,8 @@ private:
 
     // Of the rules with a bound.
     std::uint32_t bounded_kinds_ = 0; // bit k: one of them is for objects of kind k
-    keys bounded_keys_;               // the keys of those without a field …
-    keys bounded_field_keys_;         // … and of those with one of these fields
+    keys bounded_keys_;               // the keys of the rules without a field
+    keys bounded_field_keys_;         // the keys of the rules with a field
     std::vector<std::string> bounded_fields_;
 };
 

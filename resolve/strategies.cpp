@@ -146,7 +146,7 @@ std::string_view trimmed(std::string_view text) {
     return text;
 }
 
-// The parts between `separator`s, trimmed; parentheses hold none of them.
+// The parts between `separator`s, trimmed. Parentheses get no special treatment.
 std::vector<std::string_view> parts_of(std::string_view text, char separator) {
     std::vector<std::string_view> out;
     while (true) {

@@ -16,8 +16,8 @@ struct plan_cost {
     double hops_mean = 0;               // from a member to another
     double copies = 0;                  // how often a change is sent over a link, on average
     double copies_between_regions = 0;  // how often from one region to another
-    std::string busiest{};              // the member with most links …
-    std::uint64_t links_of_busiest = 0; // … and how many these are
+    std::string busiest{};              // the member with most links
+    std::uint64_t links_of_busiest = 0; // how many links it has
     std::uint64_t cut_off = 0; // members that a change of the busiest member does not reach
     bool sampled = false;      // hops and copies are those of some origins, spread over all
 };

@@ -15,7 +15,7 @@ constexpr std::array plan_names{
     std::pair{plan_kind::tree, "tree"}, std::pair{plan_kind::regions, "regions"},
     std::pair{plan_kind::links, "links"}};
 
-// Adds the links between voters that the shape does not have. Two that nobody can dial stay without.
+// Adds the links between voters that the shape lacks. Two voters that both have no URL stay unlinked.
 void link_voters(members_view members, std::vector<planned_link>& links) {
     std::vector<const member*> voters;
     std::copy_if(members.begin(), members.end(), std::back_inserter(voters),

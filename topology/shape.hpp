@@ -32,8 +32,8 @@ struct plan_shape {
     std::string hub{};                  // of a star; empty, gone or down: the cheapest member
     std::uint32_t fan_out = 8;          // of a tree: how many members are below each
     std::uint32_t redundancy = 1;       // the death of any `redundancy` - 1 members cuts nobody off
-    plan_kind inside = plan_kind::mesh; // regions: the plan of each …
-    plan_kind between = plan_kind::mesh; // … and that of their gateways; a mesh, a star or a tree
+    plan_kind inside = plan_kind::mesh; // regions: the plan inside each region
+    plan_kind between = plan_kind::mesh; // regions: the plan of the gateways; mesh, star or tree
     std::vector<planned_link> links{};   // of the kind `links`
 
     bool operator==(const plan_shape&) const = default;

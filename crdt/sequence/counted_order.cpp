@@ -86,7 +86,7 @@ std::uint32_t counted_order::make(std::uint8_t height) {
     return out;
 }
 
-// Tells what is below `parent`, from a slot on, where it is.
+// Records `parent` as the parent of its children, from `from_slot` on.
 void counted_order::adopt(std::uint32_t parent, std::uint32_t from_slot) {
     const node& n = nodes_[parent];
     for (std::uint32_t i = from_slot; i < n.count; ++i) {
@@ -115,7 +115,7 @@ void counted_order::put(std::uint32_t into, std::uint32_t slot, std::uint32_t be
     }
 }
 
-// Makes room in a full node. Gives where `where` is then.
+// Splits a full node. Gives the new place of `where`.
 counted_order::place counted_order::split(place where) {
     std::uint32_t left = where.leaf;
     if (nodes_[left].above == none) {

@@ -6,8 +6,8 @@
 
 namespace weft {
 
-// How much readers see of something: code points of a text or elements of a list, and the same in UTF-16
-// units. Differences wrap around, so that adding one may also subtract.
+// The visible size of some items. `points` counts code points of a text or elements of a list; `units` counts
+// the same in UTF-16 units. Differences wrap around, so adding a difference may also subtract.
 struct extent {
     std::uint32_t points = 0;
     std::uint32_t units = 0;

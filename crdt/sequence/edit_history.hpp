@@ -10,8 +10,8 @@
 
 namespace weft {
 
-// What one author did to a text or list, to undo and redo it while others go on editing. Undoing deletes what
-// the author inserted and is still there, and writes again, where it was, what the author deleted. What
+// One author's edits of a text or list, for undo and redo while others go on editing. Undo deletes the
+// author's insertions that are still there. It writes the author's deletions again, at their old places. What
 // others wrote stays. Each text or list needs a history of its own.
 class edit_history {
 public:
@@ -19,8 +19,8 @@ public:
 
     using object_parts = std::span<const std::string_view>;
 
-    // Whether these are the edits of that object of a replica. Places in one object mean nothing in another:
-    // the first edit of another one begins the history anew.
+    // `is_of` says whether this history belongs to that object of a replica. Places in one object mean
+    // nothing in another, so `keep_to` clears the history when it is given another object.
     [[nodiscard]] bool is_of(object_parts object) const;
     void keep_to(object_parts object);
 
@@ -43,10 +43,10 @@ private:
         std::vector<value> elements;
         item_kind kind = item_kind::text;
     };
-    struct step { // one of the two
+    struct step { // either an insertion or a deletion
         std::vector<item_range> inserted;
         std::vector<erased_part> erased;
-        sequence_target::kept_objects objects = nullptr; // that were among them
+        sequence_target::kept_objects objects = nullptr; // the objects among the erased items
     };
     using steps = std::vector<step>;
     class recorder;

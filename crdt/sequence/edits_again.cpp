@@ -13,7 +13,7 @@ edits_again::names::const_iterator edits_again::made_from(std::uint64_t clock) c
         [](std::uint64_t wanted, const auto& part) { return wanted < part.first.end; });
 }
 
-// Of the old author `in` has what others saw; `made_` counts from there.
+// `in` has only those items of the old author that others saw. The clocks in `made_` count from their end.
 std::optional<item_id> edits_again::renamed(item_id item, const sequence& in) const {
     std::uint64_t seen = in.next_clock(old_);
     if (item == no_item || item.author != old_ || item.clock < seen) return item;

@@ -10,8 +10,9 @@
 
 namespace weft {
 
-// Edits that one author made in a text or list and nobody else saw, made again by another author: the same
-// edits, whose bytes name the new items. The new author may write there meanwhile. Edits come in their order.
+// Repeats edits under a new author. The old author made them in a text or list, and nobody else saw them.
+// Each result is the same edit, with bytes that name the new items. The edits must come in their order. The
+// new author may make other edits in between.
 class edits_again {
 public:
     explicit edits_again(author_id old) : old_(old) {}
@@ -20,7 +21,7 @@ public:
     [[nodiscard]] std::optional<bytes> insert(byte_view edit, const sequence& in, author_id by);
     [[nodiscard]] std::optional<bytes> erase(byte_view edit, const sequence& in,
                                              author_id by) const;
-    // An insertion that was made again before a restart: which items it became is not known any more.
+    // Skips an insertion that was repeated before a restart. Which new items it became is no longer known.
     void pass_over(byte_view insertion);
 
 private:
@@ -29,8 +30,9 @@ private:
     [[nodiscard]] std::optional<item_id> renamed(item_id item, const sequence& in) const;
 
     author_id old_;
-    std::uint64_t passed_ = 0; // of the old author's unseen items
-    // Those that were made again, from the old author's first unseen one on, and what they are called.
+    std::uint64_t passed_ = 0; // how many of the old author's unseen items were handled
+    // The repeated items, each range with its new name. Old clocks count from the old author's first unseen
+    // item.
     names made_;
 };
 

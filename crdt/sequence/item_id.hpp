@@ -10,7 +10,7 @@ namespace weft {
 enum class author_id : std::uint64_t {};
 inline constexpr std::uint64_t author_id_max = (std::uint64_t{1} << 53U) - 1;
 
-// What a replica writes under: the low 53 bits of its id.
+// The author under which a replica writes: the low 53 bits of its id.
 [[nodiscard]] constexpr author_id author_of(replica_id replica) {
     return author_id{static_cast<std::uint64_t>(replica) & author_id_max};
 }

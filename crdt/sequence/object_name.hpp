@@ -8,9 +8,9 @@
 // Names of the objects that stand in lists. An object keeps its name when it is deleted and comes back as
 // another item.
 //
-//   form  U+007F, a letter for the object's type, nine characters for an author, one or more for a clock: of
-//         the item that brought the object. No name that people give looks like this, so a path tells by a
-//         name whether it lies in a list or in a map
+//   form  U+007F, a letter for the object's type, nine characters for an author, one or more for a clock.
+//         Author and clock are those of the item that first inserted the object. No name that people give
+//         looks like this, so a name in a path shows whether its parent is a list or a map
 namespace weft {
 
 [[nodiscard]] std::string object_name(std::uint8_t type, item_id first);

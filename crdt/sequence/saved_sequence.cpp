@@ -29,8 +29,8 @@ constexpr unsigned names_after = 1U << 3U;
 constexpr unsigned names_before = 1U << 4U;
 constexpr unsigned of_other_author = 1U << 5U; // than the run before
 
-// For each run the nearest one, on the side where `runs` begins, that may have been there when it was
-// written: it is of another author, or older. SIZE_MAX if there is none.
+// For each run, the nearest earlier run in `runs` that may have existed when it was written: one of another
+// author, or an older one. SIZE_MAX if there is none.
 template <class Runs>
 std::vector<std::size_t> neighbours(const Runs& runs) {
     std::vector<std::size_t> out;
@@ -52,7 +52,8 @@ struct reversed {
     const part_run& operator[](std::size_t i) const { return runs[runs.size() - 1 - i]; }
 };
 
-// What most runs were written between, and so need not say.
+// The neighbours that most runs were written between. A run stores its neighbours only if they differ from
+// these.
 struct expected_gaps {
     explicit expected_gaps(const std::vector<part_run>& of, const std::vector<author_id>& who)
         : runs(of), authors(who), left(neighbours(of)), right(neighbours(reversed{of})) {}
@@ -82,8 +83,8 @@ bool is_one_run(const part_run& left, const part_run& right, item_id last_of_lef
            right.after == last_of_left && right.kind != item_kind::mark;
 }
 
-// One state has one encoding, so a part numbers its authors as they come: who wrote runs, then who is only
-// named.
+// One state has one encoding, so a part numbers its authors in order of first mention. The authors of runs
+// come first, then the authors that are only named as neighbours.
 bool in_order_of_mention(const std::vector<part_run>& runs, const std::vector<std::uint64_t>& named,
                          std::size_t authors) {
     std::uint64_t next = 0;

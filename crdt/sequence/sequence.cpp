@@ -25,7 +25,7 @@ std::uint64_t bytes_of(std::span<const value> values) {
     return out;
 }
 
-// Adds to a buffer that leaves a fourth unused at most. By itself it would leave half.
+// Appends, and grows the buffer by a fourth. The standard growth could leave half of it unused.
 void append_to(std::string& buffer, std::string_view more) {
     std::size_t size = buffer.size() + more.size();
     if (size > std::max<std::size_t>(buffer.capacity(), 256)) {
@@ -105,7 +105,7 @@ std::vector<item_range> sequence::clocks() const {
     return out;
 }
 
-// Of an author's runs the last that begins at this clock or before: its page, and its place there.
+// Finds the author's last run that begins at or before the item's clock. Gives its page and its place there.
 std::pair<std::size_t, std::size_t> sequence::find_run(reference item) const {
     const auto& pages = authors_[item.author].pages;
     auto later = [this](std::uint32_t clock, std::uint32_t number) {
@@ -169,7 +169,7 @@ item_run sequence::view(const run_entry& of) const {
     return out;
 }
 
-// Where a run is cut at so many items or code points: behind the character that these end in.
+// The cut after `amount` items or code points of a run. A cut inside a character moves behind it.
 sequence::cut sequence::cut_at(const run_entry& of, std::uint32_t amount,
                                std::uint32_t extent::* measure) const {
     if (of.bytes == 0) return {amount, 0, 0};
@@ -187,7 +187,7 @@ sequence::cut sequence::cut_at(const run_entry& of, std::uint32_t amount,
     return {so_far.units, at, so_far.points};
 }
 
-// Whether `right` was written right behind `left`, with its content there, so that they may be one run.
+// Whether two runs can be one: `right` was written right behind `left`, and their contents are adjacent.
 bool sequence::fit_together(const run_entry& left, const run_entry& right) {
     return left.author == right.author && left.end() == right.clock && left.kind == right.kind &&
            left.deleted == right.deleted && right.after == left.last() &&
@@ -262,7 +262,8 @@ void sequence::remove(std::uint32_t number) {
     typed_ = none;
 }
 
-// Puts a run in front of another, or behind all. Gives the run that has its items then.
+// Puts a run in front of another, or at the end for `none`. It may be merged into the run before it. Gives
+// the run that holds its items.
 std::uint32_t sequence::add(const run_entry& fresh, std::uint32_t in_front_of) {
     auto where = in_front_of == none ? counted_order::place() : order_.of(in_front_of);
     std::uint32_t left = order_.at(order_.previous(where));
@@ -271,7 +272,7 @@ std::uint32_t sequence::add(const run_entry& fresh, std::uint32_t in_front_of) {
     return left;
 }
 
-// Cuts a run in two. Gives the second part: the next run, if nothing is left for one.
+// Cuts a run in two, and gives the second part. If the cut is at the end of the run, gives the next run.
 std::uint32_t sequence::split(std::uint32_t number, std::uint32_t units) {
     typed_ = none;
     run_entry left = runs_[number];
@@ -311,8 +312,9 @@ bool sequence::lacks(const item_run& run) const {
     return next_clock(run.first.author) < run.first.clock || !here(run.after) || !here(run.before);
 }
 
-// Between two items, `first` behind the one and `right` at the other, others may have written at the same
-// time. Gives in front of which run the new one belongs. This is Item.integrate of Yjs 13.
+// Orders `fresh` among the runs that others wrote concurrently into the same gap. These are the runs from
+// `first` up to, and without, `right`. Gives the run in front of which `fresh` belongs. This is
+// Item.integrate of Yjs 13.
 std::uint32_t sequence::place_among_rivals(const run_entry& fresh, std::uint32_t first,
                                            std::uint32_t right) const {
     std::uint32_t out = first;
@@ -343,7 +345,7 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
     run_entry fresh;
     fresh.author = number_of(what.first.author);
     fresh.clock = static_cast<std::uint32_t>(what.first.clock);
-    // Where a saved sequence is read, these may come later.
+    // While a saved sequence is read, the neighbours may not be here yet.
     auto named = [this](item_id item) {
         return item == no_item
                    ? reference()
@@ -617,9 +619,9 @@ void sequence::restore(const item_range& items) {
     }
 }
 
-// ---- looking after itself
+// ---- sizes and invariants
 
-// All but what lies in the buffers of each author.
+// The memory of the sequence without the authors' buffers.
 std::size_t sequence::structure_bytes() const {
     return sizeof *this + runs_.capacity() * sizeof(run_entry) + order_.memory_bytes() +
            (free_.capacity() + by_id_.capacity()) * sizeof(std::uint32_t) +

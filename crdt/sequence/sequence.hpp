@@ -33,7 +33,7 @@ struct item_run {
     item_id before = no_item; // stood behind it then; no_item: the end
     item_kind kind = item_kind::text;
     bool deleted = false;
-    // How many deleted items these are whose content is gone. Then there is no content.
+    // The number of items, if they are deleted and their content was dropped. Else 0.
     std::uint64_t lost = 0;
     std::string_view text = {};         // of kind text. Borrowed, like `values`
     std::span<const value> values = {}; // an element each; of a mark its name and its value
@@ -41,7 +41,7 @@ struct item_run {
     [[nodiscard]] std::uint64_t items() const;
 };
 
-// What formatting says, by name; null says that a name is not set.
+// Formatting attributes by name. A null value means that the attribute is not set.
 using text_attributes = std::map<std::string, value>;
 
 // Code points and UTF-16 units of UTF-8 text.
@@ -63,15 +63,14 @@ public:
     // ---- reading
 
     [[nodiscard]] extent size() const { return order_.total(); }
-    // The clock of the next item that an author writes; what is below it is here.
+    // The clock of an author's next item. All items of that author with lower clocks are here.
     [[nodiscard]] std::uint64_t next_clock(author_id author) const;
-    [[nodiscard]] std::vector<item_range>
-    clocks() const; // [0, next_clock) of each author, by author
+    // [0, next_clock) of each author, sorted by author.
+    [[nodiscard]] std::vector<item_range> clocks() const;
     // What readers see as one text: U+FFFC stands for each element, so that positions are those of the
     // sequence.
     [[nodiscard]] std::string text() const;
-    // Calls `visit(const item_run&)` for all runs in order. Where one run ends and the next begins says
-    // nothing.
+    // Calls `visit(const item_run&)` for all runs in order. The boundaries between runs have no meaning.
     template <class Visit>
     void for_each_run(Visit visit) const;
     // Calls `visit(item_id, std::string_view character, const value* element)` for what readers see from `at`
@@ -81,31 +80,32 @@ public:
 
     // ---- positions
 
-    // Where new items stand if they are inserted in front of what readers see at `position`, at most the
-    // size.
+    // The neighbours of items that are inserted at `position`. `position` is at most the size.
     struct gap {
         item_id after = no_item;
         item_id before = no_item;
     };
     [[nodiscard]] gap gap_at(std::uint32_t position, std::uint32_t extent::* measure) const;
-    // Right behind an item, which is here; it may be deleted.
+    // The gap right behind an item. The item must be here, and may be deleted.
     [[nodiscard]] gap gap_behind(item_id item) const;
-    // Whether a position is none inside of a character.
+    // Whether a position lies between characters, and not inside one.
     [[nodiscard]] bool is_cut(std::uint32_t position, std::uint32_t extent::* measure) const;
-    // The items that readers see in [position, position + count), which are there.
+    // The visible items in [position, position + count). The range must lie within the size.
     [[nodiscard]] std::vector<item_range> items_at(std::uint32_t position, std::uint32_t count,
                                                    std::uint32_t extent::* measure) const;
-    // Of these items those that are not deleted.
+    // The parts of `items` that are not deleted.
     [[nodiscard]] std::vector<item_range> shown_in(const std::vector<item_range>& items) const;
-    // Adds what items hold that stand beside each other and are not deleted. Of a mark its name and value.
+    // Appends the content of `items`, which are adjacent and not deleted. For a mark it appends its name and
+    // value.
     void content_of(const item_range& items, std::string& text, std::vector<value>& elements) const;
-    // How much readers see in front of an item, which may be deleted. Everything, if it is not here.
+    // The visible size in front of an item, which may be deleted. The whole size if the item is not here.
     [[nodiscard]] extent position_of(item_id item) const;
     // Whether readers see an item, which is here.
     [[nodiscard]] bool is_shown(item_id item) const;
     // What stood behind an item when its run was written.
     [[nodiscard]] item_id before_of(item_id item) const;
-    // The name of a mark, with its value behind it; null if the item, which is not deleted, is none.
+    // Points to the name of a mark, which is followed by its value. Null if the item is no mark. The item
+    // must not be deleted.
     [[nodiscard]] const value* mark_at(item_id item) const;
     // The marks of a name that are not deleted, in their order.
     struct placed_mark {
@@ -114,54 +114,55 @@ public:
         value content = {};
     };
     [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name) const;
-    // What a mark changes: so many code points behind it have its value. Without it they would have `before`.
+    // The effect of a mark: the next `points` code points have its value. Without the mark they would have
+    // `before`.
     struct mark_reach {
         std::uint32_t points = 0;
         value before = {};
     };
     [[nodiscard]] mark_reach reach_of(item_id mark) const;
-    // Where the formatting of an item differs from that of what readers see in front of it.
+    // The attributes in which an item differs from the visible item in front of it.
     [[nodiscard]] text_attributes formatted_anew(item_id item) const;
 
     // ---- changing
 
-    // Whether an item that `run` names is not here yet, or its author's items before it are not.
+    // Whether a cause of `run` is missing: a neighbour that it names, or an earlier item of its author.
     [[nodiscard]] bool lacks(const item_run& run) const;
-    // Takes items that are not here, and lacks none of their causes.
+    // Inserts new items. All their causes must be here: see `lacks`.
     void insert(const item_run& run);
-    // Deletes items; those that are not here do not matter. `tell(const item_range&)` is called for each part
-    // that was not deleted yet, right before it is.
+    // Deletes items, and ignores those that are not here. `tell(const item_range&)` is called right before
+    // each part is deleted, but not for parts that were deleted already.
     template <class Tell>
     void erase(const item_range& items, Tell tell);
     void erase(const item_range& items) {
         erase(items, [](const item_range&) {});
     }
-    // The only way that whole states meet: all items of both, and what was deleted in either is.
+    // Joins a whole state. The result has the items of both; an item that is deleted in either is deleted.
     void join(const sequence& other);
     // Drops the content of deleted items if it outweighs the rest. After this they cannot be restored.
     void tidy();
     [[nodiscard]] bool is_untidy() const;
 
-    // Takes back the newest changes, the last one first: the items of an author from a clock on, which nobody
-    // has seen …
+    // `retract` and `restore` undo the newest changes, and must be called for the last change first.
+    // `retract` removes an author's items from a clock on. Nobody else may have seen them.
     void retract(item_id from);
-    // … and the deletion of items that were all seen before it.
+    // Undoes a deletion. All of `items` were visible before it.
     void restore(const item_range& items);
 
-    // Puts a run behind all others, whatever its neighbours were: how a saved sequence is read. False if its
+    // Puts a run behind all others, whatever neighbours it names. For reading a saved sequence. False if its
     // items are here already.
     bool append(const item_run& run);
 
     [[nodiscard]] std::size_t runs() const { return runs_.size() - free_.size(); }
     [[nodiscard]] std::size_t memory_bytes() const;
-    // About the same, at once.
+    // An estimate of memory_bytes, in O(1).
     [[nodiscard]] std::uint64_t state_bytes() const;
     void check_invariants() const;
     // The same items in the same order, deleted alike.
     bool operator==(const sequence& other) const;
 
-    // Writes runs in order from the first item on, or from the end of an earlier part, until about
-    // `bytes_target`. Gives where to go on: nothing if that was all. docs/formats.md, "Texts and lists".
+    // Writes one part of about `bytes_target` bytes: runs in order, from the beginning or from `from`. Gives
+    // the `from` of the next part; nothing after the last part. docs/formats.md, "Texts and lists".
     [[nodiscard]] std::optional<item_id> encode_part(byte_writer& out, std::optional<item_id> from,
                                                      std::size_t bytes_target) const;
     void encode_to(byte_writer& out) const { (void)encode_part(out, {}, SIZE_MAX); }
@@ -169,13 +170,13 @@ public:
     void append_from(byte_reader& in);
     [[nodiscard]] bool is_whole() const;
 
-    // What readers see of a saved sequence, like `text`, without reading it to be edited.
+    // What `text` would give for a saved sequence, without building the structures for editing.
     [[nodiscard]] static std::string saved_text(byte_reader& in);
 
 private:
     static constexpr std::uint32_t none = counted_order::none;
-    // A longer run is two: whoever cuts text that is not ASCII counts its characters from the run's
-    // beginning.
+    // Longer text is split into several runs. Cutting a run that is not ASCII counts characters from its
+    // beginning, and this bounds the cost.
     static constexpr std::uint32_t run_bytes_max = 4'096;
 
     struct reference { // an item_id, with the author's number here
@@ -183,7 +184,7 @@ private:
         std::uint32_t clock = 0;
         bool operator==(const reference&) const = default;
     };
-    struct cut { // of a run: what lies in front of it
+    struct cut { // a place inside a run, as the size of the part in front of it
         std::uint32_t units = 0, bytes = 0, points = 0;
     };
     struct run_entry {
@@ -251,8 +252,8 @@ private:
     [[nodiscard]] reference refer(item_id item) const;
     [[nodiscard]] item_id id_of(reference item) const;
     [[nodiscard]] std::uint32_t run_with(reference item) const; // none if it is not here
-    [[nodiscard]] std::uint32_t
-    run_with_or_behind(reference item) const; // or the author's next run
+    // The run with the item, or else the author's next run.
+    [[nodiscard]] std::uint32_t run_with_or_behind(reference item) const;
     [[nodiscard]] item_run view(const run_entry& of) const;
     [[nodiscard]] std::string_view text_of(const run_entry& of) const;
     [[nodiscard]] std::uint64_t content_bytes(const run_entry& of) const;
@@ -280,15 +281,16 @@ private:
     bool extend_typed_run(const item_run& what);
 
     std::vector<run_entry> runs_;
-    std::vector<std::uint32_t> free_; // numbers of runs that are no more
+    std::vector<std::uint32_t> free_; // unused places in runs_
     counted_order order_;             // of runs' numbers
     std::vector<author_entry> authors_;
     std::vector<std::uint32_t> by_id_; // numbers of authors
-    std::uint64_t dead_bytes_ = 0;     // memory for the content of deleted items …
-    std::uint64_t live_bytes_ = 0;     // … and of the others
+    std::uint64_t dead_bytes_ = 0;     // memory for the content of deleted items
+    std::uint64_t live_bytes_ = 0;     // memory for the content of the other items
     std::uint32_t marks_ = 0;          // how many runs of marks there are, deleted ones too
-    // Typing on needs no search: the run that was written last, while the item behind it is its `before`. No
-    // other run has come, gone or changed since. Where it is, and where it ends for readers.
+    // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
+    // only while the item behind that run is its `before`, and no other run has been added, removed or
+    // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.
     std::uint32_t typed_ = none;
     counted_order::place typed_at_;
     extent typed_end_;

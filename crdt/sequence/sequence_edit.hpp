@@ -6,14 +6,14 @@
 #include <span>
 #include <vector>
 
-// What one operation on a text or list says, as bytes: docs/formats.md, "Edits of texts and lists". Its
-// author and the clock of its first item are known where it is read.
+// The encoding of one operation on a text or list: docs/formats.md, "Edits of texts and lists". The bytes
+// hold neither the author nor the clock of the first item, because the reader knows both.
 namespace weft {
 
 struct insertion {
     item_run run; // `first` is not set
-    bool goes_on =
-        false; // behind the author's newest item, in the same gap: `after` and `before` are not set
+    // The run continues behind the author's newest item, in the same gap. `after` and `before` are not set.
+    bool goes_on = false;
     std::vector<value> values; // what `run.values` shows
 };
 

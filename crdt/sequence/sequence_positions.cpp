@@ -1,6 +1,6 @@
 #include "crdt/sequence/sequence.hpp"
 
-// Where items are for readers, and which items readers see somewhere.
+// Conversions between items and the positions that readers see.
 namespace weft {
 
 sequence::gap sequence::gap_at(std::uint32_t position, std::uint32_t extent::* measure) const {
@@ -8,8 +8,8 @@ sequence::gap sequence::gap_at(std::uint32_t position, std::uint32_t extent::* m
         const run_entry& last = runs_[typed_];
         return {id_of(last.last()), id_of(last.before)};
     }
-    // Behind so much of what a position found: inside of that run there is a gap; else `at` is what comes
-    // next.
+    // `inside` cuts the run at `of` after `amount`. If the cut lies inside the run, it gives that gap.
+    // Otherwise it sets `at` to the run behind the cut.
     counted_order::place at;
     auto inside = [&](counted_order::place of, std::uint32_t amount) -> std::optional<gap> {
         last_found_.set(order_.at(of));

@@ -34,7 +34,7 @@ std::uint64_t hash_of(std::string_view character, const value* element) {
     return out;
 }
 
-// One item that readers see, behind the one in front of it.
+// The hash of a visible item together with the visible item in front of it: one link of the digest.
 words hash_beside(item_id before, item_id item, std::uint64_t content) {
     std::array<std::uint64_t, 5> all = {static_cast<std::uint64_t>(before.author), before.clock,
                                         static_cast<std::uint64_t>(item.author), item.clock,
@@ -48,8 +48,8 @@ words hash_of_mark(item_id item, std::span<const value> name_and_value) {
     return hash_beside(no_item, item, hash_of(name_and_value[0]) * 31 + hash_of(name_and_value[1]));
 }
 
-// What some items in a row that readers see add to the digest. `with`: their links, and that of the item
-// behind them. `without`: the link of the item behind them if they were not there.
+// What consecutive visible items add to the digest. `with` is the sum of their links and the link of the next
+// item. `without` is the link that the next item would have without them.
 struct stretch {
     words with{};
     words without{};

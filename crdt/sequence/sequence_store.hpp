@@ -12,15 +12,16 @@
 
 namespace weft {
 
-// What readers see of an operation: at a position some code points or elements go, then others come; or some
-// stay, and are formatted anew. Of several each stands behind the one before, and counts what that changed.
+// The visible effect of an operation. At position `at`, `erased` code points or elements are removed and then
+// `inserted` ones are added; or `formatted` ones get new attributes. In a list of changes, each lies behind
+// the one before, and its position counts the earlier changes as made.
 struct shown_change {
     std::uint32_t at = 0;
     std::uint32_t erased = 0;
     std::uint32_t inserted = 0;
     std::uint32_t formatted = 0;
-    // Of what is formatted: what it gets, or loses with null. Of what is inserted the same, beside the
-    // formatting of what stands in front of it.
+    // For formatted items: the attributes that they get; null removes one. For inserted items: the attributes
+    // in which they differ from the item in front of them.
     text_attributes attributes = {};
 
     bool operator==(const shown_change&) const = default;
@@ -50,7 +51,8 @@ public:
     [[nodiscard]] bool live() const { return !written().empty(); }
     [[nodiscard]] bool empty() const { return written().empty() && items().runs() == 0; }
 
-    // Inserts what an operation says, under its dot. Without `undo` it is not taken back. Adds to `shown`.
+    // Applies an insertion under its dot, and appends its effect to `shown`. `undo` may be null if the
+    // operation will never be taken back.
     template <seen Seen>
     void insert(dot at, const insertion& what, const Seen& seen, sequence_undo* undo,
                 std::vector<shown_change>& shown) {
@@ -59,11 +61,13 @@ public:
         mine.written.write({at, {}}, seen);
         insert_items(what, author_of(at.replica), undo, shown);
     }
-    // False if `shown` does not tell it: parts that are formatted anew lie across each other.
+    // Deletes items, and appends the effect to `shown`. False if `shown` cannot describe the effect, because
+    // parts that get new attributes overlap.
     bool erase(const std::vector<item_range>& what, sequence_undo* undo,
                std::vector<shown_change>& shown);
     void take_back(sequence_undo&& undo);
-    // Forgets the content of deleted items if it is large. Not inside a transaction that deleted some.
+    // Drops the content of deleted items if it is large. Must not be called inside a transaction that deleted
+    // items.
     void tidy();
 
     template <seen Mine, seen Theirs>
@@ -79,7 +83,7 @@ public:
     // The same text or list with everything deleted, for a delta that removes it.
     [[nodiscard]] sequence_store removed() const;
 
-    // A part of a saved state, behind those that came before.
+    // Appends a part of a saved state behind the earlier parts.
     void append(const sequence_store& part);
     // Writes a part, and gives where the next one begins: nothing if that was all.
     [[nodiscard]] std::optional<item_id> encode_part(byte_writer& out, std::optional<item_id> from,

@@ -236,8 +236,8 @@ result<void> merge_edits(sequence_target& to, const std::vector<item_range>& sho
         if (edit->count > 0) {
             if (auto done = to.erase(items(edit->at, edit->at + edit->count)); !done) return done;
         }
-        std::uint64_t at =
-            0; // where the new text stands now: beside the item in front of it, if there is one
+        // The present position of the new text: beside the item that was in front of it, if there is one.
+        std::uint64_t at = 0;
         if (size > 0) {
             bool behind = edit->at > 0;
             item_range beside = items(behind ? edit->at - 1 : 0, behind ? edit->at : 1).front();

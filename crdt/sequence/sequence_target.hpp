@@ -12,7 +12,7 @@
 // of a replica (replica/sequence_handles.hpp).
 namespace weft {
 
-// Where edits go. What was written is in `items` at once.
+// The text or list that edits are applied to. `items` shows each edit at once.
 class sequence_target {
 public:
     virtual ~sequence_target() = default;
@@ -22,8 +22,8 @@ public:
     virtual result<void> erase(const std::vector<item_range>& items) = 0;
     virtual result<void> create() { return {}; } // the object, also if it is to hold nothing
 
-    // What brings back the objects that stand among some items: `erase` removes them, too. Nothing where
-    // elements are values only.
+    // `erase` also removes the objects that stand among the items. `keep_objects` saves them first, and
+    // `bring_back` restores them. A target whose elements are only values saves nothing.
     using kept_objects = std::shared_ptr<const void>;
     [[nodiscard]] virtual kept_objects
     keep_objects(const std::vector<item_range>& /*among*/) const {
@@ -46,8 +46,8 @@ struct text_index {
 
 // A place that stays right while others edit: beside an item, or at one of the ends.
 struct text_anchor {
-    item_id item = no_item; // no_item: the end that the next field names
-    bool behind = false;    // the item; of an end: the end, not the beginning
+    item_id item = no_item; // no_item: the beginning or the end of the text
+    bool behind = false;    // the place is behind the item; with no_item: it is the end
 
     bool operator==(const text_anchor&) const = default;
 };
@@ -69,19 +69,19 @@ result<void> insert_elements(sequence_target& to, text_index at, std::span<const
 result<void> insert_in_gap(sequence_target& to, item_run run);
 // `count` is in the unit of `at`.
 result<void> erase_items(sequence_target& to, text_index at, std::uint64_t count);
-// Makes the text read so, and only writes what differs.
+// Changes the text to `wanted`, and writes only what differs.
 result<void> assign_text(sequence_target& to, std::string_view wanted);
-// The same with formatting and what is embedded; a text that differs is written anew.
+// Like assign_text, with formatting and embedded values. If anything differs, the whole text is written anew.
 result<void> assign_parts(sequence_target& to, const std::vector<text_part>& wanted);
 result<void> assign_elements(sequence_target& to, std::span<const value> wanted);
-// An edit of an older state of a text: of what it showed then. Positions count UTF-16 units there.
+// An edit that was made on an older state of a text. Positions count UTF-16 units of that state.
 struct older_edit {
     std::uint64_t at = 0;
     std::uint64_t count = 0; // to delete
     std::string text;        // to insert in their place
 };
-// Makes edits of a state that showed these items, in the order of their positions. What others changed since
-// stays.
+// Applies edits that were made on an older state, whose visible items were `shown`. The edits must be sorted
+// by position. What others changed since then stays.
 result<void> merge_edits(sequence_target& to, const std::vector<item_range>& shown,
                          const std::vector<older_edit>& edits);
 // Gives a part of a text an attribute, or takes it away with null.
@@ -89,7 +89,8 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
                          std::string_view name, const value& content);
 
 [[nodiscard]] std::vector<text_part> text_parts(const sequence& of);
-// Beside the item in front of a position, or with `behind` false beside the one behind it.
+// An anchor for a position. It sticks to the item in front of the position; with `behind` false, to the item
+// behind the position.
 [[nodiscard]] result<text_anchor> anchor_at(const sequence& in, text_index at, bool behind = true);
 // Where an anchor is, in code points. An item that is not here yet counts as the end.
 [[nodiscard]] std::uint64_t index_of(const sequence& in, text_anchor anchor);

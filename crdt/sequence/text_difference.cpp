@@ -88,8 +88,8 @@ std::optional<std::vector<common>> few_differences(const All& a, const All& b,
     return out;
 }
 
-// What both have exactly once, as much of it as has the same order in both: these parts surely stayed. This
-// is the "patience" of Bram Cohen's diff.
+// The items that occur exactly once in each sequence, reduced to the longest chain that has the same order in
+// both. These items surely stayed. This is the "patience" of Bram Cohen's diff.
 template <class Item>
 std::vector<common> anchors(std::span<const Item> a, std::span<const Item> b) {
     auto sorted = [](std::span<const Item> all) {
@@ -199,7 +199,7 @@ std::vector<replacement> between(const std::vector<common>& equal, std::size_t o
     return out;
 }
 
-// Of equal bytes those that are whole characters on both sides.
+// Shrinks ranges of equal bytes to the characters that are whole in both texts.
 std::vector<common> equal_characters(std::string_view before, std::string_view after,
                                      const std::vector<common>& equal) {
     std::vector<common> out;
@@ -215,7 +215,7 @@ std::vector<common> equal_characters(std::string_view before, std::string_view a
     return out;
 }
 
-// Each with the separator at its end.
+// Splits `text`. Each piece keeps the separator at its end.
 std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
     std::vector<std::string_view> out;
     while (!text.empty()) {
@@ -227,7 +227,8 @@ std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
     return out;
 }
 
-// Texts that differ much are compared by lines first, then lines that differ by words. `separators` are left.
+// Texts that differ much are compared by lines first, and differing lines by words. `separators` are the ones
+// that were not tried yet.
 void add_differences(std::string_view before, std::string_view after, std::size_t old_at,
                      std::size_t new_at, std::string_view separators, std::size_t& steps_left,
                      std::vector<replacement>& out) {

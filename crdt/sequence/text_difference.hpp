@@ -16,7 +16,7 @@ struct replacement {
     bool operator==(const replacement&) const = default;
 };
 
-// What makes the new text of the old one, in order, cut between characters.
+// The replacements that turn `before` into `after`, in order. None cuts a character.
 //
 //   cost    O((n + m) * d) for d different bytes, up to 1,000. Texts that differ in more are compared by
 //           lines, and such lines by words. Only words that differ in more are replaced as a whole
