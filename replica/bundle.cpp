@@ -44,18 +44,6 @@ result<bundle_content> decode(const shared_bytes& body) {
     return out;
 }
 
-// How long the bundle is that `data` begins with, or why there is none.
-result<std::size_t> frame_behind_mark(byte_view data) {
-    if (!as_text(data).starts_with(bundle_mark))
-        return fail(errc::bad_message, "it is no bundle: 'weft bundle FILE' writes one");
-    byte_reader in(data.subspan(bundle_mark.size()));
-    std::uint64_t size = in.u32();
-    std::size_t whole = bundle_mark.size() + limits::frame_header_bytes + size;
-    if (in.good() && size <= limits::frame_bytes_max && whole <= data.size()) return whole;
-    return fail(errc::bad_message, "the bundle is cut off or damaged: of " + std::to_string(whole) +
-                                       " bytes there are " + std::to_string(data.size()));
-}
-
 } // namespace
 
 version_vector bundle_content::upto() const {
@@ -86,12 +74,21 @@ bytes encode_bundle(const bundle_content& what) {
     return all;
 }
 
-result<std::size_t> first_bundle_bytes(byte_view data) { return frame_behind_mark(data); }
+result<std::size_t> first_bundle_bytes(byte_view data) {
+    if (!as_text(data).starts_with(bundle_mark))
+        return fail(errc::bad_message, "it is no bundle: 'weft bundle FILE' writes one");
+    byte_reader in(data.subspan(bundle_mark.size()));
+    std::uint64_t size = in.u32();
+    std::size_t whole = bundle_mark.size() + limits::frame_header_bytes + size;
+    if (in.good() && size <= limits::frame_bytes_max && whole <= data.size()) return whole;
+    return fail(errc::bad_message, "the bundle is cut off or damaged: of " + std::to_string(whole) +
+                                       " bytes there are " + std::to_string(data.size()));
+}
 
 result<std::vector<bundle_content>> read_bundles(const shared_bytes& data) {
     std::vector<bundle_content> out;
     for (std::size_t at = 0; at < data.view.size() || out.empty();) {
-        auto whole = frame_behind_mark(data.view.subspan(at));
+        auto whole = first_bundle_bytes(data.view.subspan(at));
         if (!whole) return fail(whole.error());
         frame_decoder frames;
         frames.add(data.view.subspan(at + bundle_mark.size(), *whole - bundle_mark.size()));

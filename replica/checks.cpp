@@ -41,6 +41,12 @@ void conclude(turn& step, state_check& done, const result<comparison>& outcome) 
     step.ask(release_state{std::move(done.copy.objects)});
 }
 
+// What the callers of a check get that ends early: the error, unless the two states are known to differ.
+result<comparison> early_outcome(const state_check& its, const error& why) {
+    if (its.differs) return comparison{false, ""};
+    return fail(why);
+}
+
 // What a check was waiting for, for people.
 std::string overdue(const checks::view& here, const state_check& its) {
     if (!its.point) return "the peer did not answer";
@@ -157,14 +163,12 @@ void checks::meet(const view& here, session& s, state_check& its, const version_
     }
 }
 
-// Ends a check early. Those who wait get the error, or that the two states differ, if that is known by now.
+// Ends a check early. With `tell`, the peer learns why.
 void checks::end_check(const view& here, const session& s, const error& why, bool tell) {
     const state_check* its = find(s.id);
     if (its == nullptr) return;
     if (tell) send(here, s, check_message{its->number, why});
-    result<comparison> outcome = fail(why);
-    if (its->differs) outcome = comparison{false, ""};
-    finish_check(here, s, outcome);
+    finish_check(here, s, early_outcome(*its, why));
 }
 
 void checks::finish_check(const view& here, const session& s, const result<comparison>& outcome) {
@@ -180,10 +184,7 @@ void checks::forget(turn& step, session_id id, const error& why) {
     if (gone.empty()) return;
     of_session& its = gone.mapped();
     for (const auto& [deadline, whom] : its.waiting) tell(step, whom, fail(why));
-    if (!its.now) return;
-    result<comparison> outcome = fail(why);
-    if (its.now->differs) outcome = comparison{false, ""};
-    conclude(step, *its.now, outcome);
+    if (its.now) conclude(step, *its.now, early_outcome(*its.now, why));
 }
 
 void checks::forget_all(turn& step, const error& why) {

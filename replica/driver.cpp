@@ -92,7 +92,7 @@ result<void> driver::start() {
                    }});
     for (const auto* urls : {&options_.peers, &options_.join}) {
         for (const std::string& url : *urls) {
-            if (auto known = parts_.transports.check(url); !known) return fail(known.error());
+            if (auto known = check_url(url); !known) return fail(known.error());
         }
     }
     if (!options_.advertise.empty()) {

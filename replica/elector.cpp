@@ -52,6 +52,15 @@ void elector::report(bool warning, std::string what, std::string text) {
 
 // ---- links and messages
 
+const linked_member* elector::link_with(const std::string& member) const {
+    auto found = std::ranges::find(seen_.links, member, &linked_member::name);
+    return found == seen_.links.end() ? nullptr : &*found;
+}
+
+bool elector::is_wanted_as_voter() const {
+    return std::ranges::count(seen_.copy.wanted, of_.options().name) > 0;
+}
+
 void elector::look() {
     if (stopped_ || !timer_) return; // or it has not started
     of_.on_loop([this] {
@@ -72,10 +81,7 @@ void elector::look() {
                                                 one.what.votes};
         }
     });
-    std::erase_if(announced_, [this](const auto& e) {
-        return std::none_of(seen_.links.begin(), seen_.links.end(),
-                            [&](const linked_member& one) { return one.name == e.first; });
-    });
+    std::erase_if(announced_, [this](const auto& e) { return !is_linked(e.first); });
     const ballot& mine = raft_.state();
     bool disabled =
         seen_.copy.off && seen_.copy.group == mine.group && seen_.copy.at >= mine.newest.at;
@@ -99,9 +105,7 @@ void elector::look() {
 
 // Tells each linked member the id of this voter once, from when this replica is to vote.
 void elector::announce() {
-    const std::vector<std::string>& wanted = seen_.copy.wanted;
-    if (seen_.copy.group == 0 || seen_.copy.off ||
-        std::find(wanted.begin(), wanted.end(), of_.options().name) == wanted.end()) {
+    if (seen_.copy.group == 0 || seen_.copy.off || !is_wanted_as_voter()) {
         told_.clear();
         return;
     }
@@ -139,9 +143,8 @@ void elector::send(raft_message what) {
         std::find_if(voters.begin(), voters.end(), [&](const voter& v) { return v.id == what.to; });
     if (name == names_.end() && voter_there == voters.end()) return;
     const std::string& member = name == names_.end() ? voter_there->member : name->second;
-    auto link = std::find_if(seen_.links.begin(), seen_.links.end(),
-                             [&](const linked_member& one) { return one.name == member; });
-    if (link == seen_.links.end()) return;
+    const linked_member* link = link_with(member);
+    if (link == nullptr) return;
     what.operation = seen_.last_operation;
     what.load = reign_.load;
     of_.send(link->session, std::move(what));
@@ -151,8 +154,7 @@ void elector::send(raft_message what) {
 
 void elector::store(std::uint64_t version, ballot what) {
     vote_file_.storing_since = clock();
-    const ballot& kept = what;
-    votes_->store_later(kept, [weak = weak_from_this(), version, what](const result<void>& done) {
+    votes_->store_later(what, [weak = weak_from_this(), version, what](const result<void>& done) {
         if (auto self = weak.lock(); self && !self->stopped_) self->on_stored(version, what, done);
     });
 }
@@ -247,8 +249,7 @@ bool elector::is_passive() const {
     const ballot& mine = raft_.state();
     if (mine.group == 0 || is_bound_again()) return true;
     return seen_.copy.at > mine.newest.at && seen_.copy.group == mine.group &&
-           std::find(seen_.copy.wanted.begin(), seen_.copy.wanted.end(), of_.options().name) ==
-               seen_.copy.wanted.end();
+           !is_wanted_as_voter();
 }
 
 void elector::set_timer() {

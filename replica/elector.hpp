@@ -124,7 +124,11 @@ private:
     [[nodiscard]] std::vector<std::string> chosen_voters() const;
     [[nodiscard]] std::vector<voter> voters_here() const;
     [[nodiscard]] bool is_primary() const;
-    [[nodiscard]] bool is_linked(const std::string& member) const;
+    [[nodiscard]] const linked_member* link_with(const std::string& member) const; // or null
+    [[nodiscard]] bool is_linked(const std::string& member) const {
+        return link_with(member) != nullptr;
+    }
+    [[nodiscard]] bool is_wanted_as_voter() const; // says the replicated record
     [[nodiscard]] bool can_be_heard(const primary_record& now) const;
     [[nodiscard]] bool voters_removed(const primary_record& now) const;
     void measure_load();

@@ -126,10 +126,9 @@ void elector::tend_founding() {
 std::string elector::who_lacks(const std::vector<std::string>& silent) const {
     std::string names;
     for (const std::string& name : silent) {
-        auto link = std::find_if(seen_.links.begin(), seen_.links.end(),
-                                 [&](const linked_member& one) { return one.name == name; });
+        const linked_member* link = link_with(name);
         names += (names.empty() ? "'" : ", '") + name + "'";
-        if (link == seen_.links.end()) {
+        if (link == nullptr) {
             names += " (not linked)";
         } else if (!link->consents) {
             names += " (of an older release)";

@@ -51,11 +51,6 @@ bool elector::is_primary() const {
            raft_.reigns_until() > clock();
 }
 
-bool elector::is_linked(const std::string& member) const {
-    return std::any_of(seen_.links.begin(), seen_.links.end(),
-                       [&](const linked_member& one) { return one.name == member; });
-}
-
 // Whether this replica would hear of another primary: it is linked with the present one, or with most of the
 // voters, or hears of them through other members.
 bool elector::can_be_heard(const primary_record& now) const {

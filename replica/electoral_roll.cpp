@@ -29,35 +29,26 @@ std::vector<linked_member> electoral_roll::linked(instant now) const {
 primary_record electoral_roll::primary() const { return read_primary(history_.objects()); }
 
 result<void> electoral_roll::write_primary(const primary_record& what, std::uint64_t wall_ms) {
-    if (auto begun = changes_.begin(wall_ms); !begun) return begun;
-    const primary_record there = read_primary(history_.state());
-    if (there.group > what.group) {
-        history_.roll_back_change();
-        return fail(errc::outdated, "a newer group of voters is there");
-    }
-    if (std::tie(there.group, there.at) >= std::tie(what.group, what.at)) {
-        history_.roll_back_change();
-        return {};
-    }
-    // Who has no list of members begins one: voters are linked by it.
-    auto done =
-        enlisting_.write_catalogue(membership_.listed().exists ? std::vector<catalogue_write>()
-                                                               : enlisting_.missing_entries(true));
-    if (done)
-        done = changes_.write_reserved(
-            primary_key, {{record_of_primary}, value::of_bytes(as_bytes(encode_record(what)))});
-    // Who learns that nobody is bound any more learns of the new group, too.
-    for (const auto& [name, given] : read_consents(history_.state())) {
-        if (done && there.group != what.group)
-            done =
-                changes_.write_reserved(primary_key, {{consents_of_members, name}, std::nullopt});
-    }
-    if (!done) {
-        history_.roll_back_change();
+    return changes_.make(wall_ms, [&]() -> result<void> {
+        const primary_record there = read_primary(history_.state());
+        if (there.group > what.group)
+            return fail(errc::outdated, "a newer group of voters is there");
+        if (std::tie(there.group, there.at) >= std::tie(what.group, what.at)) return {};
+        // Voters are linked by the list of members, so a cluster without a list gets one.
+        auto done = enlisting_.write_catalogue(membership_.listed().exists
+                                                   ? std::vector<catalogue_write>()
+                                                   : enlisting_.missing_entries(true));
+        if (done)
+            done = changes_.write_reserved(
+                primary_key, {{record_of_primary}, value::of_bytes(as_bytes(encode_record(what)))});
+        // The consents go in the same change. So a member that sees them gone also sees the new group.
+        for (const auto& [name, given] : read_consents(history_.state())) {
+            if (done && there.group != what.group)
+                done = changes_.write_reserved(primary_key,
+                                               {{consents_of_members, name}, std::nullopt});
+        }
         return done;
-    }
-    (void)history_.end_change();
-    return {};
+    });
 }
 
 result<void> electoral_roll::wish_of_primary(const std::string& who,

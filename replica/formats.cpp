@@ -95,7 +95,7 @@ bool member_formats::let_searches_lapse(instant now) {
     next_lapse_ = instant::never();
     std::vector<std::string> over;
     for (auto at = members_.lower_bound(std::string(search_prefix));
-         at != members_.end() && at->first.starts_with(search_prefix); ++at) {
+         at != members_.end() && is_search(at->first); ++at) {
         auto& [name, search] = *at;
         if (search.level == uncounted || (searches_ && name == readers_at(self_))) continue;
         if (search.lapses == instant{}) search.lapses = now.after_ms(search_ms);
@@ -220,15 +220,14 @@ std::vector<std::string> member_formats::unable_to_read(std::uint32_t level) con
 result<void> member_formats::check_readable(std::uint32_t level, std::string_view what) const {
     std::vector<std::string> unable = unable_to_read(level);
     if (unable.empty()) return {};
-    auto searching = [](const std::string& name) { return name.starts_with(search_prefix); };
-    if (std::all_of(unable.begin(), unable.end(), searching)) {
+    if (std::all_of(unable.begin(), unable.end(), is_search)) {
         return fail(errc::outdated,
                     std::string(what) + " is not written in the first " +
                         std::to_string(search_ms / 1000) +
                         " s after the upgrade of a member, for " + unable.front() +
                         " may be of an older release and come back: try again then");
     }
-    std::erase_if(unable, searching);
+    std::erase_if(unable, is_search);
     std::string names;
     for (const std::string& name : unable) names += (names.empty() ? "'" : ", '") + name + "'";
     return fail(errc::incompatible,

@@ -425,11 +425,9 @@ std::optional<error> history::refusal_of(replica_id which) const {
 }
 
 std::optional<error> history::builds_on_refused(replica_id which, const incarnation& who) const {
-    auto before = origins_.find(who.predecessor);
-    bool refused = who.predecessor != replica_id{} && which != ids_.id() &&
-                   before != origins_.end() && before->second.refused;
-    if (!refused) return std::nullopt;
-    return depends_on_refused(before->first);
+    if (who.predecessor == replica_id{} || which == ids_.id() || !refusal_of(who.predecessor))
+        return std::nullopt;
+    return depends_on_refused(who.predecessor);
 }
 
 error history::depends_on_refused(replica_id which) const {
@@ -526,11 +524,7 @@ version_vector history::known_of(std::string_view member) const {
     return out;
 }
 
-change_position history::newest_position() const {
-    change_position out{applied_, tail_.end()};
-    if (own_.next_counter() > 1) out.seen.advance(ids_.id(), own_.next_counter() - 1);
-    return out;
-}
+change_position history::newest_position() const { return {seen(), tail_.end()}; }
 
 log_index history::first_beyond(const version_vector& has) const {
     if (!has.covers(tail_.before())) return {};

@@ -24,6 +24,11 @@ result<Outcome> on_loop_of(driver& member, Work work) {
     });
 }
 
+// Whether this thread is inside a transaction or a read of any area.
+bool holds_an_area_lock(const driver& member) {
+    return member.inside() || driver::entered_area() != nullptr;
+}
+
 error not_here_yet(const driver& engine) {
     return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
                                     engine.options().name +
@@ -122,7 +127,7 @@ replica replica::area(std::string_view name) const {
 result<std::vector<area_status>> replica::areas() const {
     std::shared_ptr<driver> common = member();
     if (common->closed()) return fail(common->why_closed());
-    if (common->inside() || driver::entered_area() != nullptr)
+    if (holds_an_area_lock(*common))
         return fail(errc::nested_transaction, "list the areas outside of the transaction");
     return common->ties().all->status();
 }
@@ -130,7 +135,7 @@ result<std::vector<area_status>> replica::areas() const {
 result<void> replica::hold(std::string_view area) {
     if (auto good = check_area_name(area); !good) return good;
     std::shared_ptr<driver> common = member();
-    if (common->inside() || driver::entered_area() != nullptr)
+    if (holds_an_area_lock(*common))
         return fail(errc::nested_transaction, "take areas outside of the transaction");
     return on_loop_of<void>(*common, [&](area_set& all) { return all.hold(std::string(area)); });
 }

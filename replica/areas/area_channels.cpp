@@ -152,8 +152,10 @@ void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr
     auto over = links_.find(id);
     if (over == links_.end()) return;
     std::size_t counted = 0;
-    if (of) counted = std::get<channel_data>(what).body.size() + limits::frame_header_bytes;
-    if (of) of->queued_bytes += counted;
+    if (of) {
+        counted = std::get<channel_data>(what).body.size() + limits::frame_header_bytes;
+        of->queued_bytes += counted;
+    }
     over->second.waiting.push_back({encode_area_frame(what), std::move(of), counted});
     if (std::exchange(pump_posted_, true)) return;
     run_.post([weak = weak_from_this()] {

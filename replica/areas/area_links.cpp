@@ -145,8 +145,7 @@ void area_set::stop_expecting() {
             return channels_->has(e.first, which) || offers_.is_coming(e.first, which);
         };
         if (!area.expected || std::ranges::any_of(offers_.links(), brings)) continue;
-        std::lock_guard hold(mutex_);
-        area.expected = false;
+        set_expected(area, false);
         given_up.push_back(name);
     }
     for (const std::string& name : given_up) {
@@ -238,8 +237,7 @@ void area_set::on_offer(session_id from, const area_offer& said) {
             if (!added) report_seldom("area.refused", added.error().detail);
             if (!added) continue;
             area = *added;
-            std::lock_guard hold(mutex_);
-            area->expected = true;
+            set_expected(*area, true);
         }
         if (area == nullptr) continue;
         if (area->open) area->open->linked = false;
@@ -319,10 +317,7 @@ void area_set::on_asked(session_id from, const area_standing& theirs) {
     bool is_new = find(theirs.area) == nullptr;
     auto area = add(theirs.area);
     if (!area) return report_seldom("area.refused", area.error().detail);
-    if (is_new) {
-        std::lock_guard hold(mutex_);
-        (*area)->expected = theirs.hash != 0;
-    }
+    if (is_new) set_expected(**area, theirs.hash != 0);
     if (open_area(**area) && offers_.find(from) != nullptr) open_channel(from, **area);
 }
 

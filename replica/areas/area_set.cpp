@@ -231,6 +231,11 @@ bool area_set::expects_state(const held_area& area) const {
     return circle_->full.size() > 1 && store_->directory("")->open(promoted_name).has_value();
 }
 
+void area_set::set_expected(held_area& area, bool expected) {
+    std::lock_guard hold(mutex_);
+    area.expected = expected;
+}
+
 result<void> area_set::hold(const std::string& name) {
     if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
     if (!partial_) return {};
@@ -410,10 +415,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         engine.ties().awaits = false;
         tell(*area, area_state::here);
     }
-    if (area->expected && !glance.awaits) {
-        std::lock_guard hold(mutex_);
-        area->expected = false;
-    }
+    if (area->expected && !glance.awaits) set_expected(*area, false);
     if (glance.expires && pace_.next_expiry_look == instant::never()) {
         pace_.next_expiry_look = now();
         soon();

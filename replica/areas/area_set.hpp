@@ -134,6 +134,7 @@ private:
     void close_idle(instant now);
     void finish(std::function<void()> over);
     void tell(const held_area& area, area_state state);
+    void set_expected(held_area& area, bool expected);
     void wait(waiter one);
     void soon();
     void tend();

@@ -7,21 +7,28 @@
 #include <algorithm>
 
 namespace weft {
+namespace {
+
+// A blocked session never catches up, so it is not waited for.
+bool channels_caught_up(const core& decisions) {
+    const sessions& all = decisions.links.sessions;
+    return std::all_of(all.begin(), all.end(),
+                       [](const auto& e) { return e.second.caught_up || e.second.blocked; });
+}
+
+} // namespace
 
 core_glance glance_at(const core& decisions) {
     core_glance out;
     out.awaits = decisions.data.first_state.awaits();
-    if (decisions.basics.options.area.empty()) {
+    if (!decisions.is_area()) {
         out.member_news = decisions.links.membership.news();
         out.clock_offset_ms = decisions.basics.clocks.offset_ms();
         out.clock_behind_ms = decisions.basics.clocks.behind_ms();
         return out;
     }
     for (const auto& e : decisions.applied().entries()) out.operations += e.counter;
-    const sessions& all = decisions.links.sessions;
-    out.caught_up = std::all_of(all.begin(), all.end(), [](const auto& e) {
-        return e.second.caught_up || e.second.blocked;
-    });
+    out.caught_up = channels_caught_up(decisions);
     out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
     out.wants_links = decisions.links.presence_channel.wants_links();
@@ -68,15 +75,12 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
 bool is_in_use(const core& decisions) {
     const history_parts& data = decisions.data;
     const link_parts& links = decisions.links;
-    bool serves = std::any_of(links.sessions.begin(), links.sessions.end(), [](const auto& e) {
-        return !e.second.caught_up && !e.second.blocked;
-    });
     // Of a transfer without a link, the bytes are in a file.
     const auto& incoming = data.transfer.incoming();
     auto brings = [&](const auto& e) { return e.first == incoming->from; };
     bool has_link = incoming && std::any_of(links.sessions.begin(), links.sessions.end(), brings);
     bool takes_state = has_link || (incoming && incoming->at != transfer_phase::receiving);
-    return serves || decisions.basics.subscribers.following().size() > 0 ||
+    return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
            decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
