@@ -476,6 +476,7 @@ void elector::publish() {
     bool heard = here || raft_.hears_leader(clock());
     std::vector<primary_callback> whom;
     primary_status fresh;
+    bool was_here = false;
     {
         std::lock_guard hold(mutex_);
         if (!status_changed_ && here == told_status_.here && heard == told_status_.heard) return;
@@ -523,18 +524,20 @@ void elector::publish() {
         if (other) {
             for (const auto& [id, one] : subscribers_) whom.push_back(one);
         }
-        if (fresh.here && !told_status_.here) {
-            const failover* how = fresh.past.empty() ? nullptr : &fresh.past.front();
-            report(false, "primary.elected",
-                   "this replica is the primary, with token " + std::to_string(fresh.token) + ": " +
-                       fresh.why +
-                       (how != nullptr && how->missed_ms < how->elected_ms
-                            ? " for " + std::to_string(how->elected_ms - how->missed_ms) + " ms"
-                            : ""));
-        } else if (told_status_.here && !fresh.here) {
-            report(true, "primary.lost", "this replica is the primary no more");
-        }
+        was_here = told_status_.here;
         told_status_ = fresh;
+    }
+    // Without the mutex: an event sink may ask who the primary is.
+    if (fresh.here && !was_here) {
+        const failover* how = fresh.past.empty() ? nullptr : &fresh.past.front();
+        report(false, "primary.elected",
+               "this replica is the primary, with token " + std::to_string(fresh.token) + ": " +
+                   fresh.why +
+                   (how != nullptr && how->missed_ms < how->elected_ms
+                        ? " for " + std::to_string(how->elected_ms - how->missed_ms) + " ms"
+                        : ""));
+    } else if (was_here && !fresh.here) {
+        report(true, "primary.lost", "this replica is the primary no more");
     }
     for (const primary_callback& one : whom) one(fresh);
 }

@@ -88,7 +88,9 @@ void heartbeats::tend(session& s) {
 
 void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     if (beat.pong != 0) {
-        std::int64_t trip_ns = turn_.now.ns - static_cast<std::int64_t>(beat.pong);
+        // Unsigned, because a peer may send any number.
+        auto trip_ns =
+            static_cast<std::int64_t>(static_cast<std::uint64_t>(turn_.now.ns) - beat.pong);
         if (trip_ns > 0) s.beats.rtt_us = std::max<std::int64_t>(trip_ns / 1000, 1);
         s.beats.answered = {std::min(turn_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
