@@ -79,14 +79,14 @@ void area_holders::count_holders() {
 
     holders.erase(options_.name);
     for (const std::string& name : holders) {
-        if (!circle_->near.contains(name) || peers_.named(name)) continue;
+        if (!circle_->should_link.contains(name) || peers_.named(name)) continue;
         auto fresh = peers_.free_entry(sessions_.used_entries());
         if (fresh) peers_[*fresh].name = peers_[*fresh].url = name;
     }
     for (peer_entry& p : peers_) {
         p.listed = p.configured = holders.contains(p.name);
         p.counted_as = p.listed ? p.name : "";
-        p.plan.should_link = p.listed && circle_->near.contains(p.name);
+        p.plan.should_link = p.listed && circle_->should_link.contains(p.name);
         if (!p.listed && !p.session) p = {};
     }
     holders.insert(durability::self_member);

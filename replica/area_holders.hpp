@@ -16,7 +16,7 @@ struct member_circle {
     std::set<std::string>
         full; // the members that hold all areas; a URL for a peer that never answered
     std::set<std::string> gone;              // removed for good
-    std::set<std::string> near;              // that this member should be linked with
+    std::set<std::string> should_link;       // the members that this one is to link with
     std::map<std::string, std::string> ways; // as in interests::follow, and so is `takes_all`
     bool takes_all = false;
     bool complete_mesh = true;

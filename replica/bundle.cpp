@@ -180,7 +180,7 @@ void make_bundle(const std::shared_ptr<driver>& here, version_vector since, std:
 namespace {
 
 // Whether an error says nothing about the bundle itself, so that it may be taken later.
-bool may_pass(errc why) {
+bool may_work_later(errc why) {
     return why == errc::disk_full || why == errc::io_failed || why == errc::over_budget ||
            why == errc::closed;
 }
@@ -279,7 +279,7 @@ void bundle_shelf::take_those_kept() {
             auto done = data ? try_to_take(shared_bytes(std::move(*data)))
                              : result<taken>(fail(data.error()));
             if (done && !done->outcome.waits_for.empty()) missing = done->missing;
-            if (done ? !done->outcome.waits_for.empty() : may_pass(done.error().code)) {
+            if (done ? !done->outcome.waits_for.empty() : may_work_later(done.error().code)) {
                 ++at;
                 continue;
             }

@@ -65,9 +65,9 @@ void callbacks::call(task whom) {
 void callbacks::hand_over(task whom) {
     {
         std::lock_guard hold(mutex_);
-        for_elsewhere_.push_back(std::move(whom));
-        if (handed_ >= limits::tasks_elsewhere_max) return;
-        ++handed_;
+        queued_elsewhere_.push_back(std::move(whom));
+        if (tasks_handed_ >= limits::tasks_elsewhere_max) return;
+        ++tasks_handed_;
     }
     hand_task();
 }
@@ -78,28 +78,28 @@ void callbacks::hand_task() {
 
 void callbacks::call_next() {
     std::unique_lock hold(mutex_);
-    task next = std::move(for_elsewhere_.front());
-    for_elsewhere_.pop_front();
-    auto running = run_elsewhere_.emplace(++begun_elsewhere_, std::this_thread::get_id()).first;
+    task next = std::move(queued_elsewhere_.front());
+    queued_elsewhere_.pop_front();
+    auto running = running_elsewhere_.emplace(++begun_elsewhere_, std::this_thread::get_id()).first;
     hold.unlock();
     next();
     next = nullptr;
     hold.lock();
-    run_elsewhere_.erase(running);
+    running_elsewhere_.erase(running);
     returned_.notify_all();
-    bool more = for_elsewhere_.size() >= handed_; // beyond the tasks that the loop has
-    if (!more) --handed_;
+    bool more = queued_elsewhere_.size() >= tasks_handed_; // beyond the tasks that the loop has
+    if (!more) --tasks_handed_;
     hold.unlock();
     if (more) hand_task();
 }
 
 void callbacks::wait_elsewhere() {
     std::unique_lock hold(mutex_);
-    for (const auto& [number, who] : run_elsewhere_) {
+    for (const auto& [number, who] : running_elsewhere_) {
         if (who == std::this_thread::get_id()) return;
     }
     returned_.wait(hold, [this, newest = begun_elsewhere_] {
-        return run_elsewhere_.empty() || run_elsewhere_.begin()->first > newest;
+        return running_elsewhere_.empty() || running_elsewhere_.begin()->first > newest;
     });
 }
 

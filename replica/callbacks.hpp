@@ -75,9 +75,9 @@ private:
     std::atomic<std::size_t> calm_bytes_{0};
 
     std::mutex mutex_; // of what waits for the application's own loop
-    std::deque<task> for_elsewhere_;
-    std::size_t handed_ = 0; // tasks that this loop has and did not end yet
-    std::map<std::uint64_t, std::thread::id> run_elsewhere_; // calls, by when they began
+    std::deque<task> queued_elsewhere_;
+    std::size_t tasks_handed_ = 0; // tasks that this loop has and did not end yet
+    std::map<std::uint64_t, std::thread::id> running_elsewhere_; // calls, by when they began
     std::uint64_t begun_elsewhere_ = 0;
     std::condition_variable returned_; // one of them has
 };

@@ -69,7 +69,7 @@ bool has_work(const state_check& its, log_index log_end) {
 // ---- who asks
 
 void checks::want(turn& step, session_id with, instant deadline, comparison_callback whom) {
-    of_session& its = of_sessions_[with];
+    of_session& its = by_session_[with];
     if (its.waiting.size() >= limits::waiters_max)
         return tell(step, whom, fail(errc::over_limit, "too many callers wait already"));
     its.waiting.push_back({deadline, std::move(whom)});
@@ -89,13 +89,13 @@ std::optional<error> checks::cannot_check(const view& here, const session& s) {
 
 std::size_t checks::under_way() const {
     return static_cast<std::size_t>(
-        std::count_if(of_sessions_.begin(), of_sessions_.end(),
-                      [](const auto& e) { return e.second.now != nullptr; }));
+        std::count_if(by_session_.begin(), by_session_.end(),
+                      [](const auto& e) { return e.second.running != nullptr; }));
 }
 
 state_check* checks::find(session_id id) const {
-    auto found = of_sessions_.find(id);
-    return found == of_sessions_.end() ? nullptr : found->second.now.get();
+    auto found = by_session_.find(id);
+    return found == by_session_.end() ? nullptr : found->second.running.get();
 }
 
 state_check& checks::freeze(const view& here, const session& s, std::uint64_t number) {
@@ -104,9 +104,9 @@ state_check& checks::freeze(const view& here, const session& s, std::uint64_t nu
     fresh->deadline = here.step.now.after_ms(limits::check_ms_max);
     fresh->copy = here.replica.freeze();
     fresh->cursor = fresh->copy.header.at;
-    of_session& its = of_sessions_[s.id];
-    its.now = std::move(fresh);
-    return *its.now;
+    of_session& its = by_session_[s.id];
+    its.running = std::move(fresh);
+    return *its.running;
 }
 
 void checks::begin_check(const view& here, const session& s, of_session& its) {
@@ -117,7 +117,7 @@ void checks::begin_check(const view& here, const session& s, of_session& its) {
         for (const auto& whom : whose) tell(here.step, whom, fail(*why));
         return;
     }
-    state_check& fresh = freeze(here, s, ++begun_);
+    state_check& fresh = freeze(here, s, ++newest_number_);
     fresh.began = true;
     fresh.whose = std::move(whose);
     send(here, s, check_message{fresh.number, check_begin{fresh.copy.header.vector()}});
@@ -172,36 +172,37 @@ void checks::end_check(const view& here, const session& s, const error& why, boo
 }
 
 void checks::finish_check(const view& here, const session& s, const result<comparison>& outcome) {
-    conclude(here.step, *std::exchange(of_sessions_.at(s.id).now, nullptr), outcome);
+    conclude(here.step, *std::exchange(by_session_.at(s.id).running, nullptr), outcome);
 }
 
 void checks::end_all(const view& here, const error& why) {
-    for (auto& [id, its] : of_sessions_) end_check(here, here.sessions.at(id), why, true);
+    for (auto& [id, its] : by_session_) end_check(here, here.sessions.at(id), why, true);
 }
 
 void checks::forget(turn& step, session_id id, const error& why) {
-    auto gone = of_sessions_.extract(id);
+    auto gone = by_session_.extract(id);
     if (gone.empty()) return;
     of_session& its = gone.mapped();
     for (const auto& [deadline, whom] : its.waiting) tell(step, whom, fail(why));
-    if (its.now) conclude(step, *its.now, early_outcome(*its.now, why));
+    if (its.running) conclude(step, *its.running, early_outcome(*its.running, why));
 }
 
 void checks::forget_all(turn& step, const error& why) {
-    while (!of_sessions_.empty()) forget(step, of_sessions_.begin()->first, why);
+    while (!by_session_.empty()) forget(step, by_session_.begin()->first, why);
 }
 
 // ---- as time goes on
 
 void checks::tend(const view& here) {
-    if (of_sessions_.empty()) return;
+    if (by_session_.empty()) return;
     bool slice = here.step.now >= next_slice_;
     std::size_t sharing = std::max<std::size_t>(under_way(), 1);
-    for (auto& [id, its] : of_sessions_) {
+    for (auto& [id, its] : by_session_) {
         session& s = here.sessions.at(id);
-        if (its.now && here.step.now >= its.now->deadline)
-            end_check(here, s, {errc::timed_out, overdue(here, *its.now)}, true);
-        if (!its.now && (its.wanted || !its.waiting.empty()) && under_way() < limits::checks_max)
+        if (its.running && here.step.now >= its.running->deadline)
+            end_check(here, s, {errc::timed_out, overdue(here, *its.running)}, true);
+        if (!its.running && (its.wanted || !its.waiting.empty()) &&
+            under_way() < limits::checks_max)
             begin_check(here, s, its);
         std::erase_if(its.waiting, [&](const auto& waiter) {
             if (here.step.now < waiter.first) return false;
@@ -209,23 +210,23 @@ void checks::tend(const view& here) {
                  fail(errc::timed_out, "its turn did not come: others were compared"));
             return true;
         });
-        if (!its.now || !slice || !has_work(*its.now, here.log.end())) continue;
+        if (!its.running || !slice || !has_work(*its.running, here.log.end())) continue;
         next_slice_ = here.step.now.after_ms(slice_ms);
-        advance_check(here, s, *its.now, sharing);
+        advance_check(here, s, *its.running, sharing);
     }
-    std::erase_if(of_sessions_, [](const auto& e) {
+    std::erase_if(by_session_, [](const auto& e) {
         const of_session& its = e.second;
-        return !its.now && !its.wanted && its.waiting.empty();
+        return !its.running && !its.wanted && its.waiting.empty();
     });
 }
 
 instant checks::due(instant now, log_index log_end) const {
     instant out = instant::never();
     bool room = under_way() < limits::checks_max;
-    for (const auto& [id, its] : of_sessions_) {
-        if (!its.now && room) return now; // it can begin: another one has ended
-        if (its.now) out = std::min(out, its.now->deadline);
-        if (its.now && has_work(*its.now, log_end)) out = std::min(out, next_slice_);
+    for (const auto& [id, its] : by_session_) {
+        if (!its.running && room) return now; // it can begin: another one has ended
+        if (its.running) out = std::min(out, its.running->deadline);
+        if (its.running && has_work(*its.running, log_end)) out = std::min(out, next_slice_);
         for (const auto& waiter : its.waiting) out = std::min(out, waiter.first);
     }
     return out;
@@ -233,8 +234,8 @@ instant checks::due(instant now, log_index log_end) const {
 
 log_index checks::log_needed(log_index log_end) const {
     log_index out = log_end;
-    for (const auto& [id, its] : of_sessions_) {
-        if (its.now && !its.now->there()) out = std::min(out, its.now->cursor);
+    for (const auto& [id, its] : by_session_) {
+        if (its.running && !its.running->there()) out = std::min(out, its.running->cursor);
     }
     return out;
 }

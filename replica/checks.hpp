@@ -51,7 +51,7 @@ public:
     // `deadline`.
     void want(turn& step, session_id with, instant deadline, comparison_callback whom);
     // Heartbeats say that the two states differ: asks for a check that finds the keys.
-    void want_keys(session_id with) { of_sessions_[with].wanted = true; }
+    void want_keys(session_id with) { by_session_[with].wanted = true; }
 
     void on_check(const view& here, session& s, const check_message& said);
     void on_digests(const view& here, session& s, const digests_message& digests);
@@ -70,7 +70,7 @@ public:
 
 private:
     struct of_session {
-        std::unique_ptr<state_check> now;
+        std::unique_ptr<state_check> running;
         std::vector<std::pair<instant, comparison_callback>>
             waiting;         // for the next, with deadlines
         bool wanted = false; // by want_keys: a check is due though nobody waits for it
@@ -89,8 +89,8 @@ private:
     void compare(const view& here, session& s, state_check& its);
     void found_keys(const view& here, session& s, const std::string& keys);
 
-    std::map<session_id, of_session> of_sessions_;
-    std::uint64_t begun_ = 0;
+    std::map<session_id, of_session> by_session_;
+    std::uint64_t newest_number_ = 0;
     instant next_slice_;
 };
 

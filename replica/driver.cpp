@@ -49,7 +49,7 @@ result<void> driver::start() {
         bool& starts;
         bool of_area; // the member's start goes on with its areas
         ~until_started() { starts = of_area; }
-    } in_this_call{starts_, !area().empty()};
+    } in_this_call{is_starting_, !area().empty()};
     std::weak_ptr<driver> weak = weak_from_this();
     pace_.at_deadline = parts_.doors.run.make_timer([weak] {
         auto self = weak.lock();
@@ -84,7 +84,7 @@ result<void> driver::start() {
     writes_.start({.owner = weak,
                    .happened = event_happened,
                    .perform = [this](effect& waited) { perform(waited); },
-                   .tried = [this](bool runs) { on_tried(runs); },
+                   .tried = [this](bool runs) { on_writes_tried(runs); },
                    .failed = [this](const error& why) { fatal(why); },
                    .before_runs = [this]() -> result<void> {
                        if (!area().empty()) return {};
@@ -178,7 +178,7 @@ result<void> driver::may_wait() {
     return fail(within ? refuse_inside(std::move(why)) : why);
 }
 
-void driver::tell_writers() {
+void driver::wake_writers() {
     if (writers_.waiting == 0) return;
     std::lock_guard hold(writers_.mutex); // whoever looked before waits by now
     writers_.room.notify_all();
@@ -264,7 +264,7 @@ void driver::happened(decltype(event::what) what) {
     pace_.deadline = deadline;
     perform(std::move(effects));
     log_bytes_ = parts_.log->size_bytes();
-    tell_writers();
+    wake_writers();
     if (calm_bytes_) calls_->ask_for_calm(*calm_bytes_);
     if (performing_ || closing_.closed)
         return; // an event inside another leaves the rest to the outer one
@@ -292,7 +292,7 @@ void driver::perform(std::vector<effect> effects) {
     performing_ = true;
     while (!effects.empty()) {
         for (effect& e : effects) perform(e);
-        if (!writes_.runs_wait()) tell();
+        if (!writes_.runs_wait()) pass_events_on();
         effects.clear();
         std::swap(effects, queued_);
     }
@@ -321,12 +321,12 @@ void driver::perform(append_log& what) {
 
 void driver::perform(sync_log&) { writes_.sync(); }
 
-void driver::on_tried(bool runs) {
+void driver::on_writes_tried(bool runs) {
     if (runs) {
-        tell_writers();
+        wake_writers();
         write_audits();
     }
-    tell();
+    pass_events_on();
 }
 
 void driver::perform(read_log& what) {
@@ -498,12 +498,12 @@ void driver::perform(send_message& what) {
 
 void driver::perform(close_link& what) { connections_.close(what.session, what.instead); }
 
-// Events wait here until the runs before them are in the log: `tell` passes them on.
+// Events wait here until the runs before them are in the log: see pass_events_on.
 void driver::perform(notify& what) { untold_.emplace_back(std::move(what)); }
 
 void driver::perform(notify_conflict& what) { untold_.emplace_back(std::move(what)); }
 
-void driver::tell() {
+void driver::pass_events_on() {
     if (untold_.empty()) return;
     bool inside = std::exchange(performing_, true);
     auto all = std::exchange(untold_, {});

@@ -98,7 +98,7 @@ public:
     [[nodiscard]] bool finishing() const { return closing_.finishing || closed(); }
     // Something that `finish` begins and waits for: it gets a function to call when it is over. On the loop.
     void before_close(std::function<void(std::function<void()> over)> what) {
-        closing_.last_works.push_back(std::move(what));
+        closing_.before_close.push_back(std::move(what));
     }
     // Stops as if the process had been killed. On the loop.
     void abandon();
@@ -213,7 +213,7 @@ public:
     // The loop's way to the core, before all callers. Whoever holds the lock may run `use` in its own thread.
     template <class Use>
     auto on_loop(Use use) {
-        WEFT_CHECK(starts_ || run().in_loop_thread());
+        WEFT_CHECK(is_starting_ || run().in_loop_thread());
         auto look = [&] {
             (void)core_->state();
             return use();
@@ -245,7 +245,8 @@ public:
         return [weak = weak_from_this(), whom = std::move(whom)](Outcome what) {
             auto self = weak.lock();
             // After the close this thread may be the last that has the driver: its loop may be gone.
-            if (!self || (self->closed() && self->closing_.closer != std::this_thread::get_id()))
+            if (!self ||
+                (self->closed() && self->closing_.closing_thread != std::this_thread::get_id()))
                 return whom(std::forward<Outcome>(what));
             auto boxed = std::make_shared<std::decay_t<Outcome>>(std::forward<Outcome>(what));
             self->calls_->add([whom, boxed] { whom(std::move(*boxed)); });
@@ -352,14 +353,14 @@ private:
     void perform(report& what);
     [[nodiscard]] result<void> end();
     void report_thrown(const std::string& what);
-    void tell();
-    void on_tried(bool runs); // to write what waited
+    void pass_events_on();
+    void on_writes_tried(bool runs); // to write what waited
     void write_audits();
     void once_audits_are_durable(std::function<void()> then);
     [[nodiscard]] std::uint64_t log_bytes_allowed() const;
     void stop();
     void set_timer(instant when);
-    void tell_writers();
+    void wake_writers();
     void woken_up();
     [[nodiscard]] std::int64_t gather_us() const;
 
@@ -377,10 +378,10 @@ private:
         std::atomic<bool> finishing{false};
         std::atomic<bool> closed{false};
         std::atomic<bool> ended{false};
-        std::atomic<std::thread::id> closer; // the thread that closes, while it does
-        std::unique_ptr<timer> last_moment;  // of `finish`
-        std::vector<std::function<void(std::function<void()> over)>> last_works;
-        std::vector<std::function<void(result<void>)>> closers; // are told when it is closed
+        std::atomic<std::thread::id> closing_thread; // the thread that closes, while it does
+        std::unique_ptr<timer> time_limit;           // of `finish`
+        std::vector<std::function<void(std::function<void()> over)>> before_close;
+        std::vector<std::function<void(result<void>)>> close_waiters; // are told when it is closed
     } closing_;
     // Backpressure to callers that write.
     struct {
@@ -430,7 +431,7 @@ private:
     std::shared_ptr<elector> elector_;
     bundle_shelf bundles_{*this};
     bool performing_ = false;
-    bool starts_ = true;         // the loop may begin to run only after `start`
+    bool is_starting_ = true;    // the loop may begin to run only after `start`
     std::vector<effect> queued_; // effects of an event that came while others were performed
     std::vector<effect> spare_;  // empty; its space is used again
 };

@@ -53,20 +53,20 @@ result<void> driver::close() {
     ties().all->before_close(*this);
     if (closing_.closed)
         return fail(errc::io_failed, "the disk failed while the areas were closed");
-    closing_.closer = std::this_thread::get_id();
+    closing_.closing_thread = std::this_thread::get_id();
     core_->basics.readers.shut();
     closing_.closed = true;
     result<void> outcome = end();
     ties().all->after_close(*this, outcome);
     closing_.ended = true;
-    for (const auto& whom : std::exchange(closing_.closers, {})) whom(outcome);
-    closing_.closer = std::thread::id();
+    for (const auto& whom : std::exchange(closing_.close_waiters, {})) whom(outcome);
+    closing_.closing_thread = std::thread::id();
     return outcome;
 }
 
 void driver::finish(std::function<void(result<void>)> done) {
     if (closing_.closed) return done({});
-    closing_.closers.push_back(std::move(done));
+    closing_.close_waiters.push_back(std::move(done));
     if (closing_.finishing.exchange(true)) return;
     elector_->stop(true); // who takes no writes is no primary
     auto close_soon = [weak = weak_from_this()] {
@@ -75,11 +75,11 @@ void driver::finish(std::function<void(result<void>)> done) {
     };
     if (options_.close_ms_max == 0) return close_soon();
     instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
-    closing_.last_moment = run().make_timer(close_soon);
-    closing_.last_moment->set(last);
+    closing_.time_limit = run().make_timer(close_soon);
+    closing_.time_limit->set(last);
     // Whoever is waited for holds this, and lets go of it when done.
     std::shared_ptr<void> waited_for(nullptr, [close_soon](void*) { close_soon(); });
-    for (const auto& begin : closing_.last_works)
+    for (const auto& begin : closing_.before_close)
         begin([held = waited_for]() mutable { held.reset(); });
     with_core([&](core& c) {
         c.wait_for_linked(now(), last, [held = std::move(waited_for)](const result<void>&) {});
@@ -115,18 +115,18 @@ void driver::stop() {
     bundles_.stop();
     pace_.at_deadline.reset();
     pace_.after_gathering.reset();
-    closing_.last_moment.reset();
-    closing_.last_works.clear();
+    closing_.time_limit.reset();
+    closing_.before_close.clear();
     kept_.clear();
     writes_.stop();
     parts_.audits->stop();
-    tell_writers();
+    wake_writers();
 }
 
 void driver::fatal(const error& why) {
     // Set before the core closes, so that callers who get the lock after that see it.
     if (closing_.closed) return;
-    closing_.closer = std::this_thread::get_id();
+    closing_.closing_thread = std::this_thread::get_id();
     core_->basics.readers.shut();
     closing_.closed = true;
     set_at_end ends{closing_.ended};
@@ -139,7 +139,7 @@ void driver::fatal(const error& why) {
     for (effect& e : rest) {
         if (auto* waiting = std::get_if<answer>(&e)) waiting->whom(fail(why));
     }
-    for (const auto& whom : std::exchange(closing_.closers, {})) whom(fail(why));
+    for (const auto& whom : std::exchange(closing_.close_waiters, {})) whom(fail(why));
     if (parts_.on_fatal) parts_.on_fatal(why);
 }
 

@@ -40,7 +40,7 @@ void elector::stop(bool cleanly) {
     }
     auto closed = [] { return fail(errc::closed, "the replica is closed"); };
     for (waiter& one : std::exchange(waiters_, {})) one.whom(closed());
-    for (const answer& one : std::exchange(leaving_done_, {})) one(closed());
+    for (const answer& one : std::exchange(leave_waiters_, {})) one(closed());
     if (founding_) std::exchange(founding_, std::nullopt)->whom(closed());
     if (note_) std::exchange(note_, std::nullopt)->whom(closed());
 }
@@ -106,20 +106,20 @@ void elector::look() {
 // Tells each linked member the id of this voter once, from when this replica is to vote.
 void elector::announce() {
     if (seen_.copy.group == 0 || seen_.copy.off || !is_wanted_as_voter()) {
-        told_.clear();
+        announced_to_.clear();
         return;
     }
     std::set<session_id> there;
     for (const linked_member& one : seen_.links) {
         there.insert(one.session);
-        if (!one.elects || !told_.insert(one.session).second) continue;
+        if (!one.elects || !announced_to_.insert(one.session).second) continue;
         raft_message hello;
         hello.what = raft_step::announce;
         hello.group = seen_.copy.group;
         hello.from = raft_.state().self;
         of_.send(one.session, hello);
     }
-    std::erase_if(told_, [&](session_id id) { return !there.contains(id); });
+    std::erase_if(announced_to_, [&](session_id id) { return !there.contains(id); });
 }
 
 void elector::take(session_id from, const raft_message& said) {
@@ -132,7 +132,7 @@ void elector::take(session_id from, const raft_message& said) {
         announced_[sender->name] = said.from;
         reign_.next_look = clock();
     }
-    if (!is_bound_again() || said.group != raft_.state().group) raft_.take(said, clock());
+    if (!consented_to_new_group() || said.group != raft_.state().group) raft_.take(said, clock());
     settle();
 }
 
@@ -247,7 +247,7 @@ void elector::settle() {
 // somebody who begins anew.
 bool elector::is_passive() const {
     const ballot& mine = raft_.state();
-    if (mine.group == 0 || is_bound_again()) return true;
+    if (mine.group == 0 || consented_to_new_group()) return true;
     return seen_.copy.at > mine.newest.at && seen_.copy.group == mine.group &&
            !is_wanted_as_voter();
 }

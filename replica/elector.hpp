@@ -110,7 +110,7 @@ private:
     void found_group();
     void end_founding(const result<void>& how);
     [[nodiscard]] std::string who_lacks(const std::vector<std::string>& silent) const;
-    [[nodiscard]] bool is_bound_again() const;
+    [[nodiscard]] bool consented_to_new_group() const;
     [[nodiscard]] bool is_in_force(const primary_record& one) const;
     [[nodiscard]] instant founding_due() const;
 
@@ -155,7 +155,7 @@ private:
     // What is known of others.
     std::map<voter_id, std::string> names_;
     std::map<std::string, voter_id> announced_; // linked member -> the id of its voter
-    std::set<session_id> told_;                 // sessions that were told the id of this voter
+    std::set<session_id> announced_to_;         // sessions that were told the id of this voter
     primary_record entry_;                      // the newest entry of the voters' log
     entry_place entry_at_;                      // the place of that entry
     primary_record agreed_;                     // the same for the newest entry that is committed
@@ -210,7 +210,7 @@ private:
     primary_jobs jobs_;
     std::vector<waiter> waiters_;
     std::optional<founding> founding_;
-    std::vector<answer> leaving_done_;
+    std::vector<answer> leave_waiters_;
     struct note_under_way {
         std::string text;
         bool runs = false;
@@ -219,7 +219,7 @@ private:
     std::optional<note_under_way> note_;
 
     mutable std::mutex mutex_;
-    primary_status told_status_;
+    primary_status published_;
     std::atomic<std::int64_t> here_until_ns_{0};
     std::map<std::uint64_t, primary_callback> subscribers_;
     std::uint64_t next_subscriber_ = std::uint64_t{1} << 63U;

@@ -240,7 +240,7 @@ void elector::state_consent(const std::optional<consent>& to) {
 
 // Whether this replica consented to who begins anew. Then it takes no part in the last group any more, which
 // could otherwise elect somebody beside the new one.
-bool elector::is_bound_again() const {
+bool elector::consented_to_new_group() const {
     auto own = seen_.consents.find(of_.options().name);
     return own != seen_.consents.end() && own->second.again &&
            is_under_way(seen_.consents, own->second) && !(founding_ && founding_->founded);

@@ -402,7 +402,7 @@ void elector::leave(answer done) {
     if (stopped_ || !is_primary() || next == others.end()) return done({});
     if (!reign_.handover)
         begin_leaving(next->member, "'" + of_.options().name + "' stops", entry_.settings.stop_ms);
-    leaving_done_.push_back(std::move(done));
+    leave_waiters_.push_back(std::move(done));
     settle();
 }
 
@@ -427,7 +427,7 @@ void elector::answer_wishes() {
                           : fail(errc::outdated, "this replica is the primary no more"));
     }
     if (!is_primary() || !reign_.handover) {
-        for (const answer& one : std::exchange(leaving_done_, {})) one({});
+        for (const answer& one : std::exchange(leave_waiters_, {})) one({});
     }
     std::vector<std::pair<answer, result<void>>> answers;
     const primary_record& now = record();
@@ -479,7 +479,7 @@ void elector::publish() {
     bool was_here = false;
     {
         std::lock_guard hold(mutex_);
-        if (!status_changed_ && here == told_status_.here && heard == told_status_.heard) return;
+        if (!status_changed_ && here == published_.here && heard == published_.heard) return;
         const primary_record& now = record();
         fresh.enabled = now.group != 0 && !now.off;
         fresh.why = now.why;
@@ -519,13 +519,13 @@ void elector::publish() {
             if (!votes) fresh.waiting.push_back(name);
         }
         status_changed_ = false;
-        bool other = fresh.name != told_status_.name || fresh.token != told_status_.token ||
-                     fresh.here != told_status_.here || fresh.enabled != told_status_.enabled;
+        bool other = fresh.name != published_.name || fresh.token != published_.token ||
+                     fresh.here != published_.here || fresh.enabled != published_.enabled;
         if (other) {
             for (const auto& [id, one] : subscribers_) whom.push_back(one);
         }
-        was_here = told_status_.here;
-        told_status_ = fresh;
+        was_here = published_.here;
+        published_ = fresh;
     }
     // Without the mutex: an event sink may ask who the primary is.
     if (fresh.here && !was_here) {
@@ -544,7 +544,7 @@ void elector::publish() {
 
 primary_status elector::now() const {
     std::lock_guard hold(mutex_);
-    primary_status out = told_status_;
+    primary_status out = published_;
     if (out.here && of_.now().ns >= here_until_ns_) {
         out.here = false;
         out.name.clear();

@@ -91,7 +91,7 @@ void member_formats::end_search() {
 }
 
 bool member_formats::let_searches_lapse(instant now) {
-    if (now < next_lapse_ && lapses_seen_ == revision_) return false;
+    if (now < next_lapse_ && lapses_checked_at_ == revision_) return false;
     next_lapse_ = instant::never();
     std::vector<std::string> over;
     for (auto at = members_.lower_bound(std::string(search_prefix));
@@ -106,7 +106,7 @@ bool member_formats::let_searches_lapse(instant now) {
         }
     }
     for (const std::string& name : over) (void)leave_out(name);
-    lapses_seen_ = revision_;
+    lapses_checked_at_ = revision_;
     return !over.empty();
 }
 
@@ -121,7 +121,7 @@ bool member_formats::remove(const std::string& member) {
 
 void member_formats::know(replica_id id, const incarnation& who) {
     if (who.member.empty() || !names_.emplace(id, who.member).second) return;
-    looked_at_ = 0;
+    too_old_checked_at_ = 0;
     knowledge& member = members_[who.member];
     member.wrote = true;
     member.newest += replaced_.contains(id) ? 0 : 1;
@@ -136,7 +136,7 @@ void member_formats::know(replica_id id, const incarnation& who) {
 void member_formats::state_own() {
     knowledge& own = members_[self_];
     if (own.version > 0 && own.level == format_level) return;
-    if (own.level == uncounted && std::exchange(corrected_, true)) return;
+    if (own.level == uncounted && std::exchange(own_level_corrected_, true)) return;
     take(own, format_level, own.version + 1);
 }
 
@@ -190,18 +190,18 @@ std::uint32_t member_formats::held_level(const map_store& state) {
 void member_formats::hold(std::span<const operation> applied) {
     if (!knows_held_ || held_ >= types_level) return;
     std::uint32_t before = std::exchange(held_, std::max(held_, level_of(applied)));
-    if (held_ > before) looked_at_ = 0;
+    if (held_ > before) too_old_checked_at_ = 0;
 }
 
 bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_4) {
-    if (std::exchange(held_level_4_, holds_level_4) != holds_level_4) looked_at_ = 0;
-    if (std::exchange(looked_at_, revision_) == revision_) return false;
+    if (std::exchange(held_level_4_, holds_level_4) != holds_level_4) too_old_checked_at_ = 0;
+    if (std::exchange(too_old_checked_at_, revision_) == revision_) return false;
     if (!holds_level_4 && unable_to_read(types_level).empty()) return false;
     bool news = false;
     for (const std::string& name :
          unable_to_read(holds_level_4 ? run_format_3_level : held_level(state)))
         news = leave_out(name) || news;
-    looked_at_ = revision_;
+    too_old_checked_at_ = revision_;
     return news;
 }
 

@@ -74,7 +74,7 @@ public:
     void may_hold(std::uint32_t level) { knows_held_ = knows_held_ && level <= held_; }
     void hold_other_state() {
         knows_held_ = false;
-        looked_at_ = 0;
+        too_old_checked_at_ = 0;
     }
     // Members that read less than what the data holds are uncounted; says whether some were counted before.
     [[nodiscard]] bool leave_out_too_old(const map_store& state, bool holds_level_4);
@@ -98,15 +98,15 @@ private:
     std::map<replica_id, std::string> names_;
     std::set<replica_id> replaced_; // ids that another id names as its predecessor
     std::uint64_t revision_ = 1;
-    bool corrected_ = false; // that this replica is uncounted
+    bool own_level_corrected_ = false; // that this replica is uncounted
     bool searches_ = false;
     bool of_area_ = false;
     instant next_lapse_ = instant::never();
-    std::uint64_t lapses_seen_ = 0; // the revision at which let_searches_lapse looked last
-    std::uint32_t held_ = 1;        // as held_level, if `knows_held_`
+    std::uint64_t lapses_checked_at_ = 0; // the revision at which let_searches_lapse looked last
+    std::uint32_t held_ = 1;              // as held_level, if `knows_held_`
     bool knows_held_ = false;
-    bool held_level_4_ = false;   // when leave_out_too_old looked last
-    std::uint64_t looked_at_ = 0; // the revision at which leave_out_too_old looked last
+    bool held_level_4_ = false;            // when leave_out_too_old looked last
+    std::uint64_t too_old_checked_at_ = 0; // the revision at which leave_out_too_old looked last
 };
 
 // The format level that a release must have to read this.

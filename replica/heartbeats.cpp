@@ -43,7 +43,7 @@ heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks&
 
 // How many links the pace of this one is chosen for. The link of a partial member is often slow or dear, so
 // it is paced like one of very many.
-std::size_t heartbeats::load_of(const session& s) const {
+std::size_t heartbeats::links_for_pace(const session& s) const {
     return options_.is_partial() || s.is_partial() ? many_links + 1 : sessions_.size();
 }
 
@@ -60,7 +60,7 @@ void heartbeats::send(session& s, std::uint64_t pong) {
         beat.clocks = clocks_.report();
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool told = std::exchange(s.beats.told_applied, hash) == hash;
-        if (!told || load_of(s) <= few_links) beat.applied = history_.applied();
+        if (!told || links_for_pace(s) <= few_links) beat.applied = history_.applied();
         if (history_.own().is_sealed()) {
             beat.applied_hash = hash;
             beat.digest = history_.objects().digest().words;
@@ -82,7 +82,7 @@ void heartbeats::tend(session& s) {
     s.beats.next_heartbeat = instant::never();
     if (!options_.area.empty()) return;
     addresses_.ask(s);
-    std::size_t links = load_of(s);
+    std::size_t links = links_for_pace(s);
     s.beats.next_heartbeat = turn_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
 }
 
@@ -105,8 +105,9 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
     s.lag.probe_stale = true;
     send(s, beat.ping);
-    if (load_of(s) > few_links && options_.area.empty()) { // it is the other side's turn next time
-        std::int64_t pause_ms = beat_ms(load_of(s));
+    if (links_for_pace(s) > few_links &&
+        options_.area.empty()) { // it is the other side's turn next time
+        std::int64_t pause_ms = beat_ms(links_for_pace(s));
         instant turn =
             std::min(turn_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));
         s.beats.next_heartbeat = std::max(s.beats.next_heartbeat, turn);

@@ -25,7 +25,7 @@ public:
     void on_heartbeat(session& s, const heartbeat_message& beat);
 
 private:
-    [[nodiscard]] std::size_t load_of(const session& s) const;
+    [[nodiscard]] std::size_t links_for_pace(const session& s) const;
 
     const replica_options& options_;
     const turn& turn_;

@@ -38,7 +38,7 @@ void leftovers::find_all(const map_store& in, place& path) {
             one.summed() != nullptr && !std::ranges::all_of(one.summed()->rows(), &sum_row::live);
         if (map == nullptr && !has_some) continue;
         path.emplace_back(child.key.name());
-        if (has_some) fresh_.insert(path);
+        if (has_some) to_look_at_.insert(path);
         if (map != nullptr) find_all(*map, path);
         path.pop_back();
     }
@@ -96,25 +96,25 @@ void leftovers::tend() {
     next_look_ = turn_.now.after_ms(limits::leftovers_look_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
-    fresh_.merge(taken.at);
-    if (std::exchange(ended_, ended.size()) != ended.size() || taken.anywhere) {
+    to_look_at_.merge(taken.at);
+    if (std::exchange(ended_id_count_, ended.size()) != ended.size() || taken.anywhere) {
         place path;
         find_all(history_.objects().root(), path);
     }
-    bool may_end = !of_ended_.empty() &&
+    bool may_end = !waiting_for_links_.empty() &&
                    std::ranges::all_of(ended, [this](replica_id id) { return has_all_of(id); });
-    if (fresh_.empty() && may_end) fresh_.swap(of_ended_);
-    for (std::size_t count = 0; count < forgotten_at_once && !fresh_.empty(); ++count) {
-        auto next = fresh_.extract(fresh_.begin());
-        if (!look_at(next.value(), ended)) of_ended_.insert(std::move(next));
+    if (to_look_at_.empty() && may_end) to_look_at_.swap(waiting_for_links_);
+    for (std::size_t count = 0; count < forgotten_at_once && !to_look_at_.empty(); ++count) {
+        auto next = to_look_at_.extract(to_look_at_.begin());
+        if (!look_at(next.value(), ended)) waiting_for_links_.insert(std::move(next));
     }
-    if (!fresh_.empty()) next_look_ = turn_.now.after_ms(1);
+    if (!to_look_at_.empty()) next_look_ = turn_.now.after_ms(1);
 }
 
 // Leftovers of ended ids wait for links, and links bring steps.
 instant leftovers::due() const {
     bool waits =
-        history_.objects().may_hold_sums() && (!fresh_.empty() || history_.has_taken_sums());
+        history_.objects().may_hold_sums() && (!to_look_at_.empty() || history_.has_taken_sums());
     return waits ? next_look() : instant::never();
 }
 

@@ -42,9 +42,9 @@ private:
     const peers& peers_;
     const sessions& sessions_;
 
-    std::set<place> fresh_;
-    std::set<place> of_ended_; // they wait for links
-    std::size_t ended_ = 0;    // ids, when the whole state was searched last
+    std::set<place> to_look_at_;
+    std::set<place> waiting_for_links_; // they wait for links
+    std::size_t ended_id_count_ = 0;    // ids, when the whole state was searched last
     instant next_look_;
 };
 

@@ -18,7 +18,7 @@ void log_tail::shorten(log_index index, std::size_t reach_bytes) {
 }
 
 void log_tail::forget_one() {
-    if (held_ == begin_) let_go_of_one();
+    if (first_held_ == begin_) let_go_of_one();
     const logged_run& oldest = runs_.front();
     reach_bytes_ -= sizeof oldest + buffer_bytes(oldest.size);
     before_.advance(oldest.origin, oldest.end - 1);
@@ -27,16 +27,17 @@ void log_tail::forget_one() {
 }
 
 void log_tail::let_go(log_index index) {
-    while (holds_much() && held_ < index && next(held_) < end()) let_go_of_one();
+    while (holds_much() && first_held_ < index && next(first_held_) < end()) let_go_of_one();
 }
 
 bool log_tail::holds_much() const { return held_bytes_ > limits::log_tail_bytes_kept; }
 
 void log_tail::let_go_of_one() {
-    logged_run& oldest = runs_[static_cast<std::size_t>(held_) - static_cast<std::size_t>(begin_)];
+    logged_run& oldest =
+        runs_[static_cast<std::size_t>(first_held_) - static_cast<std::size_t>(begin_)];
     held_bytes_ -= buffer_bytes(oldest.size);
     oldest.bytes = {};
-    held_ = next(held_);
+    first_held_ = next(first_held_);
 }
 
 void log_tail::compact() {

@@ -34,7 +34,7 @@ struct logged_run {
 class log_tail {
 public:
     explicit log_tail(log_index begin, version_vector before)
-        : begin_(begin), held_(begin), before_(std::move(before)) {}
+        : begin_(begin), first_held_(begin), before_(std::move(before)) {}
 
     void push(logged_run run);
     // Lets go of the bytes of runs before `index`, the oldest first, while more than log_tail_bytes_kept are
@@ -49,7 +49,7 @@ public:
     [[nodiscard]] log_index begin() const { return begin_; } // of the runs that it knows
     [[nodiscard]] log_index end() const;
     [[nodiscard]] const logged_run& at(log_index index) const;
-    [[nodiscard]] bool holds_bytes_of(log_index index) const { return index >= held_; }
+    [[nodiscard]] bool holds_bytes_of(log_index index) const { return index >= first_held_; }
     // What the runs before `begin` cover.
     [[nodiscard]] const version_vector& before() const { return before_; }
     [[nodiscard]] bool holds_much() const; // more than log_tail_bytes_kept
@@ -70,10 +70,10 @@ private:
     void forget_one();
 
     log_index begin_;
-    log_index held_; // the first run whose bytes are here
+    log_index first_held_; // the first run whose bytes are here
     version_vector before_;
     std::deque<logged_run> runs_;
-    std::size_t held_bytes_ = 0;  // of the runs from `held_` on
+    std::size_t held_bytes_ = 0;  // of the runs from `first_held_` on
     std::size_t reach_bytes_ = 0; // as size_bytes() would be if the tail had let go of nothing
 };
 

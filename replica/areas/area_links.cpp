@@ -31,7 +31,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
         auto said = is_full.find(p.name);
         bool counts = !p.counted_as.empty() && !p.listed;
         if (counts && (said == is_full.end() || said->second)) out.full.insert(p.shown_name());
-        if (p.plan.should_link || p.session) out.near.insert(p.shown_name());
+        if (p.plan.should_link || p.session) out.should_link.insert(p.shown_name());
     }
     out.full.erase(c.name());
     if (!c.basics.options.is_partial()) out.full.insert(c.name());
@@ -193,7 +193,7 @@ void area_set::on_frame(session_id over, const area_message& said) {
         from->holds.erase(gone->area);
         from->told.erase(gone->area);
     }
-    soon();
+    tend_soon();
 }
 
 // ---- offers
@@ -219,7 +219,7 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
     out.last = last && partial_;
     if (!out.last && out.areas.empty()) return;
     channels_->send(to, out);
-    soon();
+    tend_soon();
 }
 
 void area_set::on_offer(session_id from, const area_offer& said) {
@@ -280,7 +280,7 @@ void area_set::link(held_area& area, bool urgent) {
     for (auto& [id, peer] : offers_.links()) {
         if (partial_ && !peer.full && !peer.told.contains(area.name)) offer(id, {&area}, false);
         if (!peer.has(area.name) || channels_->has(id, area.name)) continue;
-        if (offers_.want(id, area.name, urgent)) soon();
+        if (offers_.want(id, area.name, urgent)) tend_soon();
     }
     if (area.open) area.open->linked = true;
 }
@@ -293,7 +293,7 @@ void area_set::link_now(const std::string& name) {
 void area_set::open_channels() {
     if (followed_.last.awaits) return;
     for (std::size_t opened = 0; member_ != nullptr; ++opened) {
-        if (opened == channels_at_once) return soon();
+        if (opened == channels_at_once) return tend_soon();
         auto turn = offers_.next(now());
         if (!turn) return;
         held_area* area = find(turn->area);

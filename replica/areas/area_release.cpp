@@ -163,7 +163,7 @@ void area_set::erase(const std::string& name, answer done) {
     auto scrubbed = std::make_shared<std::optional<result<void>>>();
     scrub([this, scrubbed](const result<void>& outcome) {
         *scrubbed = outcome;
-        soon();
+        tend_soon();
     });
     wait({[scrubbed] { return scrubbed->has_value(); }, instant::never(),
           [scrubbed, name, done = std::move(done)](bool) {

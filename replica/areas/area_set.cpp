@@ -44,7 +44,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
                   .disk_full =
                       [this](bool full) {
                           disk_.full = full;
-                          soon();
+                          tend_soon();
                       },
                   .failed = [this](const error& why) { member_->fatal(why); }});
     member->before_close([this](std::function<void()> over) { finish(std::move(over)); });
@@ -72,7 +72,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         if (name.empty() || held_.contains(name)) continue;
         if (auto taken = hold(name); !taken) return taken;
     }
-    soon();
+    tend_soon();
     return {};
 }
 
@@ -205,7 +205,7 @@ result<void> area_set::open_area(held_area& area) {
     tell_circle(area);
     if (area.open->last.awaits) link(area, false);
     pace_.next_idle_look = std::min(pace_.next_idle_look, now().after_ms(limits::area_idle_ms_min));
-    soon();
+    tend_soon();
     return {};
 }
 
@@ -399,7 +399,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         if (std::exchange(followed_.last, glance) == glance) return;
         clock_behind_ms_ = glance.clock_behind_ms;
         followed_.is_stale = true;
-        if (in_use()) soon();
+        if (in_use()) tend_soon();
         return;
     }
     held_area* area = engine.ties().held;
@@ -418,22 +418,22 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (area->expected && !glance.awaits) set_expected(*area, false);
     if (glance.expires && pace_.next_expiry_look == instant::never()) {
         pace_.next_expiry_look = now();
-        soon();
+        tend_soon();
     }
     if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
         for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
-        soon();
+        tend_soon();
     }
-    if (!waiters_.empty() || joints_.waits()) soon();
+    if (!waiters_.empty() || joints_.waits()) tend_soon();
 }
 
 void area_set::on_part_ready(driver& engine, const part_ready& ready) {
     if (member_ == nullptr) return;
     joints_.on_ready(engine.area(), ready, now());
     in_use_ = true;
-    soon();
+    tend_soon();
 }
 
 void area_set::wake_areas() {
@@ -445,10 +445,10 @@ void area_set::wake_areas() {
 
 void area_set::wait(waiter one) {
     waiters_.push_back(std::move(one));
-    soon();
+    tend_soon();
 }
 
-void area_set::soon() {
+void area_set::tend_soon() {
     if (member_ == nullptr || std::exchange(pace_.posted, true)) return;
     member_->run().post([weak = weak_from_this()] {
         auto self = weak.lock();
@@ -505,7 +505,7 @@ void area_set::tend() {
 // ---- closing
 
 // With `must`, too many areas are open: then an area also closes before peers and the archive have it all.
-bool area_set::may_close(held_area& area, bool must) {
+bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
     auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
     if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
@@ -542,7 +542,7 @@ void area_set::close_idle(instant when) {
         if (!must && when.ms_since(used) < (many ? limits::area_idle_ms_min : limits::area_idle_ms))
             break;
         auto* area = member_ == nullptr ? nullptr : find(name);
-        if (area == nullptr || !area->open || !may_close(*area, must)) continue;
+        if (area == nullptr || !area->open || !begin_closing(*area, must)) continue;
         (void)std::shared_ptr(area->open->engine)
             ->close(); // if the store fails, it tells its listener
     }

@@ -130,13 +130,13 @@ private:
     [[nodiscard]] error not_held(const std::string& name) const;
     [[nodiscard]] bool expects_state(const held_area& area) const;
     [[nodiscard]] area_summary summary_now(held_area& area);
-    [[nodiscard]] bool may_close(held_area& area, bool must);
+    [[nodiscard]] bool begin_closing(held_area& area, bool must);
     void close_idle(instant now);
     void finish(std::function<void()> over);
     void tell(const held_area& area, area_state state);
     void set_expected(held_area& area, bool expected);
     void wait(waiter one);
-    void soon();
+    void tend_soon();
     void tend();
     void stop();
     [[nodiscard]] instant now() const;
