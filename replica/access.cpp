@@ -35,7 +35,7 @@ std::optional<access_token> read_token(const object& from) {
         return out;
     };
     auto role = parse_access_role(line());
-    if (!role) return std::nullopt; // of a later release: nobody is let in by it here
+    if (!role) return std::nullopt; // a role of a later release gives no access here
     access_token out;
     out.role = *role;
     std::string_view made = line();

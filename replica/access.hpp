@@ -8,19 +8,20 @@ namespace weft {
 
 class keyspace;
 
-// What somebody may do over HTTP: look; write objects and settle conflicts, too; and all the rest.
+// What a token allows over HTTP. `read`: looking. `write`: also writing objects and settling conflicts.
+// `operate`: everything.
 enum class access_role : std::uint8_t { read, write, operate };
 [[nodiscard]] std::string_view to_string(access_role role);
 [[nodiscard]] std::optional<access_role> parse_access_role(std::string_view name);
 
-// A token that opens the nodes of a cluster from other machines. All members know it, and none can tell what
-// it is: they have only its hash.
+// A token that gives other machines access to the nodes of a cluster. All members accept it. They keep only
+// its hash, so none of them can show the token.
 struct access_token {
-    std::string name; // by which it is revoked
+    std::string name; // revoke_token takes this name
     access_role role{};
-    std::string prefix; // if not empty, only objects whose keys begin so
+    std::string prefix; // if not empty, access is limited to keys with this prefix
     std::uint64_t made_ms = 0;
-    std::string made_at; // the member
+    std::string made_at; // the member at which the token was made
 
     bool operator==(const access_token&) const = default;
 };

@@ -9,7 +9,7 @@
 
 namespace weft {
 
-// Who waits for which change to be durable at how many members.
+// The callers that wait until a change is durable at a number of members.
 class acknowledgements {
 public:
     using callback = std::function<void(result<void>)>;
@@ -18,21 +18,22 @@ public:
         result<void> outcome;
     };
 
-    // More than half of the members. They are counted at each look, because a peer may turn out to be no
-    // member.
+    // As `members`: more than half of the members. They are counted anew in each `collect`, because a peer
+    // may turn out to be no member.
     static constexpr std::size_t majority = SIZE_MAX;
-    // `members` is how many members must durably have `last`, a change's last dot; this replica must be
-    // one of them, so every level but `memory` also means that it survives here.
+    // Waits until `members` members have `last`, the last dot of a change, on their disks. This replica must
+    // be one of them. So every level except `memory` also means that the change survives here.
     void wait(dot last, std::size_t members, instant deadline, callback whom);
 
-    // Whether all members are known. As long as they are not, nobody knows how many a majority is, and who
-    // asked for one waits.
+    // Says whether all members are known. Until they are, the size of a majority is unknown, and callers that
+    // asked for a majority wait.
     void knows_members(bool all) { all_known_ = all; }
 
-    // Those whose wait is over, by durability first, then by time.
+    // Takes out the callers whose wait is over: first those whose change is durable, then those that timed
+    // out.
     [[nodiscard]] std::vector<due> collect(const version_vector& own_durable, const stability& seen,
                                            instant now);
-    // Everybody, with this outcome.
+    // Takes out all callers, each with this error.
     [[nodiscard]] std::vector<due> cancel(const error& why);
 
     [[nodiscard]] instant deadline() const;

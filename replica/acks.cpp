@@ -124,7 +124,7 @@ void acks::on_relay(session& s, const relay_message& said) {
     }
 }
 
-// On a complete mesh somebody asks for members whose links with the asker are broken.
+// On a complete mesh, a peer asks only about members with which its own links are broken.
 void acks::answer_relay(session& s, const relay_message& said) {
     relay_message out;
     for (replica_id id : said.awaited) {

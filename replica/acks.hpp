@@ -15,8 +15,8 @@
 
 namespace weft {
 
-// Owns `session::acks`, and what this replica passes on for others. Decides when a peer is told what is
-// applied and durable here, and takes what peers tell.
+// Owns `session::acks`, and the confirmations that this replica relays. Decides when a peer is told what is
+// applied and durable here. Handles the Acks of peers.
 //
 // Members without a link, such as two leaves of a star, acknowledge through relays. A member that waits for
 // others tells its neighbours. They pass the question on, and pass back which members have the change on
@@ -29,7 +29,7 @@ public:
 
     // Sends an Ack now, if there is something to tell.
     void send(session& s);
-    // Something is to be acknowledged to all peers, after limits::ack_delay_ms.
+    // Sends an Ack to all peers after limits::ack_delay_ms.
     void send_soon();
     // Asks the peer to sync its log, and to acknowledge at once.
     void ask_for_durable(session& s);

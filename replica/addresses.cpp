@@ -60,7 +60,7 @@ void addresses::on_address(session& s, const address_message& said) {
         tell_no_address(said.failed);
     } else if (peer_entry* entry = sessions_.entry_of(s);
                entry != nullptr && !said.listens.empty()) {
-        if (entry->dialing.connecting || !entry->tries.empty()) return; // it asks again
+        if (entry->dialing.connecting || !entry->tries.empty()) return; // the peer asks again
         std::string from = with_host_of(said.listens, s.url);
         if (s.dialed && !from.empty()) from = s.url;
         const std::string stated = s.greeting.states.url.value_or("");

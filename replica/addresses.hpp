@@ -24,12 +24,13 @@ public:
     // Before the first step.
     void is_reached_at(own_address where) { own_address_ = std::move(where); }
     [[nodiscard]] const own_address& own() const { return own_address_; }
-    // The list of members was read: it may have the address that this replica stated when it ran before.
+    // Called after the list of members was read. The list may hold the address that this replica stated in an
+    // earlier run.
     void recall();
     // Asks that peer, if this replica does not know its address and the peer may know it.
     void ask(session& s);
     void on_address(session& s, const address_message& said);
-    // The first of the URLs that are tried for that peer leads to it, unless there is an error.
+    // The first URL of `p.tries` was tried. Without an error, it leads to that peer.
     void on_tried(peer_entry& p, const std::optional<error>& why);
     // An open session ended.
     void lost_link(const std::string& url);

@@ -48,7 +48,7 @@ void arbiter::replay_reaches(log_index run) {
 }
 
 void arbiter::start(log_index run) {
-    replay_reaches(run); // the audit trail recognises what it has of these decisions
+    replay_reaches(run); // the audit trail skips decisions that it has already
     decides_anew_ = !std::exchange(decided_.records, true);
 }
 
@@ -65,7 +65,7 @@ void arbiter::decide_anew(log_index run, std::uint64_t at_ms) {
 void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stamp,
                     contested where) {
     if (op.what == action::resolve) {
-        // On a map the resolution settled a clash of types under its name, and nothing in the map.
+        // A resolution on a map settles a clash of types under the map's name, and nothing inside the map.
         bool clash = op.type.kind == type_kind::map;
         touched_.push_back({{owned_path(op.path), clash ? conflict_index::whole_name : op.type},
                             op.extra->who,
@@ -148,7 +148,8 @@ void arbiter::hand_out_audits() {
         std::string where;
         for (const std::string& part : entry.path) where += (where.empty() ? "" : "/") + part;
         std::string what = to_string(entry.type) + " '" + where + "'";
-        bool bound = entry.kind == conflict_kind::bound; // which is the last reason
+        // Of a crossed bound, the last reason is the bound itself.
+        bool bound = entry.kind == conflict_kind::bound;
         if (bound)
             turn_.report_seldom(severity::warning, "conflict.bound_crossed", what,
                                 entry.failed.back());

@@ -26,9 +26,10 @@ public:
     [[nodiscard]] const conflict_index& conflicts() const { return conflicts_; }
     void know(replica_id which, const incarnation& who) { conflicts_.know(which, who); }
 
-    // Before the replay, unless today's conflict rules always applied. `at`: the log index since which they
-    // do; nothing if that is not known. The replay records no decisions about earlier runs. What is still in
-    // conflict at `at` is decided there, or by the first step if the replay does not get so far.
+    // Called before the replay, unless today's conflict rules always applied. `at` is the log index since
+    // which they apply; nothing if that is unknown. The replay records no decisions about earlier runs.
+    // Conflicts that are still open at `at` are decided there. If the replay ends before `at`, the first step
+    // decides them.
     void had_rules_since(std::optional<log_index> at);
     // A snapshot was loaded.
     void load(const keyspace& state, log_index at, hlc newest);
@@ -47,15 +48,16 @@ public:
                          (op.what == action::remove && !conflicts_.all().empty());
         if (may_touch) touch(state, op, at, stamp, where);
     }
-    // The change ended: `settle` looks again at the places that it touched, if there are some.
+    // Whether the change touched places that may be in conflict. If so, call `settle` when the change ends.
     [[nodiscard]] bool is_touched() const { return !touched_.empty(); }
     void settle(const keyspace& state, log_index run, std::uint64_t at_ms);
     void roll_back() { touched_.clear(); }
     // The objects of that key were hidden, or are shown again.
     void touch_key(const keyspace& state, std::string_view key, bool hidden);
-    // As `settle`, where time has passed: that decides nothing, so the audit trail gets no entry.
+    // As `settle`, for objects that expired or are shown again. That is no decision, so the audit trail gets
+    // no entry.
     void settle_unrecorded(const keyspace& state, std::uint64_t at_ms);
-    // Another state took the place of the one before.
+    // The whole state was replaced.
     void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms);
 
     // Asks to record the decisions that were made.
@@ -65,8 +67,8 @@ public:
         return std::exchange(decided_.entries, {});
     }
     void give_back_audits(std::vector<audit_entry> all) { decided_.entries = std::move(all); }
-    // An entry for each conflict that is open now. The audit trail may know since when a conflict is open;
-    // with these times the entries go to `date`.
+    // An entry for each open conflict. The caller fills in from the audit trail since when each is open, and
+    // gives the entries to `date`.
     [[nodiscard]] std::vector<audit_entry> open_audits(log_index run) const;
     void date(std::span<const audit_entry> open) { conflicts_.date(open); }
     [[nodiscard]] result<subscription_id> subscribe(const keyspace& state, conflict_callback whom);

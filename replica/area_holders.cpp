@@ -57,7 +57,7 @@ void area_holders::read_partial() {
     if (std::exchange(partial_, std::move(now)) != partial_) membership_.mark(stale::count);
 }
 
-// Not before the state is here: the state may name this member already.
+// Waits for the first state, which may name this member already.
 void area_holders::name_self() {
     if (first_state_.awaits() || durability_.disk_full()) return;
     bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);

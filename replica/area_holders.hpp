@@ -11,10 +11,10 @@
 
 namespace weft {
 
-// What the core of an area is told of the cluster. The core of the common area knows all of it.
+// What the core of an area is told about the cluster. It comes from the core of the common area.
 struct member_circle {
-    std::set<std::string>
-        full; // the members that hold all areas; a URL for a peer that never answered
+    // The members that hold all areas. A peer that never answered is named by its URL.
+    std::set<std::string> full;
     std::set<std::string> gone;              // removed for good
     std::set<std::string> should_link;       // the members that this one is to link with
     std::map<std::string, std::string> ways; // as in interests::follow, and so is `takes_all`
@@ -28,8 +28,8 @@ struct member_circle {
 // In the core of an area this part stands in for `enlisting` and `neighbours`. It owns who holds the area,
 // and decides when the area's first state is here.
 //
-// The holders are the full members, and the partial ones that name themselves under a reserved key of the
-// area. So only those who hold an area learn who else does.
+// The holders are the full members, and the partial members that name themselves under a reserved key of the
+// area. So only holders of an area learn who else holds it.
 class area_holders {
 public:
     area_holders(const replica_options& options, turn& turn, durability& durability,
@@ -41,7 +41,7 @@ public:
     // While this member gives the area up, it does not name itself as a holder.
     void leave(bool leaves);
 
-    // That partial member does not hold the area, whatever the area says: it has lost its disk.
+    // Takes a partial member out of the area's list of holders: the member has lost its disk.
     void strike(const std::string& member);
 
     void tend();

@@ -8,7 +8,7 @@
 namespace weft {
 namespace {
 
-// A batch ends with the key that passes one of these, so that other writers get their turn.
+// A batch ends with the key that exceeds one of these limits, so that other writers get their turn.
 constexpr std::size_t moved_parts_at_once = 10'000;
 constexpr std::size_t moved_bytes_at_once = 1U << 20U;
 
@@ -273,7 +273,8 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
         bool is_of_key =
             why == errc::over_limit || why == errc::wrong_type || why == errc::invalid_argument;
         if (!mover.failed_at || !is_of_key) return fail(done.error());
-        if (mover.batch.keys > 0) { // the keys before it move; it begins the next batch
+        // The keys before the failed key move now. The failed key begins the next batch.
+        if (mover.batch.keys > 0) {
             keys_max = mover.looked_at;
             continue;
         }

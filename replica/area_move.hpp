@@ -10,7 +10,7 @@
 namespace weft {
 
 struct area_move {
-    std::string prefix;        // the keys that begin so move; empty: all keys
+    std::string prefix;        // keys with this prefix move; empty: all keys
     std::string to;            // the area that gets them; empty for the common one
     bool strip_prefix = false; // the keys lose `prefix`; by default they stay as they are
     bool dry_run = false;      // the change is made and rolled back
@@ -25,20 +25,20 @@ struct unmoved_key {
 };
 
 struct moved_batch {
-    std::uint64_t keys = 0;  // that moved, or would
+    std::uint64_t keys = 0;  // the keys that moved, or would in a dry run
     std::uint64_t bytes = 0; // of their names and values, roughly
     std::vector<unmoved_key> left;
     std::optional<commit> change;    // nothing if no key moved, and in a dry run
     std::optional<std::string> next; // `after` of the next batch; nothing after the last one
 };
 
-// Moves the next keys out of the area `from`: at most `keys_max`, and fewer where they are large. A batch is
-// one change in both areas. So each key is in exactly one of them, also after a crash, and a move that was
-// interrupted can begin again.
+// Moves the next batch of keys out of the area `from`: at most `keys_max`, fewer if they are large. A batch
+// is one change in both areas. So each key is in exactly one of the areas, also after a crash. An interrupted
+// move can be started again.
 //
-// Each object is written anew with its type and the value that readers see here. Move at one member only: two
-// would count counters twice, and write texts and lists twice. What another member writes to a key meanwhile
-// stays in `from`.
+// Each object is written anew, with its type and the value that readers see here. Run a move at one member
+// only: two moves would count counters twice, and write texts and lists twice. If another member writes to a
+// key meanwhile, that write stays in `from`.
 //
 //   for (weft::area_move what{.prefix = "site:42:", .to = "site:42"};;) {
 //       auto batch = weft::move_to_area(r, what);

@@ -25,7 +25,7 @@ result<void> check_area_name(std::string_view name) {
                 "area by itself, such as site:42");
 }
 
-// Where the two names are too long together, a hash of both stands for their end.
+// If the joined name is too long, its end is replaced by a hash of the whole name.
 std::string cluster_of_area(std::string_view cluster, std::string_view area) {
     std::string out = std::string(cluster) + "/" + std::string(area);
     if (out.size() <= limits::name_bytes_max) return out;

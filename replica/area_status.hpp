@@ -11,11 +11,11 @@
 namespace weft {
 
 // An area's name is 1 to limits::name_bytes_max bytes of UTF-8, without spaces, control characters, commas
-// and `*`. invalid_argument says what is wrong with another.
+// and `*`. Any other name is invalid_argument, with the reason.
 [[nodiscard]] result<void> check_area_name(std::string_view name);
 
-// The cluster name in the files, bundles and archive of an area. So none of them is ever taken for those of
-// another area.
+// The cluster name that the files, bundles and archive of an area carry. It keeps them from being mistaken
+// for those of another area.
 [[nodiscard]] std::string cluster_of_area(std::string_view cluster, std::string_view area);
 
 enum class area_state : std::uint8_t {
@@ -42,7 +42,7 @@ struct area_status {
     bool open = false;                   // it is in memory
 };
 
-// Of all areas of a member but the common one.
+// Totals over all areas of a member, except the common area.
 struct area_totals {
     bool partial = false; // the member holds only the areas that it names
     std::uint64_t held = 0;

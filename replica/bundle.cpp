@@ -17,7 +17,8 @@ namespace {
 constexpr std::string_view bundle_mark = "weftbndl"; // before each frame
 constexpr std::uint8_t bundle_format = 1;
 constexpr std::string_view held_ending = ".bundle";
-constexpr std::int64_t kept_look_ms = 1'000; // whether what kept bundles wait for came over a link
+// How often kept bundles are tried again: a link may bring what they wait for.
+constexpr std::int64_t kept_look_ms = 1'000;
 constexpr std::size_t log_slice_bytes = 1U << 20U; // of the log, read at a time
 
 result<bundle_content> decode(const shared_bytes& body) {
@@ -179,7 +180,7 @@ void make_bundle(const std::shared_ptr<driver>& here, version_vector since, std:
 
 namespace {
 
-// Whether an error says nothing about the bundle itself, so that it may be taken later.
+// Whether the error is no fault of the bundle, so that a later try may work.
 bool may_work_later(errc why) {
     return why == errc::disk_full || why == errc::io_failed || why == errc::over_budget ||
            why == errc::closed;

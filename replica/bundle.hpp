@@ -18,13 +18,13 @@ namespace weft {
 
 class driver;
 
-// What a bundle holds, or a part of a larger one.
+// The content of one bundle. It may be one of several that follow each other in a file.
 struct bundle_content {
     std::string cluster;
     std::uint64_t cluster_id = 0; // 0: the cluster has no list of members
-    std::string member;           // that made it
+    std::string member;           // the member that made the bundle
     replica_id id{};
-    version_vector since; // for a replica that has all of this
+    version_vector since; // the bundle is for replicas that have these operations
     version_vector has;   // what the member had
     std::vector<shared_bytes> runs;
 
@@ -34,20 +34,20 @@ struct bundle_content {
 [[nodiscard]] bytes encode_bundle(const bundle_content& what);
 // Reads one bundle, or several that follow each other in a file. bad_message: it is damaged, and where.
 [[nodiscard]] result<std::vector<bundle_content>> read_bundles(const shared_bytes& data);
-// Where the first one ends.
+// The size of the first bundle in `data`. bad_message if `data` begins with no whole bundle.
 [[nodiscard]] result<std::size_t> first_bundle_bytes(byte_view data);
 
-// What came of taking a bundle.
+// The outcome of applying a bundle.
 struct bundle_outcome {
     std::uint64_t changes = 0; // that are new here
     std::uint64_t known = 0;   // that were here before
-    // Changes that this bundle builds on and that are not here yet, for people; empty if none are missing.
-    // The bundle is kept, and taken once they are here.
+    // A text for people: the changes that this bundle depends on and that are missing here. Empty if none are
+    // missing. Otherwise the bundle is kept, and is applied once they are here.
     std::string waits_for;
 };
 
-// Keeps bundles on the disk that wait for changes of other bundles, so that nobody has to bring them again.
-// On the loop.
+// Stores bundles on the disk while they wait for missing changes, so that nobody has to bring them again.
+// Loop thread only.
 class bundle_shelf {
 public:
     explicit bundle_shelf(driver& of) : driver_(of) {}
@@ -73,8 +73,8 @@ private:
     std::uint64_t bytes_ = 0;
 };
 
-// Makes a bundle, of about `bytes_max` at most, for a replica that has `since`. It has no runs if that
-// replica lacks nothing. `done` is called on the loop. outdated: the log does not go back so far.
+// Makes a bundle of at most about `bytes_max` bytes for a replica that has `since`. The bundle has no runs if
+// that replica lacks nothing. `done` is called on the loop. outdated: the log does not go back so far.
 void make_bundle(const std::shared_ptr<driver>& here, version_vector since, std::size_t bytes_max,
                  std::function<void(result<bundle_content>)> done);
 

@@ -6,7 +6,8 @@
 
 namespace weft {
 
-// Calls of one callback of the application, which may end them from any thread and then free what it uses.
+// Guards the calls of one callback of the application. Any thread may `end` the calls and `wait`; after that
+// it may free what the callback uses.
 class call_gate {
 public:
     template <class Call>
@@ -27,13 +28,13 @@ public:
         } here(*this);
         if (!ended_) call();
     }
-    // For a callback that calls the application several times: whether the application has ended the call
-    // that this thread is in.
+    // Whether `end` was called on the gate whose call this thread is in. For callbacks that call the
+    // application several times.
     [[nodiscard]] static bool has_ended_this_call() {
         return running != nullptr && running->ended_;
     }
     void end() { ended_ = true; } // no call begins any more
-    // For the call that runs; inside of that at once.
+    // Waits until the running call has returned. Inside that call it returns at once.
     void wait() {
         if (caller_ != std::this_thread::get_id()) std::lock_guard until_it_returned(calling_);
     }

@@ -61,7 +61,7 @@ void callbacks::call(task whom) {
     });
 }
 
-// An application whose loop stands still is not given ever more tasks.
+// The application's loop gets a limited number of tasks at a time, because it may stand still.
 void callbacks::hand_over(task whom) {
     {
         std::lock_guard hold(mutex_);

@@ -21,15 +21,15 @@ namespace weft {
 // Calls the callbacks of an application, one after the other and in the order in which they were added, so
 // that the replica never waits for one.
 //
-//   where     as loop::call_application does it, or where replica_options::callbacks says
-//   events    of changes and conflicts are counted. The core looks how much of them waits, and keeps only the
-//             keys of what would be too much (replica/subscribers)
+//   where     through loop::call_application, and then through replica_options::callbacks if that is set
+//   events    the bytes of waiting change and conflict events are counted. If too many wait, the core keeps
+//             only the keys of further events (replica/subscribers)
 //   throws    what a callback throws is reported, and the next one is called
 class callbacks : public std::enable_shared_from_this<callbacks> {
 public:
     using task = std::function<void()>;
     using event = std::variant<notify, notify_conflict>;
-    struct listener { // is told from any thread
+    struct listener { // may be called from any thread
         std::function<void(const std::string& what)> threw;
         std::function<void()> calm; // see ask_for_calm
     };
@@ -43,16 +43,17 @@ public:
     // From any thread.
     void add(task whom);
     void add_events(std::vector<event> all);
-    // Subscribers are told nothing more: events that wait are dropped. A call that runs goes on.
+    // Ends all events for subscribers, and drops those that wait. A call that is running goes on.
     void end_events() { events_end_ = true; }
     [[nodiscard]] bool events_ended() const { return events_end_; }
-    // Until the calls that the application's own loop runs now have returned. At once inside of one.
+    // Waits for the calls that are running on the application's own loop. Inside such a call it returns at
+    // once.
     void wait_elsewhere();
 
-    [[nodiscard]] std::size_t waiting() const { return waiting_; } // that `add` got
+    [[nodiscard]] std::size_t waiting() const { return waiting_; } // tasks of `add`
     [[nodiscard]] bool all_made() const { return under_way_ == 0; }
     [[nodiscard]] std::size_t event_bytes() const { return event_bytes_; }
-    // Calls listener::calm once at most `most` bytes of events wait, at once if that is so.
+    // Calls listener::calm as soon as at most `most` bytes of events wait, which may be at once.
     void ask_for_calm(std::size_t most);
 
 private:
@@ -74,12 +75,12 @@ private:
     std::atomic<bool> calm_asked_{false};
     std::atomic<std::size_t> calm_bytes_{0};
 
-    std::mutex mutex_; // of what waits for the application's own loop
+    std::mutex mutex_; // guards the members below
     std::deque<task> queued_elsewhere_;
-    std::size_t tasks_handed_ = 0; // tasks that this loop has and did not end yet
+    std::size_t tasks_handed_ = 0; // unfinished tasks that the application's loop was given
     std::map<std::uint64_t, std::thread::id> running_elsewhere_; // calls, by when they began
     std::uint64_t begun_elsewhere_ = 0;
-    std::condition_variable returned_; // one of them has
+    std::condition_variable returned_; // one of the running calls has returned
 };
 
 } // namespace weft

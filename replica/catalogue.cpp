@@ -166,7 +166,8 @@ std::span<const removal> catalogue::removals_of(std::string_view name) const {
 }
 
 std::vector<removal> take_void(std::vector<removal>& all) {
-    std::map<replica_id, std::uint64_t> removed_at; // of each id the least that a removal knew
+    // For each removed id, the lowest counter that one of its removals knew.
+    std::map<replica_id, std::uint64_t> removed_at;
     for (const removal& one : all) {
         for (const auto& e : one.known.entries()) {
             auto [at, fresh] = removed_at.emplace(e.replica, e.counter);
@@ -266,7 +267,8 @@ std::vector<catalogue_write> writes_of(const std::string& name, const member_set
     return out;
 }
 
-// What the member stated of itself goes; should the removal turn out to be void, it states it again.
+// Also deletes the URL and region that the member stated. If the removal turns out to be void, the member
+// states them again.
 std::vector<catalogue_write> removal_of(const std::string& name, const version_vector& known) {
     return {{{members_field, name, "removed"}, text_of(known)},
             {{members_field, name, "own_url"}, std::nullopt},

@@ -16,14 +16,14 @@ namespace weft {
 
 // A member that the catalogue lists.
 struct listed_member {
-    member what;            // for plans: an operator's settings hold before the member's own
+    member what;            // for plans: `set` overrides `stated`
     member_settings stated; // by the member itself
     member_settings set;    // by an operator
     replica_id returned{};  // its id since it came back after a removal; 0: it never did
-    std::uint32_t priority = default_priority; // to be the primary
-    bool observer = false;                     // it never is
+    std::uint32_t priority = default_priority; // in the election of the primary
+    bool observer = false;                     // an observer is never the primary
     std::string http;                          // where programs reach it
-    // Changes of its old directory that it wrote again since it came back from a removal.
+    // The changes of the member's old directory that it wrote again after it came back from a removal.
     version_vector rewritten;
 };
 
@@ -59,8 +59,9 @@ struct catalogue {
     }
 };
 
-// Takes the void removals out of `all`, and gives them. A removal is void if its author was removed, too, by
-// somebody who did not know of it yet. So if two members removed each other at the same time, both stay.
+// Takes the void removals out of `all`, and returns them. A removal is void if its author was removed, too,
+// by a member that had not seen this removal. So if two members remove each other at the same time, both
+// stay.
 [[nodiscard]] std::vector<removal> take_void(std::vector<removal>& all);
 
 [[nodiscard]] catalogue read_catalogue(const keyspace& state);

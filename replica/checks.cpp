@@ -6,14 +6,16 @@
 
 // A check: two replicas compare their states at one version vector, while everybody writes.
 //
-//   begin        who begins freezes its state and says where it stands; the other does, too, and answers
-//   catching up  each adds to its copy what its log has up to the join of the two vectors, as that comes
-//   comparing    each counts the digest of its copy anew, from the objects, and tells it
-//   narrowing    if they differ: digests of parts of the keyspace, until these name the keys
+//   begin        one side freezes its state and sends its version vector; the other side answers with the
+//                same
+//   catching up  each side applies runs of its log to its copy, as they come, up to the join of the two
+//                vectors
+//   comparing    each side computes the digest of its copy from the objects, and sends it
+//   narrowing    if the digests differ, the sides exchange digests of ever smaller key ranges
 namespace weft {
 namespace {
 
-// The copies go on by one slice in this time, so that they take no more than half of the loop's time.
+// The checks do one slice of work in this time, so that they take at most half of the loop's time.
 constexpr std::int64_t slice_ms = 2;
 constexpr std::size_t slice_entries = 2'000;
 constexpr std::size_t slice_bytes = 256U << 10U; // of runs
@@ -127,7 +129,7 @@ void checks::on_check(const view& here, session& s, const check_message& said) {
     state_check* now = find(s.id);
     if (const auto* begin = std::get_if<check_begin>(&said.step)) {
         bool both_began = now != nullptr && now->began && !now->point;
-        if (both_began && here.self < s.their_id) return; // it sees the same, and answers ours
+        if (both_began && here.self < s.their_id) return; // the peer answers our check
         if (now != nullptr && !both_began)
             end_check(here, s, {errc::outdated, "the peer began another"}, false);
         auto why = cannot_check(here, s);
@@ -268,7 +270,8 @@ void checks::advance_check(const view& here, session& s, state_check& its, std::
 
 void checks::on_log_read(const view& here, const log_read& read) {
     state_check* its = find(read.session);
-    if (its == nullptr || !its->reading || read.first != its->cursor) return; // of an earlier one
+    // The read may belong to an earlier check.
+    if (its == nullptr || !its->reading || read.first != its->cursor) return;
     its->reading = false;
     session& s = here.sessions.at(read.session);
     for (const shared_bytes& run : read.runs) {

@@ -18,7 +18,7 @@ class checked_replica {
 public:
     // A copy of the state, with nothing open or unsealed.
     [[nodiscard]] virtual state_image freeze() = 0;
-    // Why no more of that origin is applied here; nothing if it is.
+    // Why changes of that origin are refused here; nothing if they are not.
     [[nodiscard]] virtual std::optional<error> refusal_of(replica_id origin) const = 0;
     // Why an operation that the peer has did not come here, for people.
     [[nodiscard]] virtual std::string why_missing(dot operation) const = 0;
@@ -56,13 +56,13 @@ public:
     void on_check(const view& here, session& s, const check_message& said);
     void on_digests(const view& here, session& s, const digests_message& digests);
     void on_log_read(const view& here, const log_read& read);
-    // Begins what waits, and goes on a little with what is under way.
+    // Begins the checks that wait, and advances the running ones by a slice.
     void tend(const view& here);
     [[nodiscard]] instant due(instant now, log_index log_end) const;
     // The copies that are under way need the log from this run on.
     [[nodiscard]] log_index log_needed(log_index log_end) const;
 
-    // Ends all that are under way, and tells the peers why.
+    // Ends all running checks, and tells the peers why.
     void end_all(const view& here, const error& why);
     // The link is gone.
     void forget(turn& step, session_id id, const error& why);
@@ -71,8 +71,8 @@ public:
 private:
     struct of_session {
         std::unique_ptr<state_check> running;
-        std::vector<std::pair<instant, comparison_callback>>
-            waiting;         // for the next, with deadlines
+        // The callers that wait for the next check, each with its deadline.
+        std::vector<std::pair<instant, comparison_callback>> waiting;
         bool wanted = false; // by want_keys: a check is due though nobody waits for it
     };
 

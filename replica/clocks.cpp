@@ -86,8 +86,8 @@ void clocks::follow_median() {
     if (!options_.area.empty()) return;
     std::int64_t median_ms = members_.median_offset_ms();
     if (std::abs(median_ms) < offset_ms_min) median_ms = 0;
-    // A heartbeat that was held up makes its clock look earlier. So a little earlier counts only if it stays
-    // so.
+    // A delayed heartbeat makes its sender's clock look earlier. So a median that is a little earlier counts
+    // only once it has stayed so for a while.
     std::int64_t earlier_ms = offset_ms() - median_ms;
     if (earlier_ms < offset_ms_min || earlier_ms > 2 * held_up_ms_max)
         earlier_since_ = instant::never();

@@ -16,22 +16,24 @@ class clocks {
 public:
     clocks(const replica_options& options, turn& turn);
 
-    // Before the replay: this machine's clock was behind most others when the replica last ran, under the id
-    // `own`. Its stamps followed the other clocks, and the replay takes the time from these stamps.
+    // Called before the replay if this machine's clock was behind most others in the replica's last run.
+    // `own` is the id of that run. Its stamps followed the other clocks, so the replay takes the time from
+    // them.
     void had_slow_clock(replica_id own) { slow_clock_of_ = own; }
     // A snapshot was loaded. `newest` is its newest stamp, and `holds` its version vector.
     void load(hlc newest, const version_vector& holds);
     // A run was replayed. `last` is its last operation.
     void replay(dot last, hlc newest);
-    // Operations of the replay that may be stamped far ahead of the wall clock. The replica's clock starts
-    // before them, so a replica that wrote some under its id needs a new id: it could give one stamp twice.
+    // The replayed operations whose stamps may be far ahead of the wall clock. The replica's clock starts
+    // before those stamps. So if some of them are under its own id, it needs a new id: it could use a stamp
+    // twice.
     [[nodiscard]] const version_vector& stamped_ahead() const { return stamped_ahead_; }
     // `behind` is as in replica_identity.
     void start(bool behind);
 
     [[nodiscard]] hlc stamp(std::uint64_t wall_ms) { return own_.stamp(members_.time_ms(wall_ms)); }
     [[nodiscard]] hlc last() const { return own_.last(); }
-    // Moves the clock behind a stamp of another member. False if the stamp is too far ahead for that.
+    // Advances the clock past a stamp of another member. False if the stamp is too far ahead for that.
     bool observe(hlc seen) { return own_.observe(seen, members_.time_ms(turn_.wall_ms)); }
 
     // What heartbeats say of clocks.
@@ -46,9 +48,8 @@ public:
     [[nodiscard]] std::int64_t offset_ms() const {
         return offset_ms_.load(std::memory_order_relaxed);
     }
-    void follow_offset(std::int64_t offset_ms) {
-        offset_ms_ = offset_ms;
-    } // in an area: the member's
+    // In an area: takes the offset of the member's core.
+    void follow_offset(std::int64_t offset_ms) { offset_ms_ = offset_ms; }
     [[nodiscard]] bool is_like_median() const;
     [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const {
         return members_.confirms(member, wall_ms);
@@ -73,8 +74,8 @@ private:
     hybrid_clock own_;
     member_clocks members_;
     std::atomic<std::int64_t> offset_ms_{0};
-    instant earlier_since_ =
-        instant::never(); // the median is a little earlier than `offset_ms_` says
+    // Since when the median has been a little earlier than `offset_ms_` says.
+    instant earlier_since_ = instant::never();
     version_vector stamped_ahead_;
     replica_id slow_clock_of_{}; // as in had_slow_clock; 0 if the clock was right
     bool behind_ = false;        // as in replica_identity

@@ -84,8 +84,8 @@ void connections::send(session_id id, const message& what) {
     if (queued_since_look_ >= limits::batch_bytes_target) look_at_queues();
 }
 
-// Runs are handed to links within the budget. Answers to a peer that asks and never reads are not, so the
-// link with the longest queue is closed.
+// Runs are sent only within the budget for buffers. Answers are not limited so: a peer that asks and never
+// reads could fill the memory. Over the budget, the link with the longest queue is closed.
 void connections::look_at_queues() {
     queued_since_look_ = 0;
     std::size_t most = limits::buffer_share(buffer_bytes_max_) + limits::frame_bytes_max;

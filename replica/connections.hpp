@@ -10,15 +10,15 @@
 
 namespace weft {
 
-// The links of a replica, by session: sends on them, and tells the core what it has to know of them. Loop
-// thread only.
+// Owns the links of a replica, by session. Sends on them, and reports their traffic to the core. Loop thread
+// only.
 class connections {
 public:
     // Is told what happens on links, as long as `owner` lives. `happened` may close every link.
     struct listener {
         std::weak_ptr<void> owner;
         std::function<void(decltype(event::what))> happened;
-        std::function<void()> drained; // one of them has sent what it had
+        std::function<void()> drained; // a link has sent all that it had
     };
 
     explicit connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
@@ -27,9 +27,9 @@ public:
     // Keeps a link, which delivers nothing before `start`.
     [[nodiscard]] session_id add(std::unique_ptr<link> fresh);
     void start(session_id id); // does nothing if it was closed meanwhile
-    // To a session that is gone nothing is sent.
+    // Does nothing if the session is gone.
     void send(session_id id, const message& what);
-    // That wait in the session's link; 0 if it is gone.
+    // The bytes that wait in the session's link; 0 if the link is gone.
     [[nodiscard]] std::size_t queued_bytes(session_id id) const {
         auto found = links_.find(id);
         return found == links_.end() ? 0 : found->second->queued_bytes();
@@ -48,7 +48,7 @@ private:
 
     struct sent {
         std::size_t bytes = 0;
-        bool owed = false; // some of it
+        bool owed = false; // runs or chunks of a state are among these bytes
     };
 
     std::size_t buffer_bytes_max_;
@@ -58,8 +58,8 @@ private:
     std::map<session_id, sent> sent_;
     std::size_t queued_since_look_ = 0; // bytes, since the queues of all links were looked at
     instant next_count_;                // when to look what links have taken
-    std::set<session_id> heard_;        // of whom parts of frames came
-    std::set<session_id> drained_;      // whose links sent what they had
+    std::set<session_id> heard_;        // sessions that received a part of a frame
+    std::set<session_id> drained_;      // sessions whose links have sent all
 };
 
 } // namespace weft

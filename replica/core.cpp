@@ -64,12 +64,12 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     basics.turn.now = happened.now;
     basics.turn.wall_ms = happened.wall_ms;
     links.sender.trim_tail(happened.logged);
-    (void)state(); // with what ended changes left to be applied
+    (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
     data.arbiter.begin_step(data.history.tail().end());
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tend();
-    data.history.see_time(happened.wall_ms); // moments may have come, or other clocks
+    data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
 
     // The parts that write changes of their own come before the run is sealed.
     if (is_area()) {
@@ -82,7 +82,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.expiry.tend();
     links.leftovers.tend();
     data.history.seal();
-    data.arbiter.hand_out_audits(); // before a snapshot that holds what they are about
+    data.arbiter.hand_out_audits(); // before a snapshot that holds their runs
 
     if (!is_area()) {
         links.old_members.tend();

@@ -24,8 +24,8 @@ public:
     history_parts data;
     link_parts links;
 
-    // Ends the replay (history::load, history::replay), which is durable, and says who the replica is. Every
-    // call below comes after this one.
+    // `start` ends the replay (history::load, history::replay), and says who the replica is. All that was
+    // replayed is durable. All calls below come after `start`.
     struct disk_contents {
         log_index log_first{};
         version_vector log_floor; // of all runs before it
@@ -42,7 +42,8 @@ public:
         return basics.turn.asks() ||
                (!data.history.own().is_sealed() && !data.durability.gathers());
     }
-    // Of changes that no step has asked to append yet, and of events that no subscriber was told yet.
+    // The bytes of changes that are not handed to the log yet, and of events that subscribers were not told
+    // yet.
     [[nodiscard]] std::size_t unlogged_bytes() const {
         return data.history.own().run_bytes() + basics.turn.waiting_bytes();
     }
@@ -96,7 +97,7 @@ public:
                 data.history.now_ms(),
                 basics.options.area};
     }
-    // For who has a pass of the read gate, from any thread: objects without what is pending.
+    // For a reader that has passed the read gate, from any thread. The objects lack pending operations.
     [[nodiscard]] state_view view_inside() const {
         return {data.history.objects(), data.ids.id(), conflicts(), data.ids.rights()};
     }

@@ -18,7 +18,7 @@ void digests::verify(std::optional<peer_id> whom, instant deadline, verify_callb
     auto all = std::make_shared<gathered>();
     all->done = std::move(done);
     for (const peer_entry& p : peers_) {
-        // One that came by itself and went is no member any more.
+        // A peer that is not configured is compared only while it is linked.
         if (whom ? peers_.id_of(p) != *whom : !(p.configured && p.plan.should_link) && !p.session)
             continue;
         std::size_t place = all->all.size();
@@ -49,7 +49,7 @@ void digests::compare(session& s, const heartbeat_message& beat) {
     peer_entry* entry = sessions_.entry_of(s);
     if (entry == nullptr || !same_vector) return;
     note_comparison(s, history_.objects().digest(), {beat.digest});
-    // Where they differ is found on copies, so that writing does not end the search.
+    // A check finds the keys that differ. It works on copies, so writes do not end the search.
     bool search = entry->digest.mismatch && entry->digest.mismatch_keys.empty();
     if (!search || turn_.now < s.next_mismatch_check) return;
     s.next_mismatch_check = turn_.now.after_ms(limits::mismatch_check_ms);

@@ -3,15 +3,15 @@
 
 namespace weft {
 
-// The same store for writes that must go into a remove_wins_map. Other writes to fields are not_found.
+// Wraps a store, so that writes to fields are not_found unless they go into a remove_wins_map.
 [[nodiscard]] access_ref into_document(access_ref to);
 // Creates the remove_wins_map `key`, if it is not there. wrong_type if a plain map is.
 result<void> create_document(store_access& in, const object_path& key);
 
-// A map that is removed whole, a document. A remove also takes what others wrote without knowing of it, and
-// an object that is put under the same key later is only itself.
+// A document: a map that is removed as a whole. A remove also takes away concurrent writes of other members.
+// An object that is put under the same key later has nothing of the removed one.
 //
-//   create   only `put` of the whole object does that
+//   create   only a `put` of the whole object creates it
 //   errors   every other write is not_found where the object is not there, also through handles on its fields
 //   place    it has a key of its own, and is no field of another map
 class document_handle : public map_handle {

@@ -15,12 +15,12 @@ namespace weft {
 namespace {
 
 constexpr std::uint32_t dial_timeout_ms = 5'000;
-// Under load.
+// For gather_us.
 constexpr std::int64_t gather_us_max = 1'000;
 constexpr std::int64_t load_bytes_per_us = 10;
 constexpr std::int64_t bytes_per_wake = 1'000;
 constexpr std::int64_t gather_us_per_load = 25; // for each byte in a microsecond
-constexpr std::size_t events_at_once = 16;      // that one call of the application tells
+constexpr std::size_t events_at_once = 16;      // in one call of the application
 
 } // namespace
 
@@ -167,7 +167,7 @@ error driver::refuse_inside(error why) {
 
 result<void> driver::may_wait() {
     bool within = inside();
-    // Asked while it is open: another thread may destroy the replica, and the loop with it.
+    // The loop is asked only while the replica is open: another thread may destroy both.
     auto looping = with_open_core([this](core&) -> result<bool> { return run().in_loop_thread(); });
     if (!looping) return fail(looping.error());
     if (!within && !*looping) return {};
@@ -180,7 +180,7 @@ result<void> driver::may_wait() {
 
 void driver::wake_writers() {
     if (writers_.waiting == 0) return;
-    std::lock_guard hold(writers_.mutex); // whoever looked before waits by now
+    std::lock_guard hold(writers_.mutex); // a writer that saw no room is waiting by now
     writers_.room.notify_all();
 }
 
@@ -208,11 +208,11 @@ void driver::woken_up() {
         pace_.after_gathering->set({pace_.gathered.ns + wait_us * 1'000});
 }
 
-// How long after one step with changes the next one waits, so that more changes gather in one run. Each run
-// costs system calls and wake-ups, here and at the peers. The wait grows with the bytes that came in a
-// microsecond since that step. So a lone change waits only right after many others. With sync policy `commit`
-// none waits here: changes gather while the sync before them runs. A patient driver waits there, too,
-// and counts each change as many bytes.
+// How long the loop waits after a step with changes, so that more changes gather in one run. Each run costs
+// system calls and wake-ups, here and at the peers. The wait grows with the bytes written per microsecond
+// since that step. So a lone change waits only right after many others. With sync policy `commit` there is no
+// wait, because changes gather during the previous sync. After prefer_throughput the driver waits under that
+// policy, too, and each wake-up counts as bytes_per_wake bytes.
 std::int64_t driver::gather_us() const {
     if (options_.sync == sync_policy::commit && !pace_.is_patient) return 0;
     std::int64_t since_us = (parts_.doors.time.now().ns - pace_.gathered.ns) / 1'000;
@@ -275,7 +275,8 @@ void driver::happened(decltype(event::what) what) {
         elector_->look();
 }
 
-// Deadlines move with almost every step, mostly on: the timer stays, and when it fires is set again.
+// Almost every step moves the deadline, mostly to a later time. Then the timer stays as it is, and is set
+// again when it fires.
 void driver::set_timer(instant when) {
     if (when >= pace_.timer_at) return;
     pace_.timer_at = when;
@@ -283,7 +284,7 @@ void driver::set_timer(instant when) {
 }
 
 void driver::perform(std::vector<effect> effects) {
-    // An effect may make an event at once, whose effects come after the rest of these.
+    // An effect may cause an event at once. The effects of that event are performed after the rest of these.
     if (performing_) {
         queued_.insert(queued_.end(), std::make_move_iterator(effects.begin()),
                        std::make_move_iterator(effects.end()));
@@ -394,8 +395,8 @@ void driver::perform(find_log_cut& what) {
     happened(log_cut_found{parts_.log->find_cut(what.before, what.seen, most)});
 }
 
-// The log's limit, or less where the disk has little space left: then the log gives up what it keeps for
-// others before any write is refused.
+// The limit of the log's size. It is lower if the disk has little space left, so that the log drops what it
+// keeps for others before any write is refused.
 std::uint64_t driver::log_bytes_allowed() const {
     disk_space disk = parts_.doors.files.space();
     std::uint64_t reserve = std::min<std::uint64_t>(disk.size / 16, limits::disk_reserve_bytes);

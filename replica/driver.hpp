@@ -28,7 +28,8 @@ namespace weft {
 struct archive_doors; // recovery/archive/archiver.hpp
 class elector;
 
-// Everything outside that a running replica uses. Borrowed for its lifetime, but for what it owns.
+// Everything outside the core that a running replica uses. The references are borrowed for the driver's
+// lifetime.
 struct driver_parts {
     env doors;
     transport_registry& transports;
@@ -41,7 +42,7 @@ struct driver_parts {
     std::unique_ptr<identity_store> identities = {};
     std::unique_ptr<mark_store> marks = {};
     std::unique_ptr<vote_store> votes = {};
-    ballot voted = {};      // as it is there
+    ballot voted = {};      // the content of the vote file
     bool disk_full = false; // the identity is not stored yet for lack of space: nothing is written
     // Called once, on the loop, when the log can no longer be trusted: nothing more is acknowledged, and
     // the process should stop.
@@ -49,8 +50,8 @@ struct driver_parts {
     std::shared_ptr<const archive_doors> archive = {};
 };
 
-// A call that holds the lock runs a function of the application, which may call the replica again. This is
-// what such inner calls leave to the outer one.
+// A call that holds the lock may run a function of the application, and that function may call the replica
+// again. Such inner calls leave their results for the outer call here.
 struct left_inside {
     // Why the first inner call was refused. Often nobody reads the answer of an inner call, so the outer one
     // fails.
@@ -72,8 +73,9 @@ struct left_inside {
 //
 //   loop       runs the core's events, and performs effects outside the lock, in order. Between two tasks it
 //              also calls the application's callbacks (callbacks, transport/loop_threads)
-//   callers    of any thread run under the lock, and only wake the loop. Reads of one object pass the
-//              read_gate instead; texts, lists, and replicas with conflict rules are read under the lock
+//   callers    of any thread run under the lock, and only wake the loop. A read of one object passes the
+//              read_gate instead of the lock. Texts, lists, and replicas with conflict rules are always read
+//              under the lock
 //   syncs      a thread that waits alone for the disk does the log's next sync itself. For all other syncs
 //              the real disk has one worker thread
 //   fork       a child has none of these threads: there every call of a replica answers `closed`
@@ -91,12 +93,12 @@ public:
     [[nodiscard]] result<void> start();
     // A clean stop, on the loop: what is open is sealed and logged, the log gets its end mark.
     [[nodiscard]] result<void> close();
-    // Closes once linked peers and the archive have what is here, at the latest after
-    // replica_options::close_ms_max; then calls `done`. Until then the replica takes no local writes, is not
-    // the primary and does not vote. All else goes on. On the loop.
+    // Closes once linked peers and the archive have all that is here, or after replica_options::close_ms_max.
+    // Then calls `done`. Meanwhile the replica takes no local writes, is not the primary and does not vote;
+    // everything else goes on. On the loop.
     void finish(std::function<void(result<void>)> done);
     [[nodiscard]] bool finishing() const { return closing_.finishing || closed(); }
-    // Something that `finish` begins and waits for: it gets a function to call when it is over. On the loop.
+    // Adds work that `finish` begins and waits for. The work calls `over` when it is done. On the loop.
     void before_close(std::function<void(std::function<void()> over)> what) {
         closing_.before_close.push_back(std::move(what));
     }
@@ -104,7 +106,7 @@ public:
     void abandon();
     // The disk cannot be trusted any more: stops, and tells whoever waits. On the loop.
     void fatal(const error& why);
-    // Why a local write is refused now. Under the lock the answer holds until the change has ended.
+    // An error if local writes are refused now. Under the lock the answer holds until the change has ended.
     [[nodiscard]] result<void> takes_writes() const;
 
     // The name of this driver's area; empty for the common one.
@@ -114,7 +116,7 @@ public:
     [[nodiscard]] std::shared_ptr<driver> member() {
         return area().empty() ? shared_from_this() : ties().member.lock();
     }
-    // The driver of another area than the common one inside whose transaction or read this thread is.
+    // The driver whose transaction or read this thread is in. Null for none, and for the common area.
     [[nodiscard]] static driver*& entered_area();
     class entering {
     public:
@@ -162,7 +164,8 @@ public:
         } at_end{this, lock};
         return use(*core_);
     }
-    // The same for a function that gives a result, also inside of with_core. closed if the replica is closed.
+    // As with_core, for a function that returns a result. May be called inside with_core. Answers `closed` if
+    // the replica is closed.
     template <class Use>
     auto with_open_core(Use use) -> std::invoke_result_t<Use&, core&> {
         auto ask = [&](core& c) -> std::invoke_result_t<Use&, core&> {
@@ -201,16 +204,17 @@ public:
     [[nodiscard]] bool inside() const {
         return owner_.load() == std::this_thread::get_id() && !home_.left();
     }
-    // Holds something that works for this replica as long as it runs. On the loop.
+    // Keeps `work` alive until the replica stops. On the loop.
     void keep(std::shared_ptr<void> work) { kept_.push_back(std::move(work)); }
-    // Lets go of it again, once this turn of the loop is over.
+    // Releases what `keep` holds, after this turn of the loop.
     void let_go(const void* work);
     // Has the core note where the replica stands, and calls `then` with it, once. On the loop.
     void mark(std::function<void(const time_mark&)> then);
     // From any thread.
     void tell_backup(backup_status now);
     [[nodiscard]] std::optional<backup_status> backup() const;
-    // The loop's way to the core, before all callers. Whoever holds the lock may run `use` in its own thread.
+    // Runs `use` for the loop, with the lock, ahead of all waiting callers. A caller that holds the lock may
+    // run `use` in its own thread.
     template <class Use>
     auto on_loop(Use use) {
         WEFT_CHECK(is_starting_ || run().in_loop_thread());
@@ -290,10 +294,10 @@ public:
     [[nodiscard]] bool closed() const { return closing_.closed || home_.left(); }
     [[nodiscard]] bool left_by_fork() const { return home_.left(); }
     [[nodiscard]] error why_closed() const;
-    // Whether the close, which another thread or a callback may have begun, is done. Callbacks may still run.
+    // Whether the close is complete. Another thread or a callback may have begun it. Callbacks may still run.
     [[nodiscard]] bool ended() const { return closing_.ended; }
-    // Returns when no callback runs any more, and drops events that wait after `last`. Answers that the
-    // application's own loop was given still come. Not in a callback of weft's threads.
+    // Returns when no callback runs any more. Events that still wait at `last` are dropped. Answers that were
+    // handed to the application's own loop still come. Must not be called in a callback on weft's threads.
     void wait_for_callbacks(instant last);
     [[nodiscard]] loop& run() { return parts_.doors.run; }
     [[nodiscard]] disk& files() { return parts_.doors.files; }
@@ -354,7 +358,7 @@ private:
     [[nodiscard]] result<void> end();
     void report_thrown(const std::string& what);
     void pass_events_on();
-    void on_writes_tried(bool runs); // to write what waited
+    void on_writes_tried(bool runs); // write_order has tried to write what waited
     void write_audits();
     void once_audits_are_durable(std::function<void()> then);
     [[nodiscard]] std::uint64_t log_bytes_allowed() const;
@@ -381,7 +385,7 @@ private:
         std::atomic<std::thread::id> closing_thread; // the thread that closes, while it does
         std::unique_ptr<timer> time_limit;           // of `finish`
         std::vector<std::function<void(std::function<void()> over)>> before_close;
-        std::vector<std::function<void(result<void>)>> close_waiters; // are told when it is closed
+        std::vector<std::function<void(result<void>)>> close_waiters; // called when it is complete
     } closing_;
     // Backpressure to callers that write.
     struct {
@@ -393,7 +397,7 @@ private:
     // When the core makes its next step. Callers set the first three; only the loop uses the rest.
     struct {
         std::atomic<bool> is_patient{false};
-        std::atomic<std::int64_t> wakes{0}; // that were asked for since `stepped`, if `is_patient`
+        std::atomic<std::int64_t> wakes{0}; // since `stepped`; counted only if `is_patient`
         std::atomic<bool> wake_posted{false};
         std::unique_ptr<timer> at_deadline;
         std::unique_ptr<timer> after_gathering;
@@ -415,7 +419,7 @@ private:
     } audits_;
     struct {
         std::uint64_t newest = 0; // membership::news
-        std::uint64_t told = 0;   // the same when the election looked last
+        std::uint64_t told = 0;   // `newest` when the elector looked last
     } election_news_;
     std::shared_ptr<callbacks> calls_;
     std::map<subscription_id, std::weak_ptr<call_gate>> gates_;
@@ -425,7 +429,7 @@ private:
     std::vector<std::string> listening_;
     std::vector<std::shared_ptr<void>> kept_;
     std::vector<std::function<void(const time_mark&)>> mark_waiters_;
-    // Events for subscribers: they wait while runs wait for an identity.
+    // Events for subscribers. They wait here while their runs wait for the identity to be stored.
     std::vector<callbacks::event> untold_;
     std::optional<std::size_t> calm_bytes_; // as subscribers::waits_for_calm
     std::shared_ptr<elector> elector_;

@@ -15,7 +15,7 @@ struct set_at_end {
 
 } // namespace
 
-// It borrows the member's log and identity, and never uses them.
+// This driver borrows the member's log and identity, and never uses them.
 driver::driver(driver& member, replica_options options, std::unique_ptr<area_ties> ties)
     : core_(std::make_unique<core>(options, 0)),
       parts_{member.parts_.doors, member.parts_.transports, std::move(ties)},
@@ -45,7 +45,7 @@ error driver::why_closed() const {
 
 result<void> driver::close() {
     if (closing_.closed) return {};
-    // From a callback: first the effects behind it.
+    // Called from a callback: the remaining effects are performed before the close.
     if (performing_ || (area().empty() && ties().all->performs())) {
         parts_.doors.run.post([self = shared_from_this()] { (void)self->close(); });
         return {};
@@ -68,7 +68,7 @@ void driver::finish(std::function<void(result<void>)> done) {
     if (closing_.closed) return done({});
     closing_.close_waiters.push_back(std::move(done));
     if (closing_.finishing.exchange(true)) return;
-    elector_->stop(true); // who takes no writes is no primary
+    elector_->stop(true); // a replica that takes no writes cannot be the primary
     auto close_soon = [weak = weak_from_this()] {
         auto self = weak.lock();
         if (self) self->parts_.doors.run.post([self] { (void)self->close(); });
@@ -77,7 +77,7 @@ void driver::finish(std::function<void(result<void>)> done) {
     instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
     closing_.time_limit = run().make_timer(close_soon);
     closing_.time_limit->set(last);
-    // Whoever is waited for holds this, and lets go of it when done.
+    // Each piece of work holds this pointer until it is done. The last one to release it closes the driver.
     std::shared_ptr<void> waited_for(nullptr, [close_soon](void*) { close_soon(); });
     for (const auto& begin : closing_.before_close)
         begin([held = waited_for]() mutable { held.reset(); });

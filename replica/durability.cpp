@@ -65,7 +65,8 @@ void durability::want_sync() {
 
 std::optional<durability::sync_needed> durability::needed_for(bool sealed,
                                                               log_index log_end) const {
-    // One is the caller, and one may be its change before: the caller learned first that it is durable.
+    // Two waiters may both be this caller: its previous change may still be listed, because a caller can
+    // learn of a sync before the core does.
     if (waiting_.size() > 2) return std::nullopt;
     return sync_needed{sealed ? log_end : next(log_end), !sealed || !syncing_};
 }
@@ -107,7 +108,8 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
     dot last{change.first.replica, change.end - 1};
     std::size_t members = members_for(level, knows_members);
     bool asks_others = members > 1 && !waiting_.for_others();
-    // Where it is not durable yet, a sync is due, or asked for here, and its end is a step.
+    // If the change is not durable yet, a sync is due or is asked for here. The end of that sync brings a
+    // step.
     sync_asked_ = true;
     if (options_.sync == sync_policy::none || durable_.covers(last) || asks_others ||
         deadline < waiting_.deadline()) {

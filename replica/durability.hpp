@@ -48,10 +48,11 @@ public:
     void want_sync();
     // While own changes have to wait for a sync under way, they gather in the open run.
     [[nodiscard]] bool gathers() const { return options_.sync == sync_policy::commit && syncing_; }
-    // What makes a change durable here. Nothing if several callers wait: none of them holds up the rest.
+    // The sync that makes a change durable here. Nothing if several callers wait: then none of them does the
+    // sync, so none holds up the rest.
     struct sync_needed {
         log_index end{};   // the log has to be durable up to here
-        bool next = false; // no sync that was asked for already does that
+        bool next = false; // that needs a sync that was not asked for yet
     };
     [[nodiscard]] std::optional<sync_needed> needed_for(bool sealed, log_index log_end) const;
 

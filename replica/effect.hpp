@@ -70,7 +70,7 @@ struct stage_state {
     std::uint64_t offset = 0;
     shared_bytes data;
 };
-struct join_state { // what is staged is whole; answered with state_joined
+struct join_state { // all bytes are staged; answered with state_joined
     state_image mine;
 };
 struct discard_staged {};
@@ -101,7 +101,7 @@ struct notify_conflict {
     std::shared_ptr<const conflict_callback> whom;
     conflict_event what;
 };
-struct record_audit { // what was decided; in the trail before a snapshot holds it
+struct record_audit { // written before a snapshot holds their runs
     std::vector<audit_entry> entries;
 };
 struct answer { // calls back somebody who waits

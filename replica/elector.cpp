@@ -8,7 +8,7 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t retry_ms = 500; // after the vote file could not be written
-// How often a leader asks a disk that nothing needs whether it still works: each time is a write.
+// How often a leader probes its disk while nothing needs the disk. Each probe is a write.
 constexpr std::int64_t idle_disk_ms = 60'000;
 
 } // namespace
@@ -103,7 +103,7 @@ void elector::look() {
     settle();
 }
 
-// Tells each linked member the id of this voter once, from when this replica is to vote.
+// Once this replica is wanted as a voter, tells each linked member the id of its voter, once for each link.
 void elector::announce() {
     if (seen_.copy.group == 0 || seen_.copy.off || !is_wanted_as_voter()) {
         announced_to_.clear();
@@ -198,8 +198,8 @@ void elector::watch_disk() {
     raft_.probe();
 }
 
-// Whether a disk that hangs would do harm now: a program runs by the role, or changes wait to be durable.
-// Sync policy `none` lets changes wait for long, so there each change has the disk asked once.
+// Whether a hanging disk would do harm now: a job or a handover is under way, or changes wait to be durable.
+// Under sync policy `none` changes wait for long, so the disk is probed only once after each change.
 bool elector::needs_disk() const {
     if (jobs_.running() > 0 || reign_.handover) return true;
     const run_log& log = of_.log();
@@ -243,8 +243,8 @@ void elector::settle() {
     set_timer();
 }
 
-// Whether this replica must not ask for votes: it is no voter, is no longer wanted as one, or consented to
-// somebody who begins anew.
+// Whether this replica must not ask for votes: it is no voter, is no longer wanted as one, or has consented
+// to a new group.
 bool elector::is_passive() const {
     const ballot& mine = raft_.state();
     if (mine.group == 0 || consented_to_new_group()) return true;

@@ -25,28 +25,28 @@ class driver;
 class timer;
 class core;
 
-// Owns a replica's voter (election/raft.hpp), and runs it beside the core: hands it time, links and its vote
-// file, and carries its messages. The vote file is written before an answer leaves. As long as the voter
-// leads, the elector decides who votes, who is the primary and who follows, by election/voters.hpp and
-// election/succession.hpp. It tells all members as replicated data (primary_copy). Until somebody enables a
-// primary it does nothing.
+// Owns a replica's voter (election/raft.hpp), and runs it beside the core. Gives it the time, the links and
+// its vote file, and carries its messages. The vote file is written before an answer is sent. While the voter
+// leads, the elector decides who votes, who is the primary and who succeeds it (election/voters.hpp,
+// election/succession.hpp). It writes that into the replicated data, for all members (primary_copy). It does
+// nothing until somebody enables a primary.
 //
-// Loop thread only, but for what says otherwise.
+// Loop thread only, except where a comment says otherwise.
 class elector : public std::enable_shared_from_this<elector> {
 public:
     elector(driver& of, std::unique_ptr<vote_store> votes, ballot on_disk);
     ~elector();
 
     void start();
-    // Nothing more happens here. `cleanly`: whoever can follow is asked to, at once.
+    // Stops for good. `cleanly`: a possible successor is asked to take over at once.
     void stop(bool cleanly);
     void take(session_id from, const raft_message& said);
     void look(); // after links, the list of members or the data about the primary may have changed
 
     using answer = std::function<void(result<void>)>;
-    // Founds the group of voters, with this replica as the first, once most members consent. `again`: most
-    // voters of the last group, or most members, are lost for good. Then those that are linked have to
-    // consent.
+    // Founds the group of voters once most members consent, with this replica as the first voter. `again` is
+    // for a cluster that has lost most voters of the last group, or most members, for good. Then all linked
+    // members have to consent instead.
     void enable(const primary_settings& how, bool again, answer done);
     // Asks the primary for something, whoever that is, and answers when it was done.
     void wish(primary_wish what, std::int64_t timeout_ms, answer done);
@@ -63,8 +63,8 @@ public:
 
     // From any thread.
     [[nodiscard]] primary_status now() const;
-    [[nodiscard]] std::uint64_t
-    subscribe(primary_callback whom); // gives an id that no other subscription has
+    // Returns an id that no other subscription has.
+    [[nodiscard]] std::uint64_t subscribe(primary_callback whom);
     void unsubscribe(std::uint64_t id);
 
 private:
@@ -76,8 +76,8 @@ private:
     struct leaving { // the role is being handed over
         std::string to;
         std::string why;
-        instant until;      // what runs on this primary has ended
-        bool asked = false; // the voter was
+        instant until;      // by then the jobs of this primary have ended
+        bool asked = false; // raft::hand_over was called
         instant give_up;
     };
 
@@ -128,7 +128,7 @@ private:
     [[nodiscard]] bool is_linked(const std::string& member) const {
         return link_with(member) != nullptr;
     }
-    [[nodiscard]] bool is_wanted_as_voter() const; // says the replicated record
+    [[nodiscard]] bool is_wanted_as_voter() const; // by the replicated record
     [[nodiscard]] bool can_be_heard(const primary_record& now) const;
     [[nodiscard]] bool voters_removed(const primary_record& now) const;
     void measure_load();
@@ -169,13 +169,13 @@ private:
         std::vector<linked_member> links;
         bool all_linked = true;                         // the plan links every two members
         bool removed = false;                           // this replica was removed from the cluster
-        std::map<std::string, eligible_member> members; // all, observers apart
+        std::map<std::string, eligible_member> members; // all except observers
         primary_record copy;                            // as it is replicated
         std::map<std::string, primary_wish> wishes;
         dot last_operation; // of this replica
         version_vector applied;
         weft::consents consents;
-        std::vector<std::string> electorate; // who has a say in who founds a group
+        std::vector<std::string> electorate; // the members whose consent counts
     } seen_;
 
     // How the writing of the vote file goes.

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-// How a group of voters begins. A member that is asked to enable a primary founds the group once most
-// members consent (election/founding.hpp). It is the primary once the group's record is in the data. What
-// hinders that for too long is the answer, and nothing is left of the attempt.
+// How a group of voters begins. A member that is asked to enable a primary founds the group once most members
+// consent (election/founding.hpp). It is the primary once the group's record is in the data. If a step takes
+// too long, the caller is told the obstacle, and the attempt is undone.
 namespace weft {
 namespace {
 
@@ -157,8 +157,8 @@ void elector::end_founding(const result<void>& how) {
 void elector::found_group() {
     const primary_record last = record();
     const std::string& self = of_.options().name;
-    // Above every token that there ever was.
-    // Chance adds up to this much, so that two groups founded at once hardly ever get one number.
+    // The term must be above every earlier token. A random number below `apart` is added, so that two groups
+    // that are founded at once hardly ever get the same number.
     constexpr std::uint64_t apart = 1'000;
     std::uint64_t term = std::max({of_.wall_ms() + of_.doors().random.draw() % apart,
                                    last.token + 1, last.at.term + 1, raft_.state().term + 1});
@@ -182,8 +182,8 @@ bool elector::may_consent(const consent& to) const {
     return to.again ? !raft_.leads() && !raft_.hears_leader(clock()) : !is_in_force(record());
 }
 
-// The founders that have no link with this replica. One that founds itself (`founds`) counts only those it
-// would be linked with if they lived: on a mesh all, else the other voters.
+// The founders that have no link with this replica. If this replica is founding, too (`founds`), only those
+// count that it would be linked with if they lived: on a mesh all, otherwise the other voters.
 std::set<std::string> elector::lost_founders(bool founds) const {
     auto votes = [this](const std::string& name) {
         auto one = seen_.members.find(name);
@@ -205,7 +205,8 @@ void elector::consent_to_others() {
     std::optional<consent> now;
     if (stated != seen_.consents.end()) now = stated->second;
     bool own = now && now->to == self;
-    // Its process ended between the group's foundation and the record: the record comes.
+    // The last process of this replica founded a group, and ended before it wrote the record. The record will
+    // be written now.
     if (own && raft_.state().group > seen_.copy.group) return;
     consents others = without_lost(seen_.consents, lost_founders(false));
     if (own) others.erase(self); // of an earlier process, which did not get so far
@@ -238,8 +239,8 @@ void elector::state_consent(const std::optional<consent>& to) {
     }
 }
 
-// Whether this replica consented to who begins anew. Then it takes no part in the last group any more, which
-// could otherwise elect somebody beside the new one.
+// Whether this replica has consented to a founder that begins anew. Then it takes no part in the last group,
+// which could otherwise elect a second primary.
 bool elector::consented_to_new_group() const {
     auto own = seen_.consents.find(of_.options().name);
     return own != seen_.consents.end() && own->second.again &&

@@ -10,10 +10,11 @@ namespace {
 
 constexpr std::int64_t look_ms = 1'000; // how often a leader looks whether something is to change
 constexpr std::int64_t soon_ms = 20;    // while others bring what it lacks
-// What did not come by then counts as lost with the old primary.
+// Changes that have not come after this time count as lost with the old primary.
 constexpr std::int64_t catch_up_ms = 60'000;
 constexpr std::int64_t copy_again_ms = 1'000; // after the record could not be written into the data
-constexpr std::int64_t clocks_apart_percent = 5; // of two machines, at most, for as long as a lease
+// The most by which the clocks of two machines drift apart during a lease.
+constexpr std::int64_t clocks_apart_percent = 5;
 
 } // namespace
 
@@ -44,7 +45,8 @@ const primary_record& elector::record() const {
     return heard ? agreed_ : seen_.copy;
 }
 
-// A group counts once its record is in the data: from there all others know of it, and found none.
+// A group counts only once its record is in the data. That is how all other members learn of it, so that they
+// found no group themselves.
 bool elector::is_primary() const {
     return raft_.reigns() && seen_.copy.group == raft_.state().group &&
            entry_.holder == of_.options().name && entry_.token == raft_.state().term &&
@@ -219,13 +221,13 @@ bool elector::change_record() {
     if (!raft_.may_propose()) return false; // the heir was asked
     auto voters = next_voters(mine.newest.voters, mine.self, next.wanted, voters_here());
     if (next == entry_ && !voters) return false;
-    reign_.next_look = clock(); // and once more when that holds
+    reign_.next_look = clock(); // look again once this record is committed
     raft_.propose(encode_record(next), voters ? *voters : mine.newest.voters, clock());
     return true;
 }
 
-// The settings may say now that jobs stop sooner. That counts only once no job runs that was told the longer
-// time.
+// New settings may give jobs less time to stop. That time counts only once no job runs that was promised the
+// longer time.
 void elector::note_runs_on(primary_record& next) const {
     bool settled = next.settings == entry_.settings && clock() >= reign_.jobs_at &&
                    clock().ms_since(reign_.settings_since) > next.runs_on_ms;
@@ -236,10 +238,10 @@ void elector::note_runs_on(primary_record& next) const {
 void elector::take_wishes(primary_record& next) {
     for (const auto& [who, wish] : std::exchange(seen_.wishes, {})) {
         of_.with_core([&](core& c) {
-            (void)c.links.electoral_roll.wish_of_primary(who, std::nullopt,
-                                                         of_.wall_ms()); // or the next time
+            // If this fails, the wish is taken back the next time.
+            (void)c.links.electoral_roll.wish_of_primary(who, std::nullopt, of_.wall_ms());
         });
-        if (wish.token != next.token) continue; // another was asked
+        if (wish.token != next.token) continue; // the wish was for another primary
         if (wish.settings) next.settings = *wish.settings;
         next.off = next.off || wish.off;
         bool fresh = !wish.runbook.empty() && !next.runbook.starts_with(wish.runbook);
@@ -267,7 +269,8 @@ void elector::begin_leaving(const std::string& to, std::string why, std::int64_t
     jobs_.forbid(std::max(drain_ms, entry_.settings.stop_ms));
 }
 
-// Once what runs here has ended, all voters learn who is next; then that one is asked to be elected.
+// Once the jobs here have ended, all voters learn who the next primary is. Then that member is asked to start
+// an election.
 void elector::hand_over(primary_record& next) {
     if (!reign_.handover) return;
     const std::vector<voter>& voters = raft_.state().newest.voters;

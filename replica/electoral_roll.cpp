@@ -77,8 +77,8 @@ std::vector<std::string> electoral_roll::electorate() const {
     return {out.begin(), out.end()};
 }
 
-// A consent leaves this replica only once it is durable, under every sync policy, as what spends rights does.
-// Else it could be given twice.
+// Under every sync policy a consent is sent only once it is durable, like a change that spends rights.
+// Otherwise it could be given twice.
 result<void> electoral_roll::state_consent(const std::optional<consent>& to,
                                            std::uint64_t wall_ms) {
     catalogue_write write{{consents_of_members, options_.name}, std::nullopt};

@@ -34,9 +34,11 @@ public:
     [[nodiscard]] result<void> wish_of_primary(const std::string& who,
                                                const std::optional<primary_wish>& what,
                                                std::uint64_t wall_ms);
-    // Whether a group of voters can be founded here: their links need the list of members.
+    // An error unless a group of voters can be founded here. The links between voters need the list of
+    // members.
     [[nodiscard]] result<void> check_may_found() const;
-    // Who has a say in who founds a group: all members but observers, also those that the list lacks yet.
+    // The members whose consent counts when a group is founded: all except observers, including members that
+    // are not listed yet.
     [[nodiscard]] std::vector<std::string> electorate() const;
     // States what this replica consents to, or takes that back.
     [[nodiscard]] result<void> state_consent(const std::optional<consent>& to,

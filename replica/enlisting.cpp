@@ -46,9 +46,9 @@ void enlisting::read_list() {
     addresses_.recall();
 }
 
-// The directory may be a copy of a running one, which must not write. Two processes with one replica id keep
-// closing each other's links, so a link that lives long shows that there is no other. Who wrote since its
-// start, because a caller asked, does no more harm.
+// The directory may be a copy of one that is in use, and such a copy must not write. Two processes with one
+// replica id keep closing each other's links, so a long-lived link shows that there is no second one. A
+// replica that has written for a caller since its start need not wait: one more write does no more harm.
 instant enlisting::writes_from() const {
     if (first_state_.awaits() || durability_.disk_full()) return instant::never();
     if (peers_.empty()) return {};
@@ -66,9 +66,9 @@ instant enlisting::writes_from() const {
 bool enlisting::enlist() {
     if (!membership_.follows_list() || first_state_.awaits() || durability_.disk_full())
         return false;
-    if (formats_.searches()) return false; // its end asks again
+    if (formats_.searches()) return false; // the end of the search brings us here again
     if (!membership_.listed().exists && !membership_.founds())
-        return false; // who joins waits until it has the list
+        return false; // a joining member waits for the list
     instant from = writes_from();
     if (from == instant::never() || membership_.was_removed(options_.name, ids_.id(), ids_.past()))
         return false;
@@ -119,8 +119,8 @@ bool enlisting::lacks(const session& s) const {
            !membership_.listed().is_gone(s.name);
 }
 
-// A member that was used before does not write by itself at once, see writes_from. Whoever is linked with it
-// enters it meanwhile, with what its Hello stated.
+// A member that has written before does not enter itself at once: see writes_from. Meanwhile the members
+// linked with it enter it, with what its Hello stated.
 std::vector<catalogue_write> enlisting::missing_entries(bool by_command) {
     if (membership_.is_removed()) return {};
     std::vector<catalogue_write> out = own_entry();

@@ -35,9 +35,11 @@ public:
     void tend();
     [[nodiscard]] instant due() const;
 
-    // From when on this replica may write by itself; never if its links say nothing yet.
+    // The time from which this replica may write changes that no caller asked for. Never, while no link has
+    // caught up.
     [[nodiscard]] instant writes_from() const;
-    // The listed members, with those that the next command enters: this replica, and who is linked with it.
+    // The listed members, plus those that the next command will enter: this replica and the members linked
+    // with it.
     [[nodiscard]] std::vector<member> members_to_be() const;
     // The entries that the list lacks of these members. `by_command`: an operator changes the list here.
     [[nodiscard]] std::vector<catalogue_write> missing_entries(bool by_command);

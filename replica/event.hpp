@@ -74,11 +74,11 @@ struct peer_command { // an operator's
     peer_id peer{};
     bool pause = false;
 };
-struct given_peer { // another URL to link with, or, with `ends`, none of that peer's any more
+struct given_peer { // adds a URL to link with; with `ends`, removes that peer's URLs
     std::string url;
     std::optional<peer_id> ends = {};
 };
-struct brought_runs { // by no link: a bundle's
+struct brought_runs { // runs of a bundle
     struct answer {
         std::uint64_t changes = 0;
         std::uint64_t known = 0;

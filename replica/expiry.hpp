@@ -9,17 +9,17 @@ namespace weft {
 // Owns the times at which expired objects are looked at. Decides whether this member removes them. Hiding
 // them is the history's part, at every member.
 //
-//   who    the first linked full member by name whose clock is right. Members that do not see each other
-//          take turns by their names, so that mostly one removal is written
-//   when   limits::expired_kept_ms after the moment, if other clocks confirm the time, and if this member has
-//          had for a while all that its peers have: an extension may be among that
+//   who    of the linked full members whose clocks are right, the first by name. Members that do not see each
+//          other wait for different times, by their names, so that usually only one writes the removal
+//   when   limits::expired_kept_ms after the expiry. Other clocks must confirm the time. And this member must
+//          have had all changes of its peers for a while, because one of them may extend the object's life
 class expiry {
 public:
     expiry(const replica_options& options, turn& turn, const clocks& clocks, history& history,
            const first_state& first_state, local_changes& changes, const membership& membership,
            const peers& peers, const sessions& sessions);
 
-    // The member removes objects whose moments are up to this one. 0: none.
+    // This member removes objects that expired up to this time. 0: it removes none.
     [[nodiscard]] std::int64_t removable_upto_ms(std::uint64_t wall_ms) const;
     // In an area: what the member's core says.
     void follow(std::int64_t removable_upto_ms) { told_upto_ms_ = removable_upto_ms; }

@@ -9,9 +9,9 @@ namespace weft {
 
 // Owns what a replica that started empty awaits of its peers.
 //
-// Such a replica does not know yet what its cluster has. It awaits the state: first until it has met a peer,
-// then until it has everything that its peers had when they met it. If they had nothing, it goes on as the
-// first of its cluster, until a peer comes that has something.
+// Such a replica does not know yet what its cluster has. It waits until it has met a peer, and then until it
+// has all that its peers had when they met. If they had nothing, it goes on as the first of its cluster,
+// until a peer comes that has something.
 class first_state {
 public:
     explicit first_state(turn& turn);

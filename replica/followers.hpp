@@ -21,7 +21,7 @@ public:
     void for_each(const std::function<void(std::string_view key, bool matters)>& visit) const;
 
 private:
-    std::string records_; // of each key: two bytes of size, one for `matters`, and the key
+    std::string records_; // for each key: two bytes of size, one for `matters`, the key
     bool all_ = false;
 };
 

@@ -19,9 +19,9 @@ void forks::lost_tail(const session& s, std::uint64_t theirs) {
                 false);
 }
 
-// If the id is an earlier one of this replica, what the peer has of it now must come here before the peer
-// gets anything of the later ids. What somebody writes under that id from now on, in the directory that ours
-// is a copy of, holds nothing up.
+// If `which` is an earlier id of this replica, the peer gets nothing of the later ids until we have what the
+// peer has of `which` now. Our directory may be a copy, and the original may go on writing under that id.
+// Those later writes hold nothing up.
 void forks::note_more(session& s, replica_id which, std::uint64_t theirs) {
     if (theirs <= history_.applied().at(which) || s.withheld.lacked_past.at(which) > 0) return;
     if (which != ids_.id() && ids_.rights().spends(which))
@@ -77,9 +77,9 @@ bool forks::check_hello(session& s, const hello_message& hello) {
     return true;
 }
 
-// The origins of which the peer has less than we have, and another history: our log has no run that ends
-// where the peer stands, or one with another hash. Looks from the newest run back, as far as runs are in
-// memory.
+// The origins of which the peer has fewer operations than we have, and another history. That is so if no run
+// of our log ends where the peer stands, or if that run has another hash. Searches only the runs in memory,
+// newest first.
 std::set<replica_id> forks::forked_below(const hello_message& hello) const {
     std::vector<origin_state> looked_for;
     for (const origin_state& theirs : hello.applied) {
@@ -105,8 +105,9 @@ std::set<replica_id> forks::forked_below(const hello_message& hello) const {
     return out;
 }
 
-// The peer may spend rights that this replica spends, too: somebody claimed them there, and took this replica
-// for gone. Then this one stops. True if it took a new id for that: then all sessions are closed.
+// The peer may spend the same rights as this replica: somebody took this replica for gone, and claimed them
+// there. Then this replica stops spending them. True if it took a new id for that; then all sessions are
+// closed.
 bool forks::yields_rights(const session& s) {
     auto claimed = std::find_if(s.greeting.rights.begin(), s.greeting.rights.end(),
                                 [this](replica_id id) { return ids_.rights().spends(id); });

@@ -14,17 +14,17 @@ namespace weft {
 // two histories under one id. Decides when this replica takes a new id, and which peers get what it wrote
 // under which id.
 //
-// A replica may lose the end of its log without a trace. Then it goes on under its id, and gives the dots of
-// the lost operations to other ones. Peers that have the lost operations refuse the new ones, by the chain
-// of hashes. But later ids of the replica name causes by dots, and at those peers these dots are the lost
-// operations: a remove would remove the wrong ones. So a peer that has more of an earlier id than is here
-// gets nothing of the later ids, until the missing runs came here through the log and continued the earlier
+// A replica may lose the end of its log without noticing. It then goes on under its id, and reuses the dots
+// of the lost operations. Peers that have the lost operations refuse the new ones, by the chain of hashes.
+// But later ids of the replica name their causes by dots, and at those peers the dots mean the lost
+// operations: a remove would remove the wrong ones. So if a peer has more of an earlier id than is here, it
+// gets nothing of the later ids. That lasts until the missing runs have come here and continue the earlier
 // id. If they do not continue it, that id is forked, and no peer gets anything of the later ids.
 class forks {
 public:
     forks(own_ids& ids, history& history, sessions& sessions, hangups& hangups);
 
-    // The two calls below are false if this replica took a new id: then all sessions are closed, `s` too.
+    // The two calls below return false if this replica took a new id. Then all sessions are closed, `s` too.
     [[nodiscard]] bool check_hello(session& s, const hello_message& hello);
     // Every message is looked at: the peer may learn later what we have lost.
     [[nodiscard]] bool check_message(session& s, const received& got);

@@ -130,9 +130,9 @@ void member_formats::know(replica_id id, const incarnation& who) {
     if (before != names_.end()) --members_[before->second].newest;
 }
 
-// Others may have an older statement about this replica. That it is uncounted may be about the release that
-// ran here before, so it is corrected once. Members of a later release state it again where their data is of
-// a higher level, and that holds.
+// Others may have an older statement about this replica. A statement that it is uncounted may be about the
+// release that ran here before, so it is corrected once. If the data is of a higher level than this release
+// reads, members of a later release repeat the statement, and then it stays.
 void member_formats::state_own() {
     knowledge& own = members_[self_];
     if (own.version > 0 && own.level == format_level) return;
@@ -178,7 +178,8 @@ bool member_formats::leave_out(const std::string& member) {
     auto found = members_.find(member);
     std::uint64_t version = found == members_.end() ? 0 : found->second.version;
     if (version > 0 && found->second.level == uncounted) return false;
-    // One more than who meets that member meanwhile and states its level: the lower level would hold.
+    // A replica that meets that member meanwhile states its level with version + 1. At equal versions the
+    // lower level wins, so this takes version + 2.
     return learn(std::vector<member_format>{{member, uncounted, version + 2}});
 }
 

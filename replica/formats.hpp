@@ -14,21 +14,21 @@ namespace weft {
 
 // Owns which format level each member of the cluster reads, linked or not, and which level the data holds.
 //
-//   known members   those whose changes are here, under the name of their newest incarnation, and those that
-//                   said Hello to this replica or to another that passes it on
-//   sources         a member states its own level; of one whose release states none, each replica that is
-//                   linked with it states level 1. Statements travel with Hello and Heartbeat
+//   known members   the members whose changes are here, under the name of their newest incarnation. Also
+//                   those that said Hello to this replica, or to another that passes the news on
+//   sources         each member states its own level. If its release states none, the replicas linked with it
+//                   state level 1 for it. Statements travel with Hello and Heartbeat
 //   doubt           a member of which nothing is stated reads level 1
-//   uncounted       what is written does not wait for such a member. A statement with this level says so: of
-//                   one that an operator took out, one that is too old for what the data holds already, and
-//                   an old program that was started empty where all members are of newer releases
-//   search          releases that state no level kept no list of their readers. So a replica that opens the
-//                   directory of one states for a while that somebody who dials it may read level 1 only.
-//                   Others let that lapse after the same time, for the process that searches may have ended
+//   uncounted       a special level: writes do not wait for such a member. It is stated for a member that an
+//                   operator took out, for one that is too old for what the data holds already, and for an
+//                   old program that was started empty among members of newer releases
+//   search          releases that state no level kept no list of their peers. So a replica that opens such a
+//                   directory states for a while that an unknown peer may read level 1 only. Other members
+//                   drop that statement after the same time, because the searching process may have ended
 class member_formats {
 public:
     static constexpr std::uint32_t uncounted = UINT32_MAX;
-    // Who lost its link to a process that ended dials again within this time.
+    // A peer that lost its link to an ended process dials again within this time.
     static constexpr std::int64_t search_ms = std::int64_t{limits::backoff_ms_max} + 1'000;
 
     // `kept` is what was known in an earlier life of the process. `searches`: see above.
@@ -36,7 +36,7 @@ public:
     // In an area: all who hold one read the newest level. Nothing is learned, and nothing waits.
     void leave_to_member() { of_area_ = true; }
 
-    // Who stands behind a replica id whose changes are here. May be said again.
+    // Notes the member behind a replica id whose changes are here. May be called again for the same id.
     void know(replica_id id, const incarnation& who);
 
     // What a peer knows; says whether it is news.
@@ -52,7 +52,8 @@ public:
     // Ends the searches of others that had their time; says whether that is news.
     [[nodiscard]] bool let_searches_lapse(instant now);
     [[nodiscard]] instant next_lapse() const { return next_lapse_; }
-    // That an operator took out, with the search for those who dial it; says whether new types waited for it.
+    // An operator took that member out: it becomes uncounted, and so does its search. True if new types were
+    // waiting for either.
     [[nodiscard]] bool remove(const std::string& member);
 
     // The known members that cannot read what is of that level, in order.
@@ -62,10 +63,10 @@ public:
     [[nodiscard]] result<void> check_readable(std::uint32_t level, std::string_view what) const;
     // All statements, or those that are newer than a revision: to be told and kept.
     [[nodiscard]] std::vector<member_format> stated(std::uint64_t since = 0) const;
-    // The same for a Hello, from which the peer takes what this replica reads: its own level also where it is
-    // uncounted, with so low a version that the peer learns nothing else.
+    // The statements for a Hello. The peer learns from them what this replica reads. So an uncounted replica
+    // states its real level, with so low a version that the statement replaces no other.
     [[nodiscard]] std::vector<member_format> stated_in_hello() const;
-    // Grows with every news: tells whether a peer was told all.
+    // Grows with each new statement. It tells whether a peer has been told all of them.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
     // The highest level of what the data holds. It is looked for only where some member reads less.
@@ -76,7 +77,8 @@ public:
         knows_held_ = false;
         too_old_checked_at_ = 0;
     }
-    // Members that read less than what the data holds are uncounted; says whether some were counted before.
+    // Makes the members uncounted that cannot read what the data holds. True if one of them was counted
+    // before.
     [[nodiscard]] bool leave_out_too_old(const map_store& state, bool holds_level_4);
 
 private:
@@ -98,15 +100,15 @@ private:
     std::map<replica_id, std::string> names_;
     std::set<replica_id> replaced_; // ids that another id names as its predecessor
     std::uint64_t revision_ = 1;
-    bool own_level_corrected_ = false; // that this replica is uncounted
+    bool own_level_corrected_ = false; // see state_own
     bool searches_ = false;
     bool of_area_ = false;
     instant next_lapse_ = instant::never();
-    std::uint64_t lapses_checked_at_ = 0; // the revision at which let_searches_lapse looked last
+    std::uint64_t lapses_checked_at_ = 0; // a revision; see let_searches_lapse
     std::uint32_t held_ = 1;              // as held_level, if `knows_held_`
     bool knows_held_ = false;
     bool held_level_4_ = false;            // when leave_out_too_old looked last
-    std::uint64_t too_old_checked_at_ = 0; // the revision at which leave_out_too_old looked last
+    std::uint64_t too_old_checked_at_ = 0; // a revision; see leave_out_too_old
 };
 
 // The format level that a release must have to read this.

@@ -96,7 +96,7 @@ struct frozen_state::content final : store_access, std::enable_shared_from_this<
 frozen_state::frozen_state(std::shared_ptr<content> of)
     : object_scope(access_ref(*of, of), {}), content_(std::move(of)) {}
 
-// Each copy counts on its own who keeps it: threads that have a copy each do not write to one place.
+// Each copy has a reference count of its own, so threads with separate copies do not write to one counter.
 frozen_state::frozen_state(const frozen_state& other)
     : frozen_state(std::shared_ptr<content>(
           std::make_shared<std::shared_ptr<content>>(other.content_->shared_from_this()),

@@ -23,18 +23,18 @@ struct frozen_part {
 // An object of a frozen state. It keeps that state for as long as it lives.
 class frozen_object {
 public:
-    // It lies in the frozen state, and is gone with the last object or copy that keeps that state. Copy a key
-    // that is used after a loop: std::string(user.key()).
+    // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
+    // after a loop: std::string(user.key()).
     [[nodiscard]] std::string_view key() const WEFT_BORROWED { return entry_->key.name(); }
     [[nodiscard]] type_id type() const { return entry_->key.type(); }
 
-    // Its content: of a register as a T, of a counter as a number, of a flag as a bool, of a map as a struct
-    // with weft::fields. Nothing if it is something else.
+    // The content of a register as a T, of a counter as a number, of a flag as a bool, or of a map as a
+    // struct with weft::fields. Nothing if the object holds something else.
     template <class T>
     [[nodiscard]] std::optional<T> get() const {
         return read<T>(entry_->value, {nullptr, key()});
     }
-    // The same of a field of a map.
+    // As `get`, for a field of a map.
     template <class T>
     [[nodiscard]] std::optional<T> field(std::string_view name) const {
         return read_field<T>(entry_->value, {nullptr, key()}, name);
@@ -49,7 +49,7 @@ private:
     friend class frozen_range;
     friend class frozen_state;
     using entry = map_store::children_type::entry;
-    struct place { // a field, or with nothing above the object itself
+    struct place { // a field; with a null `above`, the object itself
         const place* above;
         std::string_view name;
     };
@@ -86,15 +86,17 @@ private:
             return content == nullptr ? std::nullopt : value_traits<T>::unwrap(*content);
         }
     }
-    // Of a register, counter or flag: where it lies in the state, or `made`. Null if there is none.
+    // The value of a register, counter or flag. Points into the state, or to `made`. Null if there is no
+    // value.
     [[nodiscard]] const value* read_value(const object& there, const place& at, value& made) const;
 
     std::shared_ptr<const frozen_part> of_;
     const entry* entry_;
 };
 
-// Objects in the order of their keys, for `for`. One key has several objects where several types have it. It
-// keeps the frozen state, so that `for (auto user : r.freeze()->objects("user:"))` works.
+// Objects in the order of their keys, for a range-based `for`. A key that is used with several types has
+// several objects. The range keeps the frozen state, so `for (auto user : r.freeze()->objects("user:"))`
+// works.
 class frozen_range {
 public:
     class iterator {
@@ -128,31 +130,32 @@ private:
     frozen_range(frozen_part of, std::string_view from, std::string_view after);
 
     [[nodiscard]] static bool ends(const frozen_part& of, const iterator::place& at);
-    // What is not there for a reader.
+    // Moves `at` past objects that readers do not see.
     static void pass_over(const frozen_part& of, iterator::place& at);
 
     std::shared_ptr<const frozen_part> of_;
     iterator::place first_;
 };
 
-// The whole state as it was at one moment, for as long as one likes: nobody waits for who reads it. The
-// handles that it gives as a scope read it, too, and refuse to write. Copies are of the same moment. Ranges,
-// objects and handles keep it, so they may outlive this object.
+// The whole state as it was at one moment. Keep it as long as you like: reading it holds up nobody. Its
+// handles read that moment, too, and refuse to write. Copies show the same moment. Ranges, objects and
+// handles keep the state, so they may outlive this object.
 //
-//   cost    taking one: O(1). What others change while it lives is copied first, some 4 KiB at a time
+//   cost    freezing is O(1). While the frozen state lives, writers first copy what they change, some 4 KiB
+//           at a time
 //   threads one at a time; threads that each have a copy do not hold up each other
 //
 //   for (auto user : r.freeze()->objects("user:")) total += user.field<int>("age").value_or(0);
 //
-// This loop's state ends with the loop, and the keys that it gave end with the state: copy those that are
-// used later.
+// In this example the state ends with the loop, and its keys end with it. Copy the keys that you use later.
 class frozen_state : public object_scope {
 public:
     frozen_state(const frozen_state& other);
     frozen_state& operator=(const frozen_state& other) = default;
     ~frozen_state() = default;
 
-    // Those whose keys begin so; for the next page give the last key of the one before as `after`.
+    // The objects whose keys have this prefix. For the next page, give the last key of the previous page as
+    // `after`.
     [[nodiscard]] frozen_range objects(std::string_view prefix = {},
                                        std::string_view after = {}) const;
     template <std::size_t N>
@@ -160,14 +163,15 @@ public:
     [[nodiscard]] frozen_range objects(const char* const (&several)[N]) const { // refused
         return objects(one_text(several));
     }
-    // Those with keys from `first` on, up to and without `end`; an empty `end` has no end.
+    // The objects with keys from `first` up to, but not including, `end`. An empty `end` means no upper
+    // bound.
     [[nodiscard]] frozen_range between(std::string_view first, std::string_view end) const;
     // The map of that key; nothing if there is none.
     [[nodiscard]] std::optional<frozen_object> find_map(std::string_view key) const;
-    // For who reads the objects by himself. It borrows this state.
+    // For callers that read the keyspace directly. The view borrows this state.
     [[nodiscard]] state_view view() const;
     [[nodiscard]] std::size_t size() const; // how many objects there are
-    // All changes that are in it, and no others.
+    // Covers exactly the changes that this state holds.
     [[nodiscard]] const version_vector& applied() const& WEFT_BORROWED;
     [[nodiscard]] version_vector applied() && { return std::as_const(*this).applied(); }
 

@@ -126,7 +126,7 @@ error object_handle::other_kind(const value& found) const {
 
 namespace {
 
-// -2^63 has no opposite. In a transaction the refusal fails all of it, as that of a write does.
+// -2^63 cannot be negated. Like any refused write, this error fails the transaction that it is in.
 result<void> refuse_decrement(store_access& access) {
     return access.together(
         [](store_access&) -> result<void> { return fail(errc::over_limit, "decrement by -2^63"); });
@@ -159,8 +159,8 @@ result<void> bounded_counter_handle::create_at_most(std::int64_t bound, std::int
     return create(bound, initial, true);
 }
 
-// One transaction: between the look and the write another creation could become the one that is read. Where
-// there is no counter, nothing is refused in it: it goes on and may create one.
+// Reads and writes in one transaction. Otherwise a concurrent creation could replace the counter in between.
+// A missing counter does not fail the transaction, which may go on and create it.
 result<void> bounded_counter_handle::with_spec(action what, std::int64_t amount, replica_id to) {
     bool there = false;
     auto done = access_->together([&](store_access& all) -> result<void> {
@@ -235,8 +235,8 @@ result<void> object_scope::remove(std::string_view name) const {
         std::vector<type_id> types;
         auto looked = all.read([&](const state_view& now) { types = now.objects.types_at(parts); });
         if (!looked) return looked;
-        if (types.empty())
-            types.push_back({type_kind::lww_register}); // whether that is known is said there
+        // The write fails if it is not known yet whether the name exists.
+        if (types.empty()) types.push_back({type_kind::lww_register});
         for (type_id type : types) {
             if (type.kind == type_kind::bounded_counter) {
                 return fail(errc::wrong_type,

@@ -20,8 +20,8 @@
 // long as its handles. Making a handle touches nothing. On a transaction, a write belongs to it; on a
 // replica, each write is a transaction of its own, and a read sees the newest state.
 //
-//   errors  of every read: closed. Of every write also: over_limit and invalid_argument (key, field,
-//           value, depth), over_budget, disk_full; what more a type refuses is said at its handle
+//   errors  every read: closed. Every write also: over_limit and invalid_argument (key, field, value, depth),
+//           over_budget, disk_full. Each handle names the further errors of its type
 //   threads any, like the replica
 namespace weft {
 
@@ -37,7 +37,7 @@ template <std::size_t N>
         "write std::string(first, last)");
     return {};
 }
-// Types that std::string and weft::value are made of: a register or set of one holds a text in each element.
+// The types whose registers and sets accept a text.
 template <class T>
 concept holds_text = std::same_as<T, std::string> || std::same_as<T, value>;
 
@@ -48,18 +48,18 @@ result<void> expire(store_access& in, const object_path& what, std::chrono::mill
 // One object: where it is and of which type.
 class object_handle {
 public:
-    // Removes the object: everything of it that is seen here. Not for bounded counters.
+    // Removes all of the object that this replica has seen. Not for bounded counters.
     result<void> remove() { return change(action::remove); }
     [[nodiscard]] result<bool> exists() const;
 
-    // From then on the key reads "not there" at every member, with all its objects. Later writes keep the
-    // moment. not_found if nothing is there; not for fields and bounded counters. The time is the median of
-    // the members' clocks.
+    // Sets when the key expires. From then on all its objects read as absent, at every member. Later writes
+    // keep the expiry. The time is the median of the members' clocks. not_found if the object is absent. Not
+    // for fields and bounded counters.
     result<void> expire_after(std::chrono::milliseconds life) {
         return expire(*access_, path_, life);
     }
     result<void> expire_at(std::int64_t unix_ms) { return expire(*access_, path_, unix_ms); }
-    result<void> persist() { return expire_at(never_ms); } // holds over concurrent moments
+    result<void> persist() { return expire_at(never_ms); } // wins over concurrent expiries
     // In Unix milliseconds; nothing if the object is not there, or does not expire.
     [[nodiscard]] result<std::optional<std::int64_t>> expires_at() const;
 
@@ -74,7 +74,7 @@ protected:
     result<void> change(action what, value argument = {}, std::int64_t amount = 0,
                         std::unique_ptr<operation_extra> extra = nullptr) const;
 
-    // `content` for `change`, which is done with it when it returns: text is lent, not copied.
+    // Wraps `content` for `change`. A text is lent, not copied: `change` is done with it when it returns.
     template <class T>
     [[nodiscard]] static value argument(const T& content) {
         if constexpr (std::same_as<T, value>) {
@@ -95,11 +95,11 @@ protected:
         return out;
     }
     [[nodiscard]] result<void> find(const std::function<void(const object&)>& see) const;
-    // What is read of a register: by the rule for it, if there is one, else as its type says.
+    // Reads a register by its conflict rule, if it has one, and otherwise as its type says.
     [[nodiscard]] result<std::vector<value>> read_values() const;
     [[nodiscard]] result<std::optional<value>> read_value() const;
     [[nodiscard]] result<std::vector<sibling>> read_siblings() const;
-    // The refusal to read a value of another kind than is asked for.
+    // The error for a value of another kind than the caller asked for.
     [[nodiscard]] error other_kind(const value& found) const;
 
     access_ref access_;
@@ -107,8 +107,8 @@ protected:
     type_id type_;
 };
 
-// Last-writer-wins register of a T, or of any `value`. Where a rule applies to it (resolve/rules.hpp), reads
-// give what that makes of the concurrent values; but a rule that gives several leaves it to the last writer.
+// Last-writer-wins register of a T, or of any `value`. If a rule applies to it (resolve/rules.hpp), a read
+// gives the rule's result for the concurrent values. If the rule gives several values, the last writer wins.
 template <class T = value>
 class register_handle : public object_handle {
     static_assert(check_keepable<T>());
@@ -139,7 +139,7 @@ public:
         if (!content) return fail(other_kind(**found));
         return content;
     }
-    // All that was written concurrently, in the order of the writes' dots, with who did it and when.
+    // All concurrent writes, in the order of their dots, each with its author and time.
     [[nodiscard]] result<std::vector<sibling>> siblings() const { return read_siblings(); }
 };
 
@@ -207,18 +207,19 @@ public:
     bounded_counter_handle(access_ref access, object_path path)
         : object_handle(std::move(access), std::move(path), {type_kind::bounded_counter}) {}
 
-    // Creates it here, with all rights, if it is not there; wrong_type if it is, with another bound.
+    // Creates the counter if it is absent; this replica gets all its rights. wrong_type if it exists with
+    // another bound.
     result<void> create_at_least(std::int64_t bound, std::int64_t initial);
     result<void> create_at_most(std::int64_t bound, std::int64_t initial);
-    // bound_exceeded if the rights here do not suffice; says who has some. not_found before it was created:
-    // that fails no transaction, which may create it then.
+    // bound_exceeded if this replica has too few rights; the error says who has some. not_found before the
+    // counter was created. That error does not fail a transaction, which may then create the counter.
     result<void> increment(std::int64_t by = 1);
     result<void> decrement(std::int64_t by = 1);
-    // Gives rights of this replica to another; it can use them when the change has reached it.
+    // Gives rights of this replica to another one, which can use them once the change has reached it.
     result<void> transfer(replica_id to, std::int64_t amount);
     [[nodiscard]] result<std::int64_t> read() const;    // not_found before it was created
     [[nodiscard]] result<std::uint64_t> rights() const; // of this replica
-    // Who holds how many rights, as far as is known here; this replica under its newest id.
+    // The rights of each replica, as far as they are known here. This replica is listed under its newest id.
     [[nodiscard]] result<std::map<replica_id, std::uint64_t>> all_rights() const;
 
     result<void> remove() = delete;
@@ -259,8 +260,8 @@ public:
         : object_handle(std::move(access), std::move(path), {Kind, element_kind_of<E>()}) {}
 
     result<void> add(const E& element) { return change(action::add, argument(element)); }
-    // All of them or none: add({"red", "blue"}). Two pointers are two texts, too: for what is between
-    // them write add(std::string(first, last)).
+    // Adds all elements or none: add({"red", "blue"}). Two pointers in braces are two texts, too. For the
+    // characters between two pointers write add(std::string(first, last)).
     result<void> add(std::initializer_list<E> elements) {
         return each(elements, [](set_handle& here, const E& one) { return here.add(one); });
     }
@@ -388,10 +389,10 @@ public:
     [[nodiscard]] text_handle text(std::string_view name) const;
     template <class T = value>
     [[nodiscard]] list_handle<T> list(std::string_view name) const;
-    // For programs that know types only at run time: of whatever type is there.
+    // A handle on the object of whatever type is there, for programs that know types only at run time.
     [[nodiscard]] untyped_handle untyped(std::string_view name) const;
 
-    // For those that also choose the type themselves: one operation, checked like all others.
+    // Applies one operation that the caller has built. It is checked like all others.
     result<void> apply(operation&& op) const { return access_->write(std::move(op)); }
     // Removes every object, or field, of that name, whatever its types (but bounded counters).
     result<void> remove(std::string_view name) const;
@@ -559,8 +560,8 @@ public:
         return remove_field(one_text(several));
     }
 
-    // Writes one field: a register with whatever a member of a struct may be, or a map below for a struct
-    // with weft::fields. An empty optional removes the field.
+    // Writes one field. A struct with weft::fields becomes a nested map. Any other type that a member of such
+    // a struct may have becomes a register. An empty optional removes the field.
     result<void> put(std::string_view name, const value& content) {
         return lww_register(name).set(content);
     }
@@ -601,8 +602,8 @@ public:
             return lww_register<T>(name).get();
         }
     }
-    [[nodiscard]] result<std::vector<std::string>>
-    names() const; // of fields that are there, in order
+    // The names of the fields that exist, in order.
+    [[nodiscard]] result<std::vector<std::string>> names() const;
 
     // All members of a struct at once; only those whose value differs are written.
     template <has_fields Struct>

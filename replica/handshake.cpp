@@ -64,8 +64,9 @@ void handshake::on_link_up(const link_up& up) {
     s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
     s.asking.next_repair = turn_.now.after_ms(limits::repair_ms);
     session& kept = sessions_.add(std::move(s));
-    // On the first dial of a URL the peer says Hello first. It may be linked already under another URL, and
-    // would take our Hello for the wish to replace that link. So may another member to which the URL leads.
+    // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
+    // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
+    // leads to another member.
     const peer_entry* dialed = sessions_.entry_of(kept);
     if (dialed == nullptr || !(dialed->name.empty() || dialed->dialing.misleads || tries))
         greet(kept);
@@ -243,7 +244,7 @@ bool handshake::enter(session& s, const hello_message& hello) {
             peers_[*s.peer].url = s.url;
         }
     } else if (auto other = peers_.named(hello.name); other && *other != *s.peer) {
-        peers_.merge(*other, *s.peer); // it came by itself before; now we know its URL
+        peers_.merge(*other, *s.peer); // the peer dialed us before; now we know its URL
     }
     peer_entry& entry = peers_[*s.peer];
     peers_.meet(entry, hello);
@@ -345,8 +346,8 @@ void handshake::leave_out(session& s) {
     membership_.note_news();
 }
 
-// The URL of one member led to another one. That link serves as well as any other with that member, if there
-// is none. True if `s` was closed.
+// Handles a URL of one member that led to another member. The link is kept, unless there is one with that
+// other member already. True if `s` was closed.
 bool handshake::leads_elsewhere(session& s, const hello_message& hello) {
     peer_entry* entry = sessions_.entry_of(s);
     if (entry == nullptr || !s.dialed || !peers_.is_of_other_member(*entry, hello.name))
@@ -358,7 +359,8 @@ bool handshake::leads_elsewhere(session& s, const hello_message& hello) {
         return other.open && other.their_id == hello.id &&
                other.greeting.nonce == hello.process_nonce && is_alive(other, turn_.now);
     });
-    if (!linked || s.greeting.greeted) return false; // who was greeted replaces the older link, too
+    // A peer that got our Hello replaces the older link, so we must do the same.
+    if (!linked || s.greeting.greeted) return false;
     s.peer.reset();
     hangups_.drop(s.id, {errc::closed, "there is a link with '" + hello.name + "'"}, false);
     return true;

@@ -28,9 +28,9 @@
 
 namespace weft {
 
-// Owns `session::greeting`, the number that tells this process from others, and the processes that were
-// replaced. Leads a link from its start to an open session: says Hello, and acts on the peer's Hello. Whether
-// a Hello is in order is decided in hello_verdict.hpp.
+// Owns `session::greeting`, the nonce that identifies this process, and the record of replaced peer
+// processes. Turns a new link into an open session: says Hello, and acts on the peer's Hello.
+// hello_verdict.hpp decides whether a Hello is acceptable.
 //
 // Machines may have changed addresses since the list of members was written. A URL that leads to another
 // member, or back here, is dialed again with a pause, like one at which nobody answers.

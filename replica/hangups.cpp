@@ -5,7 +5,8 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t forgiven_ms = 600'000; // a link that stood so long makes earlier losses good
+// If a link lasted this long, its peer's earlier link losses are forgotten.
+constexpr std::int64_t forgiven_ms = 600'000;
 
 } // namespace
 

@@ -7,15 +7,16 @@
 namespace weft {
 namespace {
 
-// The answer to a ping says what is applied here, if that is short: all of it, or else what grew since the
-// last Ack.
+// The answer to a ping holds our whole version vector if that has at most this many entries. Otherwise it
+// holds the entries that grew since the last Ack, if those are few enough.
 constexpr std::size_t answer_entries_max = 64;
 constexpr std::size_t few_links = 16;
 constexpr std::size_t many_links = 48;
 
-// The time between two pings on a link, whichever side sends them. On few links each side sends its own. On
-// more the two sides take turns, and on many these come more rarely: the heartbeats of a hundred members that
-// are all linked would keep a processor busy. The peer hears something well before it counts a link as lost.
+// The time between two pings on a link, whichever side sends them. With few links, each side sends its own
+// pings. With more, the two sides take turns. With many, pings are also rarer: the heartbeats of a full mesh
+// of a hundred members would keep a processor busy. The peer still hears something well before it counts the
+// link as lost.
 std::int64_t beat_ms(std::size_t links) {
     return links > many_links ? std::int64_t{limits::heartbeat_ms} * 8 / 5
                               : std::int64_t{limits::heartbeat_ms};
@@ -41,8 +42,8 @@ heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks&
     : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
       sessions_(sessions), addresses_(addresses), digests_(digests), old_members_(old_members) {}
 
-// How many links the pace of this one is chosen for. The link of a partial member is often slow or dear, so
-// it is paced like one of very many.
+// The number of links that decides this link's pace. The link of a partial member is often slow or expensive,
+// so it is paced as if there were very many.
 std::size_t heartbeats::links_for_pace(const session& s) const {
     return options_.is_partial() || s.is_partial() ? many_links + 1 : sessions_.size();
 }

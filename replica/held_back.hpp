@@ -22,8 +22,8 @@ public:
         std::vector<session_id> earlier = {};
     };
 
-    // False if it would not fit; true also if that run waits here already, which then counts as come from
-    // there.
+    // False if the run does not fit. If the run waits here already, the result is true, and `one.from`
+    // becomes its source.
     [[nodiscard]] bool add(const run_header& header, waiting one);
 
     // The next candidate of each origin: the waiting run that starts lowest.
@@ -34,12 +34,12 @@ public:
     // Drops what `applied` covers by now.
     void drop_covered(replica_id origin, std::uint64_t applied);
 
-    // Drops what came only over links that `is_gone` says are gone, and is as old as that: who still has it
-    // sends it again, and perhaps nobody has its causes any more.
+    // Drops the runs that came by `since_before`, and only over links that are gone. A peer that still has
+    // such a run sends it again. Perhaps nobody has its causes any more.
     void drop_orphans(const std::function<bool(session_id)>& is_gone, instant since_before);
 
-    [[nodiscard]] bool waits_for(session_id from,
-                                 instant since_before) const; // anything as old as that
+    // Whether a run from that link has waited since `since_before` or longer.
+    [[nodiscard]] bool waits_for(session_id from, instant since_before) const;
     [[nodiscard]] std::size_t runs() const { return runs_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 

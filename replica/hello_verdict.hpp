@@ -33,10 +33,12 @@ struct hello_verdict {
 
 // How a link on which a Hello came stands to an older link that is open.
 enum class two_links : std::uint8_t {
+    // They lead to two live replicas with one name, which would replace each other for ever.
+    // Each side dialed one link. The link that the lower id dialed stays, so both sides decide alike.
     unrelated, // they lead to different members
-    name_taken, // they lead to two live replicas with one name, which would replace each other for ever
+    name_taken,
     second_url, // this side dialed one process by two URLs
-    older_stays, // each side dialed one: the link that the lower id dialed stays, so both sides decide alike
+    older_stays,
     newer_stays, // also where one side dialed both, or the member was restarted
 };
 

@@ -99,7 +99,7 @@ std::vector<replica_id> history::ids_before(replica_id newest) const {
     return out;
 }
 
-// Who stands behind a replica id.
+// Notes the member behind a replica id.
 void history::know(replica_id which, const incarnation& who) {
     read_gate::change meanwhile(readers_);
     arbiter_.know(which, who);
@@ -146,9 +146,10 @@ result<void> history::apply_own(const operation& op) {
 
 void history::apply_pending(bool at_end) {
     read_gate::change meanwhile(readers_);
-    // Readers see no pending key. But what the open change applied before is pending no more.
+    // Readers may go on meanwhile, because they read no key that is pending. That does not hold if the open
+    // change has applied operations already: their keys are no longer marked as pending.
     read_gate* readers = meanwhile.opens() ? &readers_ : nullptr;
-    if (own_.is_open() && !at_end) meanwhile.go_on(); // until then
+    if (own_.is_open() && !at_end) meanwhile.go_on(); // the gate stays closed until the change ends
     own_.apply_pending(
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
@@ -177,7 +178,7 @@ open_change::made history::end_change(bool applied_later) {
     return out;
 }
 
-// A peer gets no part before it is durable: after a power cut it could have that part alone.
+// A part is sent only once it is durable. Otherwise a peer could have that part alone after a power cut here.
 open_change::made history::end_part(joint_part of) {
     WEFT_CHECK(own_.is_sealed());
     own_.join(of);

@@ -33,7 +33,7 @@ struct known_origin {
     run_hash last{}; // of its newest run here
     incarnation who;
     std::optional<error> refused; // why no more of it is applied: a fork, for example
-    instant next_ahead_report;    // that its stamps are ahead is reported once a second at most
+    instant next_ahead_report;    // stamps that are ahead are reported once a second at most
 };
 
 enum class run_outcome : std::uint8_t { applied, duplicate, missing_causes };
@@ -60,8 +60,8 @@ public:
             read_gate& readers, clocks& clocks, member_formats& formats, subscribers& subscribers,
             own_ids& ids, durability& durability, arbiter& arbiter);
 
-    // Takes the state from a snapshot, before the log behind it is replayed. log_damaged: its objects are not
-    // those that its header states, and this history is worth nothing.
+    // Takes the state from a snapshot, before the log after it is replayed. log_damaged: the snapshot's
+    // objects do not match its header; then this history must not be used.
     [[nodiscard]] result<void> load(state_image image, std::uint64_t wall_ms);
     // Rebuilds the state from the log, run by run. Passes over a run that the snapshot holds already.
     // bad_run or dot_reused: the run does not continue what came before.
@@ -82,7 +82,7 @@ public:
         see_time(wall_ms);
         own_.begin(clocks_.stamp(wall_ms), applied_, subscribers_.of_changes());
     }
-    // Adds an operation that looks at nothing. The state holds it after apply_pending.
+    // Adds an operation that needs no read. The state holds it after apply_pending.
     void add_pending(operation&& op) {
         readers_.add_pending(op.path.front());
         own_.add_pending(std::move(op));
@@ -99,7 +99,8 @@ public:
     void roll_back_change();
     // Closes the open run, and asks to append it to the log.
     void seal();
-    // From here on the old id is an origin like any other: peers bring back what was lost of it.
+    // Continues under a new replica id. The old id becomes an origin like any other, so peers bring back what
+    // was lost of it.
     void take_new_id(const std::string& why, bool forked);
 
     // Applies a run of another replica, if the run is the next one of its origin and its causes are here.
@@ -127,10 +128,10 @@ public:
     // or the process starts again. So none are held back or asked for in vain.
     void refuse_origin(replica_id which, const error& why);
     void forget_refusals();
-    // Why no more of that origin is applied; nothing if it is applied.
+    // Why runs of that origin are refused; nothing if they are not.
     [[nodiscard]] std::optional<error> refusal_of(replica_id which) const;
-    // Why a new incarnation is refused: the incarnation before it is, and the new one may build on the
-    // history that is not here.
+    // An error if the predecessor of a new incarnation is refused. The new one may build on the history that
+    // is not here.
     [[nodiscard]] std::optional<error> builds_on_refused(replica_id which,
                                                          const incarnation& who) const;
 
@@ -196,7 +197,7 @@ public:
     // Whether somebody may have sent rights to this replica since the last call.
     [[nodiscard]] bool take_rights_came() { return std::exchange(rights_came_, false); }
 
-    // The registers in which writes took increments since the last call.
+    // The registers in which writes replaced increments since the last take_taken_sums.
     struct taken_sums {
         std::set<std::vector<std::string>> at;
         bool anywhere = false; // a whole state came

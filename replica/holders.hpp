@@ -16,8 +16,8 @@
 
 namespace weft {
 
-// Owns what bundles said of members that have no link. Says which other members, and the archive, hold what
-// of this history. So it decides for whom the log and older snapshots are kept.
+// Owns what bundles said about members that have no link. Knows how much of this history the other members
+// and the archive hold. So it decides for whom the log and older snapshots are kept.
 class holders {
 public:
     holders(const replica_options& options, const turn& turn, const durability& durability,
@@ -28,9 +28,10 @@ public:
     void note_brought(const std::string& member, const version_vector& has);
     // What a member is known to have: by its link, or by what it last sent.
     [[nodiscard]] result<version_vector> known_to(std::string_view member) const;
-    // What all members have on their disks that get the log from here, also those that came by themselves.
+    // The operations that are durable at all members that get their log from here. That includes members that
+    // are not configured and dialed us.
     [[nodiscard]] version_vector seen_by_all() const;
-    // Who did not confirm all of these operations, for people.
+    // A text for people: who has not confirmed all of these operations.
     [[nodiscard]] std::string behind(const version_vector& floor) const;
     // The names of peers that fetch this snapshot, for people; empty if nobody does.
     [[nodiscard]] std::string fetchers_of(log_index snapshot) const;

@@ -31,8 +31,8 @@ public:
     [[nodiscard]] bool look_for_repair(session& s);
     // Whether look_for_repair has something to look at.
     [[nodiscard]] bool may_need_repair(const session& s) const;
-    // Whether the peer holds operations only as state that are missing here, or is to give them as
-    // state.
+    // Whether we need the peer's state: it has operations that we lack and that its log no longer holds, or
+    // it is to give us a whole area.
     [[nodiscard]] bool below_floor(const session& s) const;
     // The link is gone.
     void forget(session_id id);

@@ -24,7 +24,7 @@ public:
 
 private:
     struct slot {
-        std::int64_t number = -1; // of all slots since time began
+        std::int64_t number = -1; // counts slots from the clock's zero
         std::uint64_t seconds = 0;
         double sum = 0;
         double squares = 0;

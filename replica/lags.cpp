@@ -45,10 +45,10 @@ void lags::probe(session& s) {
     s.lag.probed_end = history_.tail().end();
 }
 
-// A member whose link with this one is broken, or cannot be, may have all the same through others. One of
-// these is asked: the one that knew last, else each in turn. The question stays the same until somebody has
-// what it asks for, so that it can be answered also while this replica writes all the time. One message asks
-// about all members: those in `asked` have theirs.
+// A member without a working link to this replica may still get its changes through others. So a linked peer
+// is asked about it: the peer that answered last, otherwise each in turn. The question names the same
+// operation until it is answered, so that constant writes here do not keep it open. One message asks about
+// all members; `asked` holds the sessions that got one.
 void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
     auto& [whom, upto, at, answered] = p.lag.asked;
     auto next = answered ? sessions_.all().lower_bound(whom) : sessions_.all().upper_bound(whom);

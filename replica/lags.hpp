@@ -18,9 +18,9 @@ public:
     lags(const replica_options& options, turn& turn, const own_ids& ids, const history& history,
          const membership& membership, peers& peers, sessions& sessions);
 
-    // For how long a peer has lacked something. Of a peer without a link another member may say that it has
-    // this replica's changes. Nothing else is known of a peer that is away or silent, so it counts as behind
-    // at least since that was said, or since it was last heard.
+    // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
+    // it was last heard. For a peer without a link, another member may confirm that it has this replica's
+    // changes; then the lag counts from that confirmation.
     [[nodiscard]] std::int64_t lag_ms(const peer_entry& p, instant now) const;
     // Notes since when there has been something here that the peer did not acknowledge.
     void probe(session& s);

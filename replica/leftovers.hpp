@@ -11,9 +11,10 @@ namespace weft {
 // Owns the registers whose leftovers (crdt/summed_register.hpp) this replica may have to end. Decides when it
 // says `forget`.
 //
-//   own rows     go on no more once this replica has seen the write that took them
-//   ended ids    rows of an id that has a successor, or whose member was removed, can go on only by runs that
-//                some member has already. A member that is linked with all others can rule that out
+//   own rows     cannot grow once this replica has seen the write that took them
+//   ended ids    an id has ended if it has a successor, or if its member was removed. Its rows can grow only
+//                by runs that some member has already. A member that is linked with all others can rule that
+//                out
 class leftovers {
 public:
     leftovers(const replica_options& options, turn& turn, const own_ids& ids, history& history,
@@ -43,8 +44,8 @@ private:
     const sessions& sessions_;
 
     std::set<place> to_look_at_;
-    std::set<place> waiting_for_links_; // they wait for links
-    std::size_t ended_id_count_ = 0;    // ids, when the whole state was searched last
+    std::set<place> waiting_for_links_; // places with rows of ended ids
+    std::size_t ended_id_count_ = 0;    // when the whole state was searched last
     instant next_look_;
 };
 

@@ -6,8 +6,8 @@
 namespace weft {
 namespace {
 
-// Each lies alone in a cache line. The one of a transaction changes with every write, and readers look at the
-// one of the replica.
+// Each counter has a cache line of its own. A transaction's counter changes with every write, while readers
+// look at the replica's counter.
 struct alignas(64) lone_counter {
     life_mark::counter number{0};
 };

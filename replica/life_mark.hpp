@@ -4,9 +4,9 @@
 
 namespace weft {
 
-// Tells handles whether the replica or the transaction that they borrow still lives. Its counter is never
-// freed, so that a handle may ask at any time. Later marks use it again, and go on counting: an old handle
-// finds another number than its own.
+// Tells handles whether the replica or the transaction that they borrow still lives. The counter is never
+// freed, so a handle may read it at any time. Later marks reuse the counter and go on counting, so an old
+// handle finds a number other than its own.
 class life_mark {
 public:
     using counter = std::atomic<std::uint64_t>;
@@ -16,7 +16,7 @@ public:
     life_mark(const life_mark&) = delete;
     life_mark& operator=(const life_mark&) = delete;
 
-    // Whoever took the number before is told that what he borrowed is gone.
+    // Invalidates all handles that noted the present number.
     void renew() { counter_.fetch_add(1, std::memory_order_release); }
     [[nodiscard]] const counter& now() const { return counter_; }
 

@@ -126,7 +126,8 @@ result<void> local_changes::add_to_register(operation& op, const object* there) 
     op.amount = what.by.whole;
     std::optional<double> before = ruled_number(arbiter_.conflicts(), op.path, there);
     if (auto applied = history_.apply_own(op); !applied || !before) return applied;
-    // The increment counts in each of the concurrent values. Most rules then give their result plus that.
+    // The increment counts in each of the concurrent values. With most rules the result then grows by exactly
+    // the increment.
     double wanted = *before + by.as_double().value_or(static_cast<double>(op.amount));
     auto after =
         ruled_number(arbiter_.conflicts(), op.path, history_.objects().find(op.path, op.type));
@@ -146,7 +147,8 @@ result<void> local_changes::forget(std::span<const std::string_view> path, repli
 
 // ---- documents
 
-// It says that it never expires, so that a moment which is meant for an earlier document does not take it.
+// A new document is marked as never expiring, so that an expiry meant for an earlier document does not apply
+// to it.
 result<void> local_changes::create_document(const operation& op) {
     auto made = history_.apply_own(op);
     if (!made || history_.objects().moment_of(op.path.front()) != never_ms) return made;
@@ -173,8 +175,8 @@ result<void> local_changes::remove_objects(std::string_view key) {
     return {};
 }
 
-// What is written next is a new object. It says that it never expires, so a moment that somebody gives the
-// old one at the same time does not take it.
+// Ends an expired object, so that the next write makes a new one. The new object is marked as never expiring,
+// so that a concurrent expiry for the old one does not apply to it.
 result<void> local_changes::end_expired(std::string_view key) {
     history_.apply_pending();
     const keyspace& state = history_.objects();

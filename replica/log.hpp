@@ -13,8 +13,8 @@
 
 namespace weft {
 
-// The replica's runs, local and remote, in the order it applied them. recovery/disk/wal fulfils it on a
-// disk. Indexes count runs; ranges are half-open. Loop thread only, but for `synced_end`.
+// The replica's runs, local and remote, in the order in which it applied them. recovery/disk/wal implements
+// it on a disk. Indexes count runs; ranges are half-open. Loop thread only, except for `synced_end`.
 class run_log {
 public:
     virtual ~run_log() = default;
@@ -30,23 +30,22 @@ public:
     [[nodiscard]] virtual result<std::vector<shared_bytes>> read(log_index first,
                                                                  std::size_t bytes_max) = 0;
 
-    // An index before which there is no run that `have` does not cover. Cheap, not exact: a
-    // segment's start.
+    // An index before which `have` covers all runs. It is cheap and not exact: the start of a segment.
     [[nodiscard]] virtual log_index seek(const version_vector& have) const = 0;
 
     [[nodiscard]] virtual log_index first() const = 0;      // oldest run kept
     [[nodiscard]] virtual version_vector floor() const = 0; // of all runs before it
 
-    // What of the runs before `before` may go: whole segments that `seen` covers, and, while the log is
-    // larger than `bytes_max`, others too.
+    // Which runs before `before` may be dropped: whole segments that `seen` covers, and others, too, while
+    // the log is larger than `bytes_max`.
     struct droppable {
-        log_index first{};     // of what stays
+        log_index first{};     // the first run that stays
         version_vector floor;  // of all runs before that
         bool by_limit = false; // `seen` does not cover them
         // More could go if `seen` covered this; empty if nothing more could.
         version_vector lacked;
-        log_index oldest{};            // that is there
-        log_index needed{};            // from here on `before` keeps what stays
+        log_index oldest{};            // the oldest run in the log
+        log_index needed{};            // from here on, runs stay because of `before`
         std::uint64_t going_bytes = 0; // from `oldest` to `first`
         std::uint64_t held_bytes = 0;  // from `first` to `needed`
     };
@@ -57,8 +56,8 @@ public:
     virtual void drop_later(log_index before) = 0;
     [[nodiscard]] virtual log_index end() const = 0;
     [[nodiscard]] virtual log_index durable_end() const = 0;
-    // The same for any thread, also when the log is gone. It often knows of a sync before the loop does, but
-    // not of every one. Null if the log does not tell.
+    // durable_end for any thread, readable also after the log is gone. It often shows a sync before the loop
+    // knows of it, but it does not show every sync. Null if the log does not offer it.
     using shared_end = std::shared_ptr<const std::atomic<log_index>>;
     [[nodiscard]] virtual shared_end synced_end() const { return {}; }
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;

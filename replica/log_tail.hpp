@@ -29,8 +29,8 @@ struct logged_run {
             size,       std::move(run), hash};
 }
 
-// Owns the newest runs of the log, kept in memory within a bound, so that sessions that keep up read no disk.
-// Of older ones it only knows what they are, and the log has their bytes.
+// Owns the newest runs of the log. It keeps them in memory, within a bound, so that sessions that keep up
+// read no disk. Of somewhat older runs it keeps only the descriptions; their bytes are in the log.
 class log_tail {
 public:
     explicit log_tail(log_index begin, version_vector before)
@@ -43,7 +43,7 @@ public:
     // Forgets runs before `index` altogether, the oldest first, while the tail reaches over more than
     // `reach_bytes`. These runs must be in the log.
     void shorten(log_index index, std::size_t reach_bytes);
-    // Lets go of the files that a replay read: runs are parts of them until then.
+    // Copies the runs out of the file contents that the replay read, so that those can be freed.
     void compact();
 
     [[nodiscard]] log_index begin() const { return begin_; } // of the runs that it knows
@@ -53,7 +53,7 @@ public:
     // What the runs before `begin` cover.
     [[nodiscard]] const version_vector& before() const { return before_; }
     [[nodiscard]] bool holds_much() const; // more than log_tail_bytes_kept
-    // Of memory: a small run takes more than its bytes.
+    // The memory that the tail takes. A small run takes more than its bytes.
     [[nodiscard]] std::size_t size_bytes() const {
         return held_bytes_ + runs_.size() * sizeof(logged_run);
     }

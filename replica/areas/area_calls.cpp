@@ -79,8 +79,8 @@ result<void> replica::check_whole() const {
     return fail(not_here_yet(*driver_));
 }
 
-// Two locks that are taken in any order could wait for each other for ever. And a write to another area
-// would not be part of the transaction.
+// Refuses a call on one area inside a transaction or read of another. Two locks that are taken in any order
+// could deadlock. And a write to the other area would not be part of the transaction.
 result<void> replica::check_alone() const {
     const area_set* all = driver_->ties().all.get();
     if (all == nullptr || !all->in_use() || driver_->inside()) return {};
@@ -230,7 +230,8 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
                          static_cast<std::uint32_t>(written.size())};
         std::vector<part_place> places;
         std::vector<commit> commits;
-        // The end of each part opens its gate again: nobody reads an old part after a new one.
+        // All read gates close first, and the end of each part opens its gate again. So nobody reads an old
+        // part after a new one.
         for (change_part* part : written) part->locked->basics.readers.close();
         for (change_part* part : written) {
             core& c = *std::exchange(part->locked, nullptr);

@@ -26,7 +26,8 @@ public:
         // Hands a frame to the member's link, and says how many bytes wait in that link.
         std::function<void(session_id, bytes)> send;
         std::function<std::size_t(session_id)> queued_bytes;
-        // The peer opened a channel that this side has not. Calling `open` takes it; else it is refused.
+        // The peer opened a channel that is not open on this side. The listener accepts it by calling `open`;
+        // otherwise it is refused.
         std::function<void(session_id, const area_standing&)> asked;
         // What this side says when it closes a channel of that area.
         std::function<channel_close(const std::string& area)> closing;
@@ -42,7 +43,7 @@ public:
 
     // Whether that area has a channel on that link, also one that is closing.
     [[nodiscard]] bool has(session_id id, const std::string& area) const;
-    // The area must have none there.
+    // The area must have no channel on that link.
     [[nodiscard]] std::unique_ptr<link> open(session_id id, const area_standing& of);
 
     // Frames of channels.

@@ -55,12 +55,13 @@ struct area_withdrawal {
     bool operator==(const area_withdrawal&) const = default;
 };
 
-// Comes with each run that is a part of that change: the parts that the sender knows of and the reader holds.
+// Is sent with each run that is a part of that change. Lists the parts that the sender knows of, in areas
+// that the receiver holds.
 struct change_parts {
     std::uint64_t number = 0;
     std::vector<part_place> parts;
-    // The sender is a partial member, and the reader may hold parts that it does not know of. A full member
-    // answers with the parts that the sender holds.
+    // The list may be incomplete: the sender is a partial member, and may not know of all parts that the
+    // receiver holds. A full member answers with the parts that the sender holds.
     bool unsure = false;
     bool operator==(const change_parts&) const = default;
 };

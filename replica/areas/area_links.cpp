@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t channels_at_once = 16; // that one turn of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
 
-// Of an area that was not closed cleanly and cannot be opened. It is no hash of an area.
+// Stands for a hash that is not known, as of an area that cannot be opened. No area has this hash.
 constexpr std::uint64_t unknown_hash = 1;
 
 // A peer that never answered may be a full member, so acknowledgements count it.
@@ -178,7 +178,8 @@ void area_set::on_frame(session_id over, const area_message& said) {
         });
     }
     auto channels = channels_;
-    // That is no use of the area: a peer also talks when a third member closes it.
+    // Data on a channel does not count as use of the area: a peer also sends some when a third member closes
+    // the area.
     if (auto* data = std::get_if<channel_data>(&*frame))
         return channels->take(over, std::move(*data));
     if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
@@ -198,8 +199,8 @@ void area_set::on_frame(session_id over, const area_message& said) {
 
 // ---- offers
 
-// A full member is told of all areas. A partial member is told only by another partial one, of the areas that
-// name it as a holder: it offers its areas to full members itself.
+// A full member is offered all areas. A partial member gets offers only from other partial members, and only
+// for areas that name it as a holder. Full members offer it nothing, because it offers its areas to them.
 void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool last) {
     area_offers::peer& peer = *offers_.find(to);
     if (!partial_ && !peer.full) return;
@@ -252,7 +253,8 @@ void area_set::on_offer(session_id from, const area_offer& said) {
     if (!partial_) strike_holder(peer);
 }
 
-// A member that was replaced may hold other areas than before. Acknowledgements would wait for it in vain.
+// Strikes the peer as a holder of the areas that it did not offer. A replaced member may hold other areas
+// than before, and acknowledgements would wait for it in vain.
 void area_set::strike_holder(const area_offers::peer& peer) {
     std::string name = peer.name;
     std::vector<std::string> wrong;
@@ -321,7 +323,8 @@ void area_set::on_asked(session_id from, const area_standing& theirs) {
     if (open_area(**area) && offers_.find(from) != nullptr) open_channel(from, **area);
 }
 
-// Who gives an area up takes nothing more from partial members: a full member could lack it.
+// A member that is releasing an area takes nothing more from partial members, because the full members could
+// lack it.
 void area_set::open_channel(session_id over, held_area& area) {
     held_area::in_memory& open = *area.open;
     if (open.closing || (open.engine->ties().releasing && !offers_.find(over)->full)) {

@@ -38,7 +38,7 @@ public:
         std::deque<std::string> wanted_;
         std::deque<std::string> urgent_;
         std::map<std::string, bool> waiting_; // in one of these two, and whether it is urgent
-        std::map<std::string, instant> catching_up_; // until when each counts as that
+        std::map<std::string, instant> catching_up_; // area -> until when it counts
         std::map<std::string, retry> retries_;
     };
 
@@ -54,7 +54,7 @@ public:
     void want_again(session_id id, const std::string& area, instant now);
     // Whether a channel of that area waits for its turn on that link, or catches up.
     [[nodiscard]] bool is_coming(session_id id, const std::string& area) const;
-    // The areas for which that is so.
+    // All areas for which is_coming is true on that link.
     [[nodiscard]] std::set<std::string> coming(session_id id) const;
 
     struct turn {

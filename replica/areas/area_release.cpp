@@ -43,10 +43,11 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
     return {};
 }
 
-// One look at a release. Nothing if the area may be erased; else what it waits for.
+// Advances a release. Returns what it waits for, or nothing if the area may be erased.
 //
-// What full members sent here is with them. So it is enough that one of them has on its disk all that is
-// here of this member and of other partial ones. Only changes of full members may be newer here.
+// Full members have the changes that they sent here. So it is enough that one full member has on its disk all
+// changes of this member and of other partial members that are here. Only changes of full members may be
+// newer here.
 std::optional<std::string> release_waits_for(core& c, std::optional<version_vector>& target,
                                              std::uint64_t wall_ms) {
     c.links.hangups.drop_those([](const session& s) { return s.open && !s.is_full(); },

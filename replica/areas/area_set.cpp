@@ -199,8 +199,8 @@ result<void> area_set::open_area(held_area& area) {
         area.summary.doubted = doubted;
     }
     open_.insert(area.name);
-    (void)write_summary(*store_->directory(area.name),
-                        area.summary); // else the store tells its listener
+    // The store reports a failure to its listener.
+    (void)write_summary(*store_->directory(area.name), area.summary);
     if (disk_.told) (*engine)->happened(disk_state{true});
     tell_circle(area);
     if (area.open->last.awaits) link(area, false);
@@ -504,7 +504,8 @@ void area_set::tend() {
 
 // ---- closing
 
-// With `must`, too many areas are open: then an area also closes before peers and the archive have it all.
+// Marks the area as closing, if it may close; then the caller closes it. `must`: too many areas are open, so
+// an area may close before its peers and the archive have all of it.
 bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
     auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
@@ -543,8 +544,8 @@ void area_set::close_idle(instant when) {
             break;
         auto* area = member_ == nullptr ? nullptr : find(name);
         if (area == nullptr || !area->open || !begin_closing(*area, must)) continue;
-        (void)std::shared_ptr(area->open->engine)
-            ->close(); // if the store fails, it tells its listener
+        // The store reports a failure to its listener.
+        (void)std::shared_ptr(area->open->engine)->close();
     }
     bool hurries = open_.size() > limits::areas_open_many || !unarchived_.empty();
     pace_.next_idle_look =
@@ -646,7 +647,7 @@ void area_set::end() {
     store_.reset();
 }
 
-// Drivers of areas hold this set, so it lets go of them.
+// The drivers of areas and this set hold each other. So the set releases them here.
 void area_set::stop() {
     auto keep = shared_from_this();
     member_ = nullptr;

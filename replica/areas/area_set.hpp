@@ -27,8 +27,8 @@ struct area_opening {
     // The directory may be a copy, or the store's end was cut, since the area was last open.
     bool copied = false;
     bool cut = false;
-    const std::atomic<std::uint64_t>* clock_behind_ms =
-        nullptr; // as in core_glance; lives as `ties` do
+    // As in core_glance. It lives as long as `ties`.
+    const std::atomic<std::uint64_t>* clock_behind_ms = nullptr;
 };
 
 // Owns the areas of a member beside the common one: docs/decisions/0014-an-engine-for-each-area.md.
@@ -37,8 +37,8 @@ struct area_opening {
 //             links are channels in the member's links
 //   closed    an idle area is a summary in memory. It is opened again when a caller asks for it, or when a
 //             peer's summary differs
-//   threads   the loop's, but for the functions that say otherwise. Drivers call in from inside their steps,
-//             so those calls only note what `tend` does in a later task
+//   threads   loop thread only, except where a comment says otherwise. Drivers call in from inside their
+//             steps. Those calls only note work, which `tend` does in a later task
 //
 // area_set.cpp opens and closes areas, area_links.cpp links them, and area_release.cpp gives them up.
 class area_set : public std::enable_shared_from_this<area_set> {
@@ -174,7 +174,7 @@ private:
     std::atomic<bool> finishing_{false};
     std::atomic<std::uint64_t> clock_behind_ms_{0};
 
-    std::mutex mutex_; // of the next three, where other threads read them
+    std::mutex mutex_; // guards the next three against readers on other threads
     std::map<std::string, held_area, std::less<>> held_;
     std::shared_ptr<const member_circle> circle_ = std::make_shared<member_circle>();
     struct {
@@ -185,8 +185,8 @@ private:
 
     std::set<std::string> open_;
     std::vector<std::string> unarchived_; // closed areas that the archive lacks
-    std::vector<std::shared_ptr<driver>>
-        retired_; // closed, and destroyed by the loop once nobody has them
+    // Closed drivers. The loop destroys each once nobody else holds it.
+    std::vector<std::shared_ptr<driver>> retired_;
 
     // What is known of the member's core.
     struct {

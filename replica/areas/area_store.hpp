@@ -38,8 +38,8 @@ public:
     // A directory exists while it has files. It and its files may outlive the store: then all their calls
     // answer `closed`, and they may be destroyed on any thread.
     [[nodiscard]] virtual std::unique_ptr<disk> directory(const std::string& name) = 0;
-    [[nodiscard]] virtual std::uint64_t
-    size_bytes(const std::string& name) const = 0;              // of its files
+    // The size of that directory's files.
+    [[nodiscard]] virtual std::uint64_t size_bytes(const std::string& name) const = 0;
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0; // on the real disk; from any thread
 
     // Removes the files of a directory, all in one record. Their bytes leave the real disk some time later.
@@ -57,9 +57,9 @@ public:
     // Ends the record, and waits for nothing.
     virtual void end_record_now() = 0;
 
-    // The record that is gathering counts only if the common area holds this operation: a start cuts the
-    // store before the record otherwise. Until `confirm` covers the operation, the store takes neither this
-    // record nor a later one for durable.
+    // The record that is gathering is valid only if the common area holds this operation. If it does not, the
+    // next start cuts the store before the record. Until `confirm` covers the operation, neither this record
+    // nor a later one counts as durable.
     virtual void depend_on(dot operation) = 0;
     virtual void confirm(const version_vector& durable) = 0;
 

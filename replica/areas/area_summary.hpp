@@ -23,15 +23,16 @@ struct area_summary {
     std::uint64_t archived_at = 0; // a hash of the URL of an archive that has all of it; else 0
     area_store::doubts doubted;    // as they were when the area was last opened
     std::vector<std::string> partial_holders;
-    // The earliest moment of any object, and of those that `objects` counts. Both 0 if none expires.
+    // The earliest expiry of any object, and the earliest among the objects that `objects` counts. Both are 0
+    // if nothing expires.
     std::uint64_t first_moment_ms = 0;
     std::uint64_t next_moment_ms = 0;
 
     bool operator==(const area_summary&) const = default;
 };
 
-// In the member's own directory. It is empty, and says that the member was partial, and has met no other full
-// member since.
+// An empty file in the member's own directory. It says that the member was partial, and has met no other full
+// member since it became full.
 inline constexpr std::string_view promoted_name = "promoted.weft";
 
 // Nothing if the file is not there, or is of a later release.

@@ -12,7 +12,7 @@ class area_set;
 class driver;
 struct held_area;
 
-// What a driver has of the other areas of its member.
+// Connects a driver with the other areas of its member.
 struct area_ties {
     std::shared_ptr<area_set> all; // null in a driver that stands for an area which is not held
     // The rest is for drivers of other areas than the common one.
@@ -23,7 +23,8 @@ struct area_ties {
     std::atomic<bool> awaits{false};    // reads of what is missing answer not_here_yet
     std::atomic<bool> releasing{false}; // local writes are refused
     std::optional<error> why_closed; // set before the driver closes, if `closed` would not say why
-    // Work is under way that goes on when the area is opened again, so the next start opens it. For the loop.
+    // The next start opens this area, because unfinished work goes on only while it is open. Loop thread
+    // only.
     bool opens_at_start = false;
 };
 
@@ -33,7 +34,7 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
-    bool expires = false;     // some object does
+    bool expires = false;     // some object has an expiry
     bool wants_links = false; // for presence or messages
     // Of all.
     bool awaits = false;

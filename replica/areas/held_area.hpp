@@ -12,10 +12,10 @@ class core;
 class replica;
 struct state_digest;
 
-// One area that a member holds. While the area is closed, this is all that it takes of the memory.
+// One area that a member holds. A closed area takes no memory beyond this struct.
 //
-//   threads  the loop alone changes it. Under area_set's mutex are `summary`, `stopped`, `expected`, the
-//            pointer `open`, and `asked_for`
+//   threads  only the loop changes it. area_set's mutex guards `summary`, `stopped`, `expected`, `asked_for`
+//            and the pointer `open`
 struct held_area {
     std::string name;
     area_summary summary;
@@ -28,11 +28,12 @@ struct held_area {
         std::shared_ptr<replica> shown; // what callers get: while they hold it, the area stays open
         core_glance last;
         instant used;
-        // What the area's files held when it was opened is durable. Peers hear nothing of it before.
+        // Whether the area's files, as they were when it was opened, are durable. Until then peers hear
+        // nothing of the area.
         bool durable = false;
-        std::size_t channels_to_come = 0; // that are open, and wait for that
+        std::size_t channels_to_come = 0; // open channels that wait for `durable`
         bool linked = false;              // each linked holder has a channel, or one is wanted
-        bool catching_up = false;         // a channel counts as that in area_offers
+        bool catching_up = false;         // area_offers counts a channel as catching up
         bool closing = false;             // the summary is final
         version_vector confirmed;         // by others, before the area was opened
     };

@@ -191,8 +191,9 @@ void joint_changes::on_ready(const std::string& area, const part_ready& ready, i
     change.ready[area] = ready.last;
 }
 
-// A long backlog whose other parts do not come would take the whole wait for each change. So the wait counts
-// from when the peer told of the change, unless changes have been applied whole since.
+// In a long backlog whose other parts never come, each change would wait for the full time. So the wait
+// counts from when the peer told of the change, or from the last change that was applied whole, if that is
+// later.
 void joint_changes::tend(instant now) {
     for (auto at = waiting_.begin(); at != waiting_.end();) {
         auto& [number, change] = *at;

@@ -17,9 +17,9 @@ class area_set;
 // Keeps the parts of a change in several areas together. Each part is one run in the log of its area.
 //
 //   writing    the parts of an own change go into one record of the area_store. The common area has a log of
-//              its own. So that record is synced before the common part is appended, and counts only once
-//              that part is durable. A record has at most one such change: of two, a crash could leave the
-//              first common part without the record
+//              its own. So the record is synced before the common part is appended, and is valid only once
+//              that part is durable. A record holds at most one change with a common part: with two, a crash
+//              could leave the first common part without the record
 //   sending    a run says only the change's number and how many parts it has. Its sender tells each peer
 //              which of the other parts lie in areas that the peer holds. A partial member that passes a
 //              change on may not know them all. Then a partial receiver asks the full members
@@ -59,7 +59,7 @@ public:
     void tend(instant now);
     [[nodiscard]] bool waits() const { return !waiting_.empty(); }
 
-    // Nothing here names that area any more.
+    // Removes that area from all changes that are known here, also in the file.
     void forget(const std::string& area);
 
 private:
