@@ -2,6 +2,7 @@
 #include "replica/driver.hpp"
 #include "replica/elector.hpp"
 #include "replica/named_job.hpp"
+#include "replica/object_content.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,6 +15,22 @@
 // The primary of the cluster, as an application sees it.
 namespace weft {
 
+namespace {
+
+// Calls `then` on the loop, and tells the elector that its jobs changed. Does nothing if the replica is closed.
+void post_to_elector(const std::weak_ptr<driver>& weak, std::function<void(elector&)> then) {
+    auto engine = weak.lock();
+    if (!engine || engine->closed()) return;
+    engine->run().post([weak, then = std::move(then)] {
+        auto here = weak.lock();
+        if (!here || here->closed()) return;
+        then(here->election());
+        here->election().jobs_changed();
+    });
+}
+
+} // namespace
+
 struct primary_task::state : std::enable_shared_from_this<state> {
     state(std::weak_ptr<driver> of, function what) : engine(std::move(of)), job(std::move(what)) {}
 
@@ -23,14 +40,7 @@ struct primary_task::state : std::enable_shared_from_this<state> {
         if (over) return;
         turn = std::jthread([self = shared_from_this(), token](const std::stop_token& stop) {
             self->job(token, stop);
-            auto still = self->engine.lock();
-            if (!still) return;
-            still->run().post([weak = self->engine, id = self->id] {
-                auto here = weak.lock();
-                if (!here || here->closed()) return;
-                here->election().jobs().ended(id);
-                here->election().jobs_changed();
-            });
+            post_to_elector(self->engine, [id = self->id](elector& all) { all.jobs().ended(id); });
         });
     }
     void stop() {
@@ -69,14 +79,7 @@ void primary_task::end() {
     // Only then may it run elsewhere.
     last.request_stop();
     if (last.joinable()) last.join();
-    if (auto engine = state_->engine.lock(); engine && !engine->closed()) {
-        engine->run().post([weak = state_->engine, id = state_->id] {
-            auto here = weak.lock();
-            if (!here || here->closed()) return;
-            here->election().jobs().remove(id);
-            here->election().jobs_changed();
-        });
-    }
+    post_to_elector(state_->engine, [id = state_->id](elector& all) { all.jobs().remove(id); });
     state_.reset();
 }
 
@@ -183,14 +186,9 @@ private:
 std::function<void()> replica::add_primary_job(primary_job what) {
     auto id = std::make_shared<primary_jobs::job_id>(0); // the loop's
     auto on_loop = [weak = std::weak_ptr(member())](std::function<void(elector&)> then) {
-        auto engine = weak.lock();
-        if (!engine || engine->closed()) return;
-        engine->run().post([weak, then = std::move(then)] {
-            auto here = weak.lock();
-            if (!here || here->closed()) return;
-            here->election().jobs_changed();
-            then(here->election());
-            here->election().jobs_changed();
+        post_to_elector(weak, [then = std::move(then)](elector& all) {
+            all.jobs_changed();
+            then(all);
         });
     };
     auto told = std::make_shared<told_job>(member(), std::move(what), [id, on_loop] {
@@ -317,14 +315,12 @@ bytes encode_named_job(const named_job& what) {
     out.u64(what.begun_ms);
     out.u64(what.ended_ms);
     out.u64(static_cast<std::uint32_t>(what.status));
-    auto all = out.view();
-    return {all.begin(), all.end()};
+    return out.take();
 }
 
 // Later releases may add fields at the end.
 std::optional<named_job> read_named_job(const object& from) {
-    const auto* newest = latest(from.as<register_store<value>>());
-    auto content = newest == nullptr ? std::nullopt : newest->payload.content.as_binary();
+    auto content = newest_bytes_in(&from);
     if (!content) return std::nullopt;
     byte_reader in(*content);
     named_job out;

@@ -3,6 +3,7 @@
 #include "base/codec.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/object_content.hpp"
 
 #include <array>
 #include <tuple>
@@ -49,8 +50,7 @@ std::map<std::string, What> said_by_members(const keyspace& state, std::string_v
     if (there == nullptr) return out;
     for (const auto& child : there->as<map_store>().children()) {
         if (child.key.type().kind != type_kind::lww_register) continue;
-        const auto* newest = latest(child.value.as<register_store<value>>());
-        auto content = newest == nullptr ? std::nullopt : newest->payload.content.as_binary();
+        auto content = newest_bytes_in(&child.value);
         auto what = content ? decode(*content) : std::nullopt;
         if (what) out.emplace(child.key.name(), std::move(*what));
     }

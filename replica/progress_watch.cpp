@@ -67,7 +67,7 @@ bool progress_watch::reached(waiter& one, const std::vector<session*>& with, con
 
 void progress_watch::look(turn& step, std::map<session_id, session>& sessions,
                           const peer_table& peers, const version_vector& applied) {
-    if (waiting_.empty() && subscribers_.empty()) return;
+    if (!is_watched()) return;
     bool linking = std::any_of(peers.begin(), peers.end(), [](const peer_entry& p) {
         return p.dialing.connecting && !p.ever_open && p.dialing.failures == 0;
     });

@@ -2,12 +2,22 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/object_content.hpp"
 
 namespace weft {
 namespace {
 
-bool counts(type_kind kind) {
-    return kind == type_kind::counter || kind == type_kind::grow_counter;
+// The operation that notes who settled a conflict. The caller gives it its argument.
+operation resolving(std::span<const std::string_view> path, type_id type, conflict_kind kind,
+                    const std::string& who) {
+    operation out;
+    out.path = path;
+    out.type = type;
+    out.what = action::resolve;
+    out.extra = std::make_unique<operation_extra>();
+    out.extra->who = who;
+    out.extra->settles = kind;
+    return out;
 }
 
 } // namespace
@@ -49,14 +59,9 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
         return fail(errc::not_found, "no sibling " + to_string(*how.take) + "; look again");
     if (clash) return resolve_clash(now->what, how);
 
-    operation settles;
-    settles.path = path;
-    settles.type = seen.type;
-    settles.what = action::resolve;
-    settles.extra = std::make_unique<operation_extra>();
-    settles.extra->who = how.who.empty() ? options_.name : how.who;
-    settles.extra->settles = seen.kind;
-    if (counts(seen.type.kind)) {
+    operation settles =
+        resolving(path, seen.type, seen.kind, how.who.empty() ? options_.name : how.who);
+    if (is_plain_counter(seen.type.kind)) {
         auto wanted = how.content ? how.content->as_int() : std::nullopt;
         if (!wanted) {
             return fail(errc::invalid_argument,
@@ -148,10 +153,8 @@ result<void> resolutions::find_content(const object& here, type_id type,
         if (!as_plain && !ruled->values.empty()) add(action::write, ruled->values.front());
     } else if (const auto* rows = std::get_if<counter_store>(&here.data())) {
         add(action::increment, {}, rows->read());
-    } else if (const auto* marks = std::get_if<flag_store>(&here.data())) {
-        bool on =
-            type.kind == type_kind::enable_wins_flag ? any_enabled(*marks) : all_enabled(*marks);
-        add(on ? action::enable : action::disable, {});
+    } else if (std::holds_alternative<flag_store>(here.data())) {
+        add(flag_is_on(here, type.kind) ? action::enable : action::disable, {});
     } else if (const auto* adds = std::get_if<add_wins_store<value>>(&here.data())) {
         for (const auto& e : *adds) {
             if (!fits) break;
@@ -183,7 +186,7 @@ result<void> resolutions::resolve_clash(const conflict& seen, const resolution& 
         return found;
     for (piece& each : content) {
         std::vector<std::string_view> where = path_views(each.path);
-        if (counts(each.type.kind)) {
+        if (is_plain_counter(each.type.kind)) {
             if (auto done = set_counter(where, each.type, each.amount); !done) return done;
             continue;
         }
@@ -203,14 +206,9 @@ result<void> resolutions::resolve_clash(const conflict& seen, const resolution& 
         if (auto done = changes_.apply(std::move(removal)); !done) return done;
     }
     // Notes who settled it, and which type they took. On a map that changes no content.
-    operation settles;
-    settles.path = path;
-    settles.type = {type_kind::map};
-    settles.what = action::resolve;
+    operation settles = resolving(path, {type_kind::map}, conflict_kind::type_clash,
+                                  how.who.empty() ? options_.name : how.who);
     settles.argument = value(to_string(chosen));
-    settles.extra = std::make_unique<operation_extra>();
-    settles.extra->who = how.who.empty() ? options_.name : how.who;
-    settles.extra->settles = conflict_kind::type_clash;
     return changes_.apply(std::move(settles));
 }
 

@@ -1,6 +1,7 @@
 #include "replica/second_writing.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
@@ -72,9 +73,7 @@ result<std::optional<std::size_t>> second_writing::write_again(dot last, const c
 
 version_vector second_writing::done_in_area() const {
     std::array<std::string_view, 3> path{archive_key, rewritten_field, options_.name};
-    const object* note = history_.state().find(path, {type_kind::lww_register});
-    const auto* newest = note == nullptr ? nullptr : latest(note->as<register_store<value>>());
-    auto content = newest == nullptr ? std::nullopt : newest->payload.content.as_binary();
+    auto content = newest_bytes_in(history_.state().find(path, {type_kind::lww_register}));
     if (!content) return {};
     byte_reader in(*content);
     return decode_vector(in);
@@ -141,11 +140,9 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
             break;
         case action::insert:
         case action::erase: {
-            static const sequence nothing;
             history_.apply_pending();
-            there = history_.objects().find_record(op.path, op.type);
             const sequence& items =
-                there == nullptr ? nothing : there->as<sequence_store>().items();
+                sequence_items_in(history_.objects().find_record(op.path, op.type));
             edits_again& edits = edits_of(op, writer, so_far);
             byte_view edit = *op.argument.as_binary();
             auto made = op.what == action::insert ? edits.insert(edit, items, author_of(ids_.id()))

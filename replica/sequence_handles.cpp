@@ -1,6 +1,7 @@
 #include "replica/sequence_handles.hpp"
 
 #include "crdt/sequence/sequence_edit.hpp"
+#include "replica/object_content.hpp"
 #include "replica/way_back.hpp"
 
 namespace weft {
@@ -111,10 +112,9 @@ private:
         return done;
     }
     void look() {
-        static const sequence nothing;
         (void)all_.read([this](const state_view& now) {
             const object* there = now.objects.find_record(path_, type_);
-            items_ = there == nullptr ? &nothing : &there->as<sequence_store>().items();
+            items_ = &sequence_items_in(there);
             there_ = there != nullptr && there->live();
             author_ = author_of(now.self);
         });

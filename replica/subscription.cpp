@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
+#include "replica/object_content.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/keyspace.hpp"
@@ -11,21 +12,6 @@
 
 namespace weft {
 namespace {
-
-value value_of_register(const state_view& state, std::span<const std::string_view> path,
-                        type_id type, const register_store<value>& writes) {
-    auto ruled = state.conflicts.read(path, type, writes);
-    if (ruled && ruled->values.empty()) return value::absent();
-    if (ruled && ruled->values.size() == 1) return ruled->values.front();
-    return latest<value>(writes)->payload.content;
-}
-
-bool holds(const object& set, type_kind kind, const value& element) {
-    if (kind != type_kind::remove_wins_set)
-        return set.as<add_wins_store<value>>().find(element) != nullptr;
-    const flag_store* marks = set.as<remove_wins_elements>().marks().find(element);
-    return marks != nullptr && all_enabled(*marks);
-}
 
 // All of a text or list as one value; true if it is too large for that.
 value whole(const sequence& items, type_kind kind) {
@@ -50,17 +36,17 @@ value value_at(const state_view& state, const object_change& o) {
     switch (o.type.kind) {
         case type_kind::lww_register:
         case type_kind::mv_register:
-            return value_of_register(state, path, o.type, there->as<register_store<value>>());
+            return one_value_in(*there, path, o.type, state.conflicts).value_or(value::absent());
         case type_kind::counter:
         case type_kind::grow_counter: return value(there->as<counter_store>().read());
         case type_kind::bounded_counter: return value(there->as<bounded_store>().chosen()->read());
-        case type_kind::enable_wins_flag: return value(any_enabled(there->as<flag_store>()));
-        case type_kind::disable_wins_flag: return value(all_enabled(there->as<flag_store>()));
+        case type_kind::enable_wins_flag:
+        case type_kind::disable_wins_flag: return value(flag_is_on(*there, o.type.kind));
         case type_kind::add_wins_set:
         case type_kind::remove_wins_set:
         case type_kind::grow_set:
             if (o.what == "add" || o.what == "remove_element")
-                return value(holds(*there, o.type.kind, o.argument));
+                return value(set_has_element(there, o.argument));
             break;
         case type_kind::text:
         case type_kind::list:

@@ -102,13 +102,16 @@ result<void> write_one(store_access& all, path_names path, type_id type, action 
     return all.write(std::move(op));
 }
 
+result<void> not_a_text(path_names path, const value& content) {
+    return fail(errc::wrong_type, shown(path) + " is a text, and " + to_string(content) +
+                                      " is none: put it in quotes, or say --string");
+}
+
 result<void> write_sequence(store_access& all, path_names path, type_id type,
                             const value& content) {
     if (type.kind == type_kind::text) {
         auto text = content.as_text();
-        if (!text)
-            return fail(errc::wrong_type, shown(path) + " is a text, and " + to_string(content) +
-                                              " is none: put it in quotes, or say --string");
+        if (!text) return not_a_text(path, content);
         return edit_object(all, path, type,
                            [&](sequence_target& to) { return assign_text(to, *text); });
     }
@@ -307,9 +310,7 @@ result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
         }
         std::string text;
         for (const value& part : what) {
-            if (!part.as_text())
-                return fail(errc::wrong_type, place() + " is a text, and " + to_string(part) +
-                                                  " is none: put it in quotes, or say --string");
+            if (!part.as_text()) return not_a_text(path, part);
             text += *part.as_text();
         }
         return edit_object(all, path, *type, [&](sequence_target& to) {

@@ -1,5 +1,6 @@
 #include "replica/way_back.hpp"
 
+#include "replica/object_content.hpp"
 #include "replica/state/object_path.hpp"
 
 namespace weft {
@@ -37,7 +38,7 @@ public:
             change_set(type, of);
         } else if (is_sequence(type.kind)) {
             change_items(type, of);
-        } else if (type.kind == type_kind::counter || type.kind == type_kind::grow_counter) {
+        } else if (is_plain_counter(type.kind)) {
             change_counter(type, of);
         } else {
             change_flag(type, of);
@@ -58,8 +59,7 @@ private:
     bool lacks(type_id type, const object_times& of) {
         if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
-                      type.kind == type_kind::counter || type.kind == type_kind::grow_counter ||
-                      is_set(type.kind);
+                      is_plain_counter(type.kind) || is_set(type.kind);
         if (!is_live(of.now) || merges) return true;
         ++out_.kept;
         return false;
@@ -125,14 +125,7 @@ private:
 
     std::optional<value> read(type_id type, const object* one) const {
         if (!is_live(one)) return std::nullopt;
-        const auto& writes = one->as<register_store<value>>();
-        auto at = views();
-        auto ruled = conflicts_.read(at, type, writes);
-        if (ruled && ruled->values.empty()) return std::nullopt;
-        if (ruled && ruled->values.size() == 1) return ruled->values.front();
-        const auto* newest = latest(writes);
-        if (newest == nullptr) return std::nullopt;
-        return newest->payload.content;
+        return one_value_in(*one, views(), type, conflicts_);
     }
 
     // A conflict returns as the one value that readers saw.
@@ -186,15 +179,11 @@ private:
 
     // Deletes what was inserted since, and writes again, where it was, what was deleted since.
     void change_items(type_id type, const object_times& of) {
-        static const sequence nothing;
-        auto items = [](const object* one) -> const sequence& {
-            return one == nullptr ? nothing : one->as<sequence_store>().items();
-        };
-        const sequence& now = items(of.now);
+        const sequence& now = sequence_items_in(of.now);
         std::vector<item_range> inserted;
-        for (const item_range& part : now.shown_in(items(of.begun).clocks())) {
+        for (const item_range& part : now.shown_in(sequence_items_in(of.begun).clocks())) {
             if (is_live(of.then)) {
-                add_missing(part, items(of.then).shown_in({part}), inserted);
+                add_missing(part, sequence_items_in(of.then).shown_in({part}), inserted);
             } else {
                 inserted.push_back(part);
             }
@@ -205,12 +194,13 @@ private:
             add(type, action::erase, value::of_bytes(out.view()));
         }
         if (!is_live(of.then)) return;
-        items(of.then).for_each_run([&](const item_run& run) {
+        sequence_items_in(of.then).for_each_run([&](const item_run& run) {
             if (run.deleted) return;
             item_range all{run.first.author, run.first.clock, run.first.clock + run.items()};
             std::vector<item_range> gone;
-            add_missing(all, items(of.begun).shown_in({all}), gone);
-            for (const item_range& part : gone) write_again(type, items(of.then), part, now);
+            add_missing(all, sequence_items_in(of.begun).shown_in({all}), gone);
+            for (const item_range& part : gone)
+                write_again(type, sequence_items_in(of.then), part, now);
         });
         if (!is_live(of.now))
             add(type, action::insert, value::of_bytes(encoded({}))); // an empty one
@@ -254,12 +244,7 @@ private:
     }
 
     void change_flag(type_id type, const object_times& of) {
-        auto is_on = [&](const object* one) {
-            if (!is_live(one)) return false;
-            const auto& marks = one->as<flag_store>();
-            return type.kind == type_kind::enable_wins_flag ? any_enabled(marks)
-                                                            : all_enabled(marks);
-        };
+        auto is_on = [&](const object* one) { return is_live(one) && flag_is_on(*one, type.kind); };
         bool on = is_on(of.then);
         if (is_live(of.now) && on == is_on(of.now)) return;
         if (is_live(of.now) && is_newer(*of.now)) {
@@ -269,32 +254,10 @@ private:
         }
     }
 
-    // Of any kind of set: the element's dots, or null if a reader does not see it.
-    template <class Visit>
-    static void each_element(const object* set, Visit visit) {
-        if (set == nullptr) return;
-        if (const auto* adds = std::get_if<add_wins_store<value>>(&set->data())) {
-            for (const auto& e : *adds) visit(e.key, e.value);
-        } else {
-            for (const auto& e : set->as<remove_wins_elements>().marks()) {
-                if (all_enabled(e.value)) visit(e.key, e.value);
-            }
-        }
-    }
-    static bool has(const object* set, const value& element) {
-        if (set == nullptr) return false;
-        if (const auto* adds = std::get_if<add_wins_store<value>>(&set->data())) {
-            const dot_set* dots = adds->find(element);
-            return dots != nullptr && !dots->empty();
-        }
-        const flag_store* marks = set->as<remove_wins_elements>().marks().find(element);
-        return marks != nullptr && all_enabled(*marks);
-    }
-
     void change_set(type_id type, const object_times& of) {
-        each_element(of.then, [&](const value& element, const auto&) {
-            if (has(of.now, element)) return;
-            if (has(of.begun, element)) {
+        for_each_set_element(of.then, [&](const value& element, const auto&) {
+            if (set_has_element(of.now, element)) return;
+            if (set_has_element(of.begun, element)) {
                 ++out_.kept; // somebody removed it since
             } else {
                 add(type, action::add, element);
@@ -302,8 +265,8 @@ private:
         });
         if (only_adds_) return;
         bool grows = false;
-        each_element(of.now, [&](const value& element, const auto& dots) {
-            if (has(of.then, element)) return;
+        for_each_set_element(of.now, [&](const value& element, const auto& dots) {
+            if (set_has_element(of.then, element)) return;
             if (is_newer(dots)) {
                 ++out_.kept;
             } else if (type.kind == type_kind::grow_set) {
