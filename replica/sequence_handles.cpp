@@ -144,6 +144,9 @@ result<void> end_if_expired(store_access& all, std::string_view key) {
 
 result<void> edit_object(store_access& all, std::span<const std::string_view> path, type_id type,
                          const edit_history::edit& how) {
+    if (!is_sequence(type.kind))
+        return fail(errc::wrong_type,
+                    shown(path) + ": " + to_string(type) + " is neither a text nor a list");
     if (auto ended = end_if_expired(all, path.front()); !ended) return ended;
     object_target to(all, path, type);
     return how(to);

@@ -123,3 +123,14 @@ BOOST_AUTO_TEST_CASE(a_field_below_an_empty_name_is_refused_and_not_made_a_key) 
     BOOST_TEST(code_of(r->untyped("").field("name").set(1)) == errc::invalid_argument);
     BOOST_TEST(r->keys()->empty());
 }
+
+BOOST_AUTO_TEST_CASE(an_edit_by_position_is_refused_for_a_type_without_positions) {
+    place here;
+    auto r = here.open("a");
+    BOOST_REQUIRE(r->counter("visits").increment(2));
+    untyped_handle counter = r->untyped("visits").as(type_id{type_kind::counter});
+    BOOST_TEST(code_of(counter.insert(std::nullopt, std::vector<value>{"a"})) == errc::wrong_type);
+    BOOST_TEST(code_of(counter.erase(0, 1)) == errc::wrong_type);
+    BOOST_TEST(code_of(counter.replace(0, "a")) == errc::wrong_type);
+    BOOST_TEST(*r->untyped("visits").increment() == 3);
+}
