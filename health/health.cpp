@@ -112,18 +112,21 @@ health_facts health::facts() const {
     return out;
 }
 
-health_report health::report() const {
+health_report health::report() const { return report_of(facts()); }
+
+health_report health::report_of(const health_facts& now) const {
     health_report out;
     auto lives = alive();
     out.findings.push_back({"loop", lives ? health_level::pass : health_level::fail, true,
                             lives ? "it turns" : lives.error().detail, std::nullopt, ""});
-    for (health_finding& one : findings_of(facts())) out.findings.push_back(std::move(one));
+    for (health_finding& one : findings_of(now)) out.findings.push_back(std::move(one));
     for (health_finding& one : own_.findings()) out.findings.push_back(std::move(one));
     return out;
 }
 
 std::string health::metrics() const {
-    return metrics_of(facts(), report(), of_.wall_ms(), alive().has_value());
+    health_facts now = facts();
+    return metrics_of(now, report_of(now), of_.wall_ms(), alive().has_value());
 }
 
 void health::drain(std::string why) {

@@ -39,6 +39,7 @@ private:
     struct notes;
     struct watch;
     [[nodiscard]] health_facts facts() const;
+    [[nodiscard]] health_report report_of(const health_facts& now) const;
     void look_again() const;
 
     replica& of_;

@@ -14,7 +14,9 @@ double share_of(std::uint64_t part, std::uint64_t whole) {
     return static_cast<double>(part) / static_cast<double>(whole);
 }
 
-std::string percent(double share) { return std::to_string(static_cast<int>(share * 100)) + " %"; }
+std::string percent(double share) {
+    return std::to_string(static_cast<std::uint64_t>(share * 100)) + " %";
+}
 
 health_finding disk_of(const health_facts& now) {
     health_finding out{"disk", health_level::pass, true, "there is space", std::nullopt, "bytes"};
