@@ -17,8 +17,8 @@ namespace weft {
 //   report().ready   may clients be sent to it?
 //   report           what is wrong, and why?
 //
-// From any thread. `alive` never waits. The others wait for the loop, a fifth of a second at most. Destroy
-// this before the replica.
+// From any thread. `alive` never waits. The other calls wait for the loop, at most a fifth of a second.
+// Destroy this object before the replica.
 class health {
 public:
     explicit health(replica& of);
@@ -50,7 +50,7 @@ private:
     std::string draining_;
 };
 
-// The facts as Prometheus reads them; `now_ms` is the time, `alive` what health::alive says.
+// The facts in Prometheus' text format. `now_ms` is the current time, and `alive` is what health::alive says.
 [[nodiscard]] std::string metrics_of(const health_facts& now, const health_report& report,
                                      std::uint64_t now_ms, bool alive);
 

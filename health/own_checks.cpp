@@ -57,7 +57,7 @@ struct own_checks::runner {
     std::optional<steady::time_point> began; // while it looks
     steady::duration took{};
     std::optional<result<void>> last;
-    std::jthread thread; // the last: it ends before what it uses
+    std::jthread thread; // declared last, so it is joined before the other members go
 };
 
 struct own_checks::state {

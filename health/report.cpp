@@ -85,7 +85,7 @@ health_finding peer_of(const peer_status& peer) {
                        "s"};
     bool away = peer.state == peer_state::failed || peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
-    // Who is away, and had everything, is not known to lack anything.
+    // A peer that is away, and had everything, is not known to lack anything.
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
     if (peer.lag != lag_level::normal && peer.lag_ops > 0) {
         out.text += "; it is " + lag + " behind";

@@ -13,7 +13,7 @@ namespace weft {
 enum class health_level : std::uint8_t { pass, warn, fail };
 [[nodiscard]] std::string_view to_string(health_level level); // pass, warn, fail
 
-// One thing that was looked at.
+// The outcome of one check.
 struct health_finding {
     std::string name; // "disk", "peer:oslo"
     health_level level = health_level::pass;
@@ -21,8 +21,8 @@ struct health_finding {
     // does.
     bool own = false;
     std::string text;               // for people: what, and the remedy
-    std::optional<double> observed; // what was measured …
-    std::string unit;               // … and its unit
+    std::optional<double> observed; // the measured value
+    std::string unit;               // the unit of `observed`
     std::string group = {};         // the group of an application's check
 };
 
@@ -34,13 +34,13 @@ struct health_report {
     [[nodiscard]] bool ready(const std::vector<std::string>& without = {}) const;
 };
 
-// What a replica is judged by, beside its own checks.
+// The facts by which a replica's health is judged, beside the application's checks.
 struct health_facts {
     replica_status status;
     primary_status primary;
-    std::uint64_t disk_free_bytes = 0; // free space on the file system of the directory …
-    std::uint64_t disk_bytes = 0;      // … and its size; 0: not known
-    std::string draining;              // why it takes no new clients; empty: it does
+    std::uint64_t disk_free_bytes = 0; // free space on the directory's file system
+    std::uint64_t disk_bytes = 0;      // the size of that file system; 0: not known
+    std::string draining;              // why the node takes no new clients; empty: it does
 };
 // Pure: the same facts give the same findings.
 [[nodiscard]] std::vector<health_finding> findings_of(const health_facts& now);

@@ -11,8 +11,8 @@ namespace weft {
 
 [[nodiscard]] version_vector vector_of(std::span<const origin_state> all);
 
-// Where a replica stood at a moment, so that the moment can be found again: stamps of changes come from many
-// clocks, and name none.
+// Where a replica stood at a moment, so that the moment can be found again. The stamps of changes cannot
+// serve for that, because they come from many clocks.
 struct time_mark {
     std::uint64_t wall_ms = 0;         // Unix milliseconds, by this machine's clock
     bool clock_doubted = false;        // most others say that this machine's clock is wrong
@@ -28,11 +28,11 @@ struct time_mark {
 class mark_store {
 public:
     virtual ~mark_store() = default;
-    // What cannot be written is reported, and costs only precision.
+    // A mark that cannot be written is reported. Its loss costs only precision.
     virtual void add(const time_mark& mark) = 0;
-    // Those from that place of the log on, at most so many.
+    // Up to `most` marks, from the log index `from` on.
     [[nodiscard]] virtual result<std::vector<time_mark>> read(log_index from, std::size_t most) = 0;
-    // Those of runs before it, as far as they are no longer needed, may go.
+    // Allows marks of runs before `first` to be dropped, as far as they are no longer needed.
     virtual void drop_before(log_index first) = 0;
 };
 

@@ -10,8 +10,7 @@
 
 namespace weft {
 
-// Owns what the archive has of this history. Decides when the replica notes where it stands (time_mark), so
-// that the moment can be found again.
+// Knows how much of this history the archive has. Decides when the replica notes a time_mark.
 class marks {
 public:
     marks(turn& turn, const clocks& clocks, durability& durability, const history& history);

@@ -20,7 +20,7 @@ result<commit> replica::change_members(
         core& open = driver_->unlocked_core();
         auto writes = how(open);
         if (!writes) return fail(writes.error());
-        // Who the command may name is entered with it.
+        // The command may name members that are not listed yet, so their entries go into the same change.
         std::vector<catalogue_write> all = open.links.enlisting.missing_entries(true);
         all.insert(all.end(), writes->begin(), writes->end());
         return open.links.enlisting.write_catalogue(all);

@@ -24,8 +24,8 @@ enum class stale : std::uint8_t {
     links,     // whom this replica dials, and what it asks for on each link: neighbours
 };
 
-// Owns the list of members as this replica last read it from the state, and knows what of the list's
-// consequences is stale. Says who is a member, and who was removed.
+// Owns the list of members as this replica last read it from the state. Tracks which results derived from the
+// list are stale. Says who is a member, and who was removed.
 class membership {
 public:
     membership(const replica_options& options, turn& turn, const own_ids& ids,
@@ -48,15 +48,17 @@ public:
     [[nodiscard]] bool follows_list() const;
     // Whether the list has this replica, and the state of its cluster is here.
     [[nodiscard]] bool is_listed() const;
-    // Whether this replica knows how many members there are. Who joins knows it once the list is here and
-    // has this replica. Who started empty does not while the state of a peer is on its way.
+    // Whether this replica knows how many members there are. A joining replica knows it once the list is here
+    // and names this replica. A replica that started empty does not know it while a peer's state is on its
+    // way.
     [[nodiscard]] bool knows_members() const;
 
     // `before` are earlier ids of the replica `id`.
     [[nodiscard]] bool was_removed(const std::string& name, replica_id id,
                                    std::span<const replica_id> before) const;
-    // Whether one of these removals is about that replica, by its id or an earlier one. A replica that came
-    // back under this name after the removal is not meant, though it may spend the rights of the removed one.
+    // Whether one of the removals in `all` names that replica, by its id or by an earlier one. A replica that
+    // came back under the same name after the removal is not named, though it may spend the removed one's
+    // rights.
     [[nodiscard]] bool is_named(std::span<const removal> all, const std::string& name,
                                 replica_id id, std::span<const replica_id> before) const;
     // Whether the list, or a peer, says that this replica was removed.
@@ -67,7 +69,7 @@ public:
 
     void mark(stale what);
     [[nodiscard]] bool is_stale(stale what) const { return stale_[static_cast<std::size_t>(what)]; }
-    // As is_stale; the caller works it out again.
+    // As is_stale, and clears the mark: the caller recomputes the result.
     [[nodiscard]] bool take(stale what) {
         return std::exchange(stale_[static_cast<std::size_t>(what)], false);
     }

@@ -49,7 +49,8 @@ void messages::take(std::shared_ptr<const published_message> what, std::int64_t 
     add({std::move(what), turn_.now.after_ms(-age_ms), turn_.now, onward}, false);
 }
 
-// Beyond the bounds the oldest gap counts as seen, and the publisher that was silent longest is forgotten.
+// With too many gaps, the oldest gap counts as seen. With too many publishers, the one that was silent
+// longest is forgotten.
 bool messages::is_new(const published_message& what) {
     if (!publishers_.contains(what.life) && publishers_.size() >= limits::presence_lives_max) {
         publishers_.erase(std::ranges::min_element(publishers_, {},

@@ -51,8 +51,8 @@ public:
     [[nodiscard]] position end() const { return first_ + queue_.size(); }
     // The position of the first waiting message that came here at `since` or later.
     [[nodiscard]] position first_since(instant since) const;
-    // Appends the messages for that link from `at` on, until `out` has `bytes_max` or more; moves `at`.
-    // Messages before `linked_at` came before the link did, and all of these are for it.
+    // Appends the messages for that link from `at` on, until `out` has `bytes_max` or more, and advances
+    // `at`. Messages before `linked_at` arrived before the link came up, and the link gets all of them.
     void write(session_id link, position linked_at, position& at, byte_writer& out,
                std::size_t bytes_max) const;
     // Says where the slowest and the fastest link stand.

@@ -10,18 +10,18 @@ namespace weft {
 
 class driver;
 
-// How far somebody was told of the changes of a replica.
+// How far a reader has followed the changes of a replica.
 struct change_position {
-    version_vector seen; // these operations; it means the same at every replica
-    // Every run before it, in the log of the replica that gave this position, is in `seen`. At another
-    // replica, or if it is not known, it is 0.
+    version_vector seen; // the operations read; valid at every replica
+    // An index into the log of the replica that gave this position: `seen` covers every run before it. 0 at
+    // another replica, or if it is not known.
     log_index next{};
 };
 
 // Changes that a reader missed, because it was interrupted, or because they came too fast.
 struct missed_changes {
     std::vector<change_event> events; // in the order of the log; each `now` is of this moment
-    change_position position;         // behind them: the next reading begins here
+    change_position position;         // after these events: the next read begins here
     version_vector newest; // all that is here; nothing is missing once `position` covers it
 };
 

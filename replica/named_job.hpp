@@ -14,7 +14,7 @@ struct named_job {
     std::uint64_t token = 0;    // of that primary
     std::string run;            // drawn anew by each process that begins it
     std::uint32_t tries = 0;    // how often it was begun
-    std::uint64_t begun_ms = 0; // Unix milliseconds, as is:
+    std::uint64_t begun_ms = 0; // Unix milliseconds, as is `ended_ms`
     std::uint64_t ended_ms = 0; // 0: it runs, or was interrupted
     std::int32_t status = 0;    // with which it ended
 
@@ -27,9 +27,9 @@ inline constexpr std::size_t job_names_max = 10'000;
 
 [[nodiscard]] result<std::optional<named_job>> find_named_job(const replica& at,
                                                               const std::string& name);
-// Replicates it, and forgets names that are remembered no more. The next primary knows of it once this change
-// is acknowledged by as many members as have to vote for a primary. invalid_argument: a name is UTF-8, 1 to
-// limits::field_bytes_max bytes.
+// Replicates the job's record, and removes outdated names. The next primary knows the record once as many
+// members have acknowledged this change as an election needs votes. invalid_argument unless the name is UTF-8
+// of 1 to limits::field_bytes_max bytes.
 result<commit> note_named_job(replica& at, const std::string& name, const named_job& what);
 
 } // namespace weft

@@ -9,13 +9,15 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t leave_ms = 10'000;
-constexpr std::int64_t answer_ms = 500; // the side that the plan has dialed dials so much later
-// Many members that start together would dial each other all at once, and answer late. So who dials more
-// than a few spreads that, and the other side waits longer.
+// The side that the plan does not tell to dial dials this much later.
+constexpr std::int64_t answer_ms = 500;
+// Many members that start together would dial each other all at once, and answer late. So a member with more
+// than a few links to make spreads its dials out, and the other side waits longer.
 constexpr std::size_t few = 8;
 constexpr std::uint64_t spread_ms = 30;      // for each member above these without a link
 constexpr std::int64_t answer_more_ms = 100; // for each member above these
-// A member is awaited so long while others are greeted.
+// While incoming links have not said Hello, this replica waits up to this long for a member that is to dial
+// it.
 constexpr std::int64_t greeted_ms_max = 30'000;
 // A member that was removed while it was away is dialed for so long, to tell it.
 constexpr std::int64_t calls_ms = 86'400'000;
@@ -90,7 +92,7 @@ void neighbours::follow_plan(std::vector<member> members) {
     // Two partial members stay without a link: else the death of the only full member would make a mesh of
     // them all.
     bool is_end = members[place_of(members, options_.name)].partial && has_both_kinds(members);
-    auto with_everybody = [&] { // but those that neither side can dial
+    auto with_everybody = [&] { // except members that neither side can dial
         for (const member& one : members) {
             if (is_end && one.partial) continue;
             auto entry = peers_.named(one.name);
@@ -236,8 +238,8 @@ void neighbours::count_members() {
         bool gone = !p.name.empty() && membership_.listed().is_gone(p.name);
         p.listed = !p.name.empty() && membership_.listed().find(p.name) != nullptr;
         p.configured = !gone && (p.listed || p.given);
-        // Who joined counts until the list exists, also while its link is down: else this disk alone could be
-        // a majority.
+        // A peer that joined counts until the list exists, also while its link is down. Otherwise this disk
+        // alone could be a majority.
         bool joined = !membership_.listed().exists && !p.name.empty() && p.counted_as == p.name;
         p.counted_as = p.configured && !p.listed ? p.url : "";
         if (p.listed || (!p.configured && !gone && (joined || joins(p)))) p.counted_as = p.name;
@@ -324,7 +326,7 @@ void neighbours::leave_links() {
 }
 
 void neighbours::dial_what_is_due() {
-    // A peer that has not said Hello yet may be the member that the plan has dial this replica.
+    // An incoming link that has not said Hello yet may be from the member that is to dial this replica.
     bool greets = std::any_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return !e.second.open && !e.second.dialed; });
     for (peer_entry& p : peers_) {

@@ -27,14 +27,14 @@ namespace weft {
 //   should link   a member that this replica should have a link with; no other listed member has an entry in
 //                 the peer table. The side that the plan names dials at once. The other side dials a little
 //                 later, in case it alone can reach the first
-//   away          should be linked, but the link is down. Then the plan is made again as if that member
-//                 carried nothing for others, and the links of both plans are wanted. So who loses the hub
-//                 of a star dials the next best hub at once, and all choose the same one without talking. A
-//                 member that comes and goes has to stay for a while before others depend on it again, twice
-//                 as long each time
+//   away          a member that should be linked, but whose link is down. The plan is then made again as if
+//                 that member relayed nothing, and the links of both plans are wanted. So members that lose
+//                 the hub of a star dial the next best hub at once, and all choose the same one without
+//                 talking. A member that comes and goes must stay for a while before others depend on it
+//                 again, twice as long each time
 //   partial       a partial member that lost all its links dials every full member, and no partial one
 //   leave         a link that is needed no longer stays a while, and then the side that dialed it closes it
-//   joins         who joins counts as a member until the list of members is there, also without a link
+//   joins         a joining peer counts as a member until the list of members exists, also without a link
 class neighbours {
 public:
     neighbours(const replica_options& options, random_generator& random, turn& turn,

@@ -5,7 +5,7 @@
 namespace weft {
 namespace {
 
-// How long status shows a program that was shut out after it went.
+// How long status still shows a peer that was shut out, after it has gone.
 constexpr std::int64_t shown_ms = 60'000;
 
 error too_old_for_data(const std::string& name) {
@@ -42,8 +42,8 @@ void old_members::hear(std::span<const member_format> stated) {
     if (formats_.learn(stated)) formats_changed();
 }
 
-// An old program that starts empty, where nobody asked for it and all others are of newer releases, was
-// started by mistake: nothing is held back for it. During an upgrade there are other old members.
+// An old release that starts empty was started by mistake if nobody named it as a peer and all other members
+// are newer. No format is held back for it. A real upgrade differs: it has other old members.
 bool old_members::is_new_and_old(const session& s, const hello_message& hello) const {
     if (!hello.applied.empty() || history_.applied().empty() || sessions_.is_named_peer(s))
         return false;

@@ -12,12 +12,12 @@
 
 namespace weft {
 
-// Owns the time at which peers are told next which formats the members read. Decides what becomes of members
-// of older releases.
+// Decides what happens to members of older releases, and when peers are next told which formats the members
+// read.
 //
 // While all members that count can read what is written, nobody is shut out. A member that was away when the
-// others began to write something new cannot read the log any more, nor a state. It is told so, and gets
-// nothing that would only block it. Its own changes are taken first.
+// others began to write a new format can read neither the log nor a state. That member is told so, and is
+// sent nothing that would only block it. Its own changes are taken first.
 class old_members {
 public:
     old_members(turn& turn, member_formats& formats, const history& history, membership& membership,
@@ -46,8 +46,8 @@ private:
     sessions& sessions_;
     hangups& hangups_;
 
-    instant
-        next_news_; // formats that were learned before this time are told together, at this time
+    // Formats that are learned before this time are told together, at this time.
+    instant next_news_;
 };
 
 } // namespace weft

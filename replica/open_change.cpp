@@ -6,8 +6,8 @@
 namespace weft {
 namespace {
 
-// Operations of changes that ended. More would keep the loop, or who reads, from the state for longer than a
-// few microseconds.
+// How many operations of ended changes may be pending. Applying more would keep the loop, or a reader, from
+// the state for longer than a few microseconds.
 constexpr std::size_t pending_max = 64;
 
 } // namespace

@@ -36,24 +36,25 @@ public:
     [[nodiscard]] made so_far() const { return {{self_, first_}, next_counter_, stamp_}; }
     // over_limit if the change can take no other operation.
     [[nodiscard]] result<void> has_room() const;
-    // Writes an operation that looks at nothing. The state holds it after `apply_pending`.
+    // Writes an operation that needs no read. The state holds it after `apply_pending`.
     void add_pending(operation&& op);
     // Writes an operation and applies it. Nothing may be pending.
     contested apply(const operation& op, keyspace& state, const version_vector& applied);
     [[nodiscard]] bool has_pending() const { return pending_.size() > 0; }
     // At least as much as the state grows by what is pending.
     [[nodiscard]] std::uint64_t pending_state_bytes() const;
-    // `each` gets every operation after it was applied, with its dot, its stamp and what it left in conflict.
-    // `ended` gets the stamp of each change whose end comes next. What is applied at the end of the open
-    // change, or later, is never taken back. With `readers`, a gate that is closed, others may read
-    // meanwhile.
+    // Applies the pending operations. `each` gets every operation after it was applied, with its dot, its
+    // stamp, and where it may have caused a conflict. `ended` gets the stamp of each ended change after that
+    // change's last operation. With `at_end` the open change is ending, so no undo steps are kept. `readers`
+    // is as in keyspace::series.
     template <class Each, class Ended>
     void apply_pending(keyspace& state, const version_vector& applied, bool at_end,
                        read_gate* readers, Each each, Ended ended);
     // Whether the change may end while its operations are pending: none was applied, nobody is told of them,
     // and they are few.
     [[nodiscard]] bool may_end_pending() const;
-    // Gives the list. Nothing may be pending, unless may_end_pending().
+    // Ends the change, and returns its list for subscribers. Nothing may be pending, unless
+    // may_end_pending().
     [[nodiscard]] std::vector<object_change> end(keyspace& state);
     void roll_back(keyspace& state);
 
@@ -65,7 +66,7 @@ public:
     [[nodiscard]] std::size_t run_bytes() const { return run_.body_bytes(); }
     void join(joint_part with) { run_.join(with); } // as in run_encoder
     [[nodiscard]] bytes seal(run_hash previous, const incarnation& who, codec wanted);
-    // Of the newest change.
+    // The dependencies of the newest change.
     [[nodiscard]] const version_vector& dependencies() const { return dependencies_; }
 
     // `sealed` is the op counter of the newest own operation in a sealed run.
@@ -81,8 +82,8 @@ private:
     bool open_ = false;
     std::uint64_t first_ = 0;
     hlc stamp_;
-    std::optional<version_vector>
-        dependencies_before_; // of the change before this one, if they grew
+    // The dependencies of the previous change, if the open change added to them.
+    std::optional<version_vector> dependencies_before_;
     pending_operations pending_;
     undo_log undo_;
     bool lists_ = false;

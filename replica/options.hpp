@@ -20,8 +20,10 @@ namespace weft {
 enum class sync_policy : std::uint8_t {
     commit,   // at once; own changes leave the replica only when durable
     interval, // every limits::sync_interval_ms; own changes leave at once
-    none, // every limits::lazy_sync_interval_ms, when an acknowledgement of this replica asks for it,
-          // and at a clean stop; own changes leave at once
+    // Every limits::lazy_sync_interval_ms, when an acknowledgement of this replica needs it, and at a clean
+    // stop. Own changes leave at once.
+    none,
+    // and at a clean stop; own changes leave at once
 };
 [[nodiscard]] std::string_view to_string(sync_policy policy);
 
@@ -30,45 +32,49 @@ struct replica_options {
     std::string cluster = "weft";         // replicas of other clusters are refused
     std::string region = {};              // free text
     std::vector<std::string> listen = {}; // URLs
-    std::vector<std::string> peers = {};  // URLs; with this replica the configured members
-    // URLs of members of a cluster: one that answers is enough. This replica joins it, learns all others
-    // from it, and they learn this one.
+    std::vector<std::string> peers = {};  // URLs; these and this replica are the members
+    // URLs of members of a cluster to join. One that answers is enough: this replica learns all other members
+    // from it, and they learn of this replica.
     std::vector<std::string> join = {};
-    // Where other members reach this one, if that is neither the first of `listen` nor found by them.
+    // The URL at which other members reach this one. Needed only if that is not the first of `listen`, and
+    // they do not find it by themselves.
     std::string advertise = {};
-    // For links over tls: and wss:, with which members know each other.
+    // The certificates by which members recognise each other on tls: and wss: links.
     tls_files tls = {};
-    // To be the primary, if the cluster has one (replica::enable_primary): higher is rather.
+    // A member with a higher priority is preferred as the primary (replica::enable_primary).
     std::uint32_t priority = 100;
     bool observer = false;  // never the primary, and without a vote
     bool read_only = false; // local writes are refused; then it is an observer, too
-    // For a member that was removed for good: it begins anew, joins, and writes again what only its directory
-    // has: recovery/rejoin.hpp. Done once, however often it starts so.
+    // For a member that was removed for good. It starts anew, joins, and writes again the changes that only
+    // its directory has: recovery/rejoin.hpp. That happens once, however often it starts with this option.
     bool rejoin = false;
     sync_policy sync = sync_policy::commit;
     codec packed = codec::lz4; // for own runs of 128 bytes and more, where it pays
-    // An event tells when a peer is that far behind; 0 for never.
+    // An event is reported when a peer is this far behind; 0 for never.
     std::uint64_t lag_warning_ms = 10'000;
     std::uint64_t lag_critical_ms = 60'000;
     std::uint64_t state_bytes_max = limits::state_bytes_max;
-    // Memory for what is on its way: limits::buffer_bytes_min at least. At its bound writers and peers wait.
+    // The memory for data in transit, at least limits::buffer_bytes_min. When it is used up, writers and
+    // peers wait.
     std::uint64_t buffer_bytes_max = limits::buffer_bytes_max;
-    // A snapshot is taken when the log grew by so much since the last one, or after so long, if it grew
-    // at all; 0 for never.
+    // A snapshot is taken when the log has grown by `snapshot_log_bytes` since the last one. One is also
+    // taken after `snapshot_interval_ms`, if the log has grown at all. 0 means never.
     std::uint64_t snapshot_log_bytes = limits::snapshot_log_bytes;
     std::uint64_t snapshot_interval_ms = limits::snapshot_interval_ms;
-    // What snapshots made superfluous is kept for members that did not confirm it until the log is this
-    // large; who lacks it then fetches the state.
+    // Log that snapshots have made superfluous is kept for members that have not confirmed it, until the log
+    // is this large. After that, a member that lacks it fetches the state.
     std::uint64_t log_bytes_max = limits::log_bytes_max;
     std::uint64_t log_segment_bytes = limits::segment_bytes_target;
-    // What settles concurrent writes, and where. The same on every replica: they compare.
+    // The rules that settle concurrent writes. They must be the same on every replica, and replicas compare
+    // them.
     rules conflict_rules = {};
-    // Of the audit trail, what is older or more than that goes, by segments: limits::audit_age_ms_min and
-    // limits::audit_bytes_min at least.
+    // Segments of the audit trail are dropped beyond this age or this size. The least values are
+    // limits::audit_age_ms_min and limits::audit_bytes_min.
     std::uint64_t audit_age_ms_max = limits::audit_age_ms_max;
     std::uint64_t audit_bytes_max = limits::audit_bytes_max;
-    // Where callbacks run: for an application with an event loop of its own, or one that does them once a
-    // frame. It is given tasks, from any thread, and runs them in order. Without it weft's threads do.
+    // Runs the callbacks, for an application that has an event loop of its own or runs them once a frame.
+    // This function is given tasks from any thread, and must run them in order. Without it, weft's threads
+    // run them.
     std::function<void(std::function<void()> task)> callbacks = {};
     // All members of a cluster may archive at the same place: recovery/archive/archiver.hpp.
     archive_options archive = {};
@@ -76,14 +82,14 @@ struct replica_options {
     // replica::close waits at most so long until linked peers and the archive have the last changes; 0: it
     // does not wait.
     std::uint64_t close_ms_max = limits::close_ms_max;
-    // The areas that this member takes, beside the common one: docs/areas.md. Who names any is a partial
-    // member, also after a start without them; {""} names the common area alone. {"*"} makes it a full member
-    // again. A member that never named any is a full one, and holds all areas.
+    // The areas that this member holds beside the common one: docs/areas.md. A member that names any is a
+    // partial member, also after a later start without them. {""} names the common area alone. {"*"} makes
+    // the member a full one again. A member that never named any is a full one, and holds all areas.
     std::vector<std::string> hold = {};
     // Set by weft in the options of an area: its name. open_replica refuses it from applications.
     std::string area = {};
 
-    // Of the options of a replica that is open.
+    // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
     // Whether it neither votes nor becomes the primary.
     [[nodiscard]] bool observes() const { return observer || read_only || is_partial(); }
@@ -98,13 +104,12 @@ struct ack_level {
     static constexpr ack_level memory() { return {kind::memory, 0}; } // lost with the process
     static constexpr ack_level disk() { return {kind::disk, 1}; }     // survives a power cut
     static constexpr ack_level replicated(std::uint32_t k) { return {kind::replicated, k}; }
-    static constexpr ack_level majority() {
-        return {kind::majority, 0};
-    } // of the configured members
+    // A majority of the configured members.
+    static constexpr ack_level majority() { return {kind::majority, 0}; }
 };
 
-// The ids that a replica had before, oldest first, those that wrote nothing among them: others may have sent
-// rights on bounded counters to any. The replica spends the rights of all but the first `unclaimed`.
+// The ids that a replica had before, oldest first. Ids that wrote nothing are included, because others may
+// have sent them rights on bounded counters. The replica spends the rights of all but the first `unclaimed`.
 struct earlier_ids {
     std::vector<replica_id> ids;
     std::size_t unclaimed = 0;
@@ -117,18 +122,21 @@ struct earlier_ids {
 struct replica_identity {
     replica_id id{};
     replica_id predecessor{}; // the last id before under which it wrote, 0 if none
-    // If given, a start needs a snapshot of at least the runs before it: a peer's state is in that, and in
-    // no log.
+    // If set, a start needs a snapshot at this log index or later. That snapshot holds a peer's state, which
+    // is in no log.
     std::optional<log_index> base = {};
-    // What is beside it, so that what is gone is missed: where the log begins, and the snapshots that are
-    // kept, oldest first. There may be more.
+    // Files that must exist beside this identity, so that a start notices missing ones: the log from
+    // `log_first` on, and these snapshots, oldest first. There may be more.
     log_index log_first{};
     std::vector<log_index> snapshots = {};
-    replica_id forked{}; // the first id before of which peers have another history, 0 if none
+    // The first earlier id of which peers have another history; 0 if none.
+    replica_id forked{};
     earlier_ids earlier = {};
-    std::vector<member_format> formats = {}; // that members read
-    std::vector<std::string> met = {};       // configured peers that answered once, by URL
-    bool awaits_state = false; // it started empty, and has not what its peers had then
+    // The formats that members read.
+    std::vector<member_format> formats = {};
+    std::vector<std::string> met = {}; // configured peers that answered once, by URL
+    // The replica started empty, and still lacks what its peers had then.
+    bool awaits_state = false;
     // This machine's clock was behind those of most others, so stamps followed theirs.
     bool clock_behind = false;
 };

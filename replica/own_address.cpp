@@ -74,7 +74,7 @@ bool own_address::asks(session_id whom, bool only_one, instant now) {
 bool own_address::learn(const std::string& url) {
     if (unknown_.empty()) return false;
     bool local = only_this_machine(host_of(url));
-    // It holds while nothing better is known.
+    // A local URL is taken only while no better one is known.
     if (local && !url_.empty() && !only_this_machine(host_of(url_))) return false;
     if (!local) {
         unknown_.clear();
@@ -87,7 +87,7 @@ bool own_address::learn(const std::string& url) {
 void own_address::lost_link(const std::string& url, bool was_last) {
     if (!was_last && only_this_machine(host_of(url))) return;
     unknown_ = wide_;
-    if (!was_last) return; // where links come and go, it asks no more often for that
+    if (!was_last) return; // links that come and go do not speed up the asking
     next_ = {};
     times_ = 0;
 }
@@ -96,7 +96,7 @@ std::string with_host_of(std::string_view wide, std::string_view from) {
     std::string_view host = host_of(from);
     std::string_view rest = url_rest(wide);
     std::size_t colon = rest.rfind(':');
-    // An address with a zone holds on one cable only.
+    // An IPv6 address with a zone is valid on one network link only.
     if (host.empty() || host.find('%') != host.npos || colon == rest.npos) return {};
     bool is_v6 = host.find(':') != host.npos;
     return std::string(url_scheme(wide)) + "://" + (is_v6 ? "[" : "") + std::string(host) +

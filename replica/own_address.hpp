@@ -11,10 +11,10 @@ namespace weft {
 
 // The URL at which other members reach this replica.
 //
-//   given    by an operator, or that of a listener at one address. It holds
+//   given    an operator gave the URL, or a listener is bound to one address. That URL never changes
 //   learned  a listener at all addresses of the machine (0.0.0.0, [::]) does not know which of them lead
-//            here. So the replica asks a member that it is linked with (address_message). It asks again
-//            after it lost a link with another machine: its own may have another address then
+//            here. So the replica asks a linked member (address_message). It asks again after it lost a link
+//            with another machine, because its own machine may have a new address
 class own_address {
 public:
     own_address() = default;
@@ -25,20 +25,21 @@ public:
     // The listener whose address is to be learned; empty if the replica knows where it is reached.
     [[nodiscard]] const std::string& unknown() const { return unknown_; }
 
-    // Where others reach what this machine serves at another URL, such as https://0.0.0.0:7480: on the host
-    // of `url`. Empty while that is not known.
+    // The URL at which others reach another service of this machine, such as https://0.0.0.0:7480. A wildcard
+    // host is replaced by the host of `url`. Empty while that host is not known.
     [[nodiscard]] std::string beside(const std::string& served) const;
 
-    // What the replica stated when it ran before, on the same port, holds until it learns better.
+    // Takes the URL that the replica stated in an earlier run, if its port is the same. It holds until a
+    // better one is learned.
     void recall(const std::string& stated);
-    // Whether a member behind a link with that URL may know better. One on this machine knows no address at
-    // which other machines reach it.
+    // Whether the member behind a link with that URL may know a better address. A member on this machine
+    // knows no address that works from other machines.
     [[nodiscard]] bool learns_from(const std::string& link) const;
     // Whether to ask somebody on that link now. If so, nobody else is asked for a while.
     [[nodiscard]] bool asks(session_id whom, bool only_one, instant now);
-    // This URL leads here, as a member says. True if it is news.
+    // A member says that this URL leads here. True if the own URL has changed.
     [[nodiscard]] bool learn(const std::string& url);
-    // A member found no URL. True if that is to be told: the first time.
+    // A member found no URL that leads here. True the first time, when that is to be reported.
     [[nodiscard]] bool missed() {
         return !unknown_.empty() && url_.empty() && !std::exchange(told_, true);
     }

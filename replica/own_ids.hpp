@@ -42,8 +42,9 @@ public:
     [[nodiscard]] replica_id predecessor() const { return predecessor_; }
     [[nodiscard]] const std::vector<replica_id>& past() const { return past_; }
     [[nodiscard]] replica_id forked() const { return forked_; }
-    // Whether a peer gets no runs of that origin, because the origin is a later id of this replica than one
-    // that is forked, or than one of which the peer has more than is `applied` here.
+    // Whether the runs of origin `which` are withheld from a peer. That is so for the ids of this replica
+    // that follow a forked id. It is also so for those that follow an id of which the peer has more than is
+    // `applied` here.
     [[nodiscard]] bool withholds(replica_id which, const version_vector& peer_has,
                                  const version_vector& applied) const;
 

@@ -10,20 +10,21 @@
 
 namespace weft {
 
-// What the plan says of a peer. Of `neighbours`.
+// What the plan says of a peer. Owned by `neighbours`.
 struct peer_plan {
     bool dialable = false;    // the list of members has a URL for it
     bool should_link = false; // it should be linked with this replica
     instant should_link_since;
-    bool away =
-        false; // it should be linked, and its link is down, or is up again but not trusted yet
+    // The peer should be linked, and its link is down, or is up again but not trusted yet.
+    bool away = false;
     unsigned losses = 0; // of its link, in a row
     instant trusted_at;  // once its link is up: when it is no longer `away`
     instant leave_at;    // if it should not be linked: when its link is closed
-    instant calls_until; // it was removed while it was away: it is dialed so long, to tell it
+    // A peer that was removed while it was away is dialed until then, to tell it so.
+    instant calls_until;
 };
 
-// Of `peers`.
+// How the peer is dialed. Owned by `peers`.
 struct peer_dialing {
     bool dials = false;         // this side dials the peer
     bool connecting = false;    // from dial to Hello
@@ -57,7 +58,8 @@ struct peer_digest {
     std::string mismatch_keys; // where the states differ, for people, once that is known
 };
 
-// The newest question about a member without a link: who knows that it has this replica's changes?
+// This replica asks linked peers whether a member without a link has its changes. This is the newest such
+// question.
 struct asked_about_unlinked {
     session_id whom{};      // who was asked, or answered
     std::uint64_t upto = 0; // this replica's newest operation then
@@ -68,7 +70,8 @@ struct asked_about_unlinked {
 // How far a peer is behind, and how fast its traffic grows. Of `lags`.
 struct peer_lag {
     std::optional<instant> lacks_since; // since when it lacks something, if it is away
-    instant vouched; // when it had all of this replica's own changes, as another member says
+    // When the peer had all of this replica's own changes, as another member says.
+    instant vouched;
     asked_about_unlinked asked;
     instant next_sample;
     lag_history history;
@@ -108,9 +111,10 @@ struct peer_entry {
     peer_traffic traffic;
     peer_digest digest;
     peer_lag lag;
-    // URLs that are tried for it, because it asked where it is reached: addresses.
+    // URLs that are being tried because the peer asked where it is reached. Owned by `addresses`.
     std::vector<std::string> tries;
-    // Our snapshot that it was fetching when its link broke, and how long that is kept for it: holders.
+    // Our snapshot that the peer was fetching when its link broke, and until when it is kept for the peer.
+    // Owned by `holders`.
     std::optional<snapshot_ref> fetching;
     instant fetching_until;
 

@@ -5,7 +5,7 @@
 
 namespace weft {
 
-// How far a linked peer and this replica are with each other.
+// Whether a linked peer and this replica have each other's changes.
 struct peer_progress {
     std::string peer;
     bool has_all = false;  // it has confirmed everything that is here

@@ -26,7 +26,7 @@ public:
         return std::nullopt;
     }
 
-    // References to other entries end.
+    // Invalidates references to other entries.
     peer_entry& add() { return all_.emplace_back(); }
 
     [[nodiscard]] auto begin() { return all_.begin(); }

@@ -122,7 +122,7 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     constexpr std::int64_t removal_ms = 60'000;
     bool removed =
         membership_.told_removal() && turn_.now.ms_since(*membership_.told_removal()) < removal_ms;
-    // A removed member calls seldom, and is called seldom.
+    // A removed member dials seldom, and is dialed seldom.
     bool seldom = removed || entry.plan.calls_until != instant{};
     std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
     std::uint64_t delay = least + random_.below(ceiling);
@@ -199,9 +199,9 @@ result<peer_id> peers::find(std::string_view name_url_or_id) const {
                                      "'; known: " + (known.empty() ? "none" : known));
 }
 
-// Who is linked, or was last, told its id itself, unless another id has followed that one since. Of others
-// it is the last of a chain, in which each id names the one before. An empty directory begins another chain
-// under the same name; which one lives on is not known here then.
+// A peer that is or was linked has told its id. That id holds unless another id names it as its predecessor.
+// For other members it is the last id of their chain of predecessors. An empty directory begins a second
+// chain under the same name, and then it is not known here which chain is the live one.
 result<replica_id> peers::replica_of(std::string_view member) const {
     if (member == options_.name)
         return fail(errc::invalid_argument, "'" + options_.name + "' is this member itself");

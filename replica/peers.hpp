@@ -33,8 +33,8 @@ public:
     // over_limit: there are too many.
     [[nodiscard]] result<void> give(const std::string& url, bool joins, instant now,
                                     const used_by_link& uses);
-    // An entry for a new peer: an empty one, or, in a full table, that of a peer that came by itself and
-    // went. No entry is taken that a link still `uses`.
+    // An entry for a new peer. It is an empty one or, if the table is full, that of a peer that connected by
+    // itself and has gone. An entry that a link still `uses` is never taken.
     [[nodiscard]] std::optional<peer_id> free_entry(const used_by_link& uses);
     // Two entries turn out to be one peer, which came by itself before its configured URL led to it.
     void merge(peer_id from, peer_id into);
@@ -49,8 +49,8 @@ public:
     void note_away(peer_entry& entry, bool away);
     // Tells first_state how far dialing has come.
     void look_for_first_state();
-    // Whether somebody may be there who has the state that this replica awaits: a peer that was not tried
-    // yet, or one that took a link, also if it says nothing.
+    // Whether a peer may have the state that this replica awaits. That is a peer that was not tried yet, or
+    // one that accepted a link, even a silent one.
     [[nodiscard]] bool state_comes() const;
 
     [[nodiscard]] result<peer_id> find(std::string_view name_url_or_id) const;
@@ -64,7 +64,7 @@ public:
     [[nodiscard]] std::vector<std::string> other_members() const;
     // The URL of a configured peer that never answered; empty if there is none.
     [[nodiscard]] std::string unmet() const;
-    // Whether the list of members has the entry's name, now or before a removal, and it is not that name.
+    // Whether the entry belongs to a member other than `name`, which is listed or was removed.
     [[nodiscard]] bool is_of_other_member(const peer_entry& p, const std::string& name) const;
 
 private:

@@ -7,16 +7,18 @@
 
 namespace weft {
 
-// Operations of the open change, and of some that ended, that the state does not hold yet. Those that look at
-// nothing wait for the end of the change or longer, or for who reads. Applied together, they wait for memory
-// together (keyspace::series); what was never applied need not be taken back.
+// Operations that the state does not hold yet: those of the open change, and of some ended changes. Writes
+// that need no read wait at most until somebody reads, and otherwise until the change ends or longer. Applied
+// together, their waits for memory overlap (keyspace::series). An operation that was never applied needs no
+// undo.
 class pending_operations {
 public:
-    // `op`, which `written` got just now. Of an argument that it holds last, only the place is kept.
+    // Adds `op`, which was just added to `written`. If its argument is the last bytes of `written`, only the
+    // argument's place is kept.
     void add(operation&& op, const run_encoder& written);
 
     [[nodiscard]] std::size_t size() const { return operations_.size(); }
-    // All of them. Their paths and arguments lie in `written` until that grows.
+    // All pending operations. Their paths and arguments point into `written`, and are valid until it grows.
     [[nodiscard]] std::span<operation> read_from(const run_encoder& written);
     // The open change ends; its operations stay.
     void end_change(hlc stamp);

@@ -46,7 +46,7 @@ public:
     // Grows whenever a link may need a step.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
-    // How far one link has come. The link goes round all members, so no member's steps crowd out another's.
+    // How far one link has come. A link visits all members in turn, so no member's steps crowd out another's.
     using life_key =
         std::tuple<std::string, std::uint64_t, std::uint64_t>; // member, began_ms, life
     struct cursor {

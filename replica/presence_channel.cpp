@@ -68,8 +68,8 @@ const onward_links& presence_channel::onward_from(session_id id, peer_link& from
     return from.onward.emplace(std::move(others));
 }
 
-// The reader passes nothing on to the peers that it is told of here. So a peer is named only once it gets
-// every message that the reader is still to get, which begin at `from`.
+// Tells `to` our other links. `to` passes nothing on to the peers named here. So a peer is named only if it
+// gets all messages that `to` is still to get, which begin at `from`.
 void presence_channel::write_links(peer_link& to, messages::position from, byte_writer& out) const {
     if (std::exchange(to.knows_links, true)) return;
     std::vector<std::uint64_t> now;
@@ -180,7 +180,7 @@ bool presence_channel::send_frame(session_id id, peer_link& to) {
     std::size_t under_way = to.sent - to.sent_taken;
     std::size_t room = under_way < limits::presence_credit_bytes
                            ? limits::presence_credit_bytes - under_way
-                           : limits::presence_batch_bytes; // it leaves
+                           : limits::presence_batch_bytes; // the replica closes
     messages_.write(id, to.linked_at, to.next_message, out, out.size() + room);
     if (out.size() == 0) return false;
     write_links(to, from, out);

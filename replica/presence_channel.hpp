@@ -16,9 +16,9 @@ namespace weft {
 // Owns what each link was sent of presence and messages. Decides over which links a step or a message is
 // passed on, and when a link gets its next frame.
 //
-//   ways     a member gives what is new to all its peers, except to the peers of the member that it came
-//            from: that member sees to those. For this each member tells its peers whom it is linked with.
-//            So a complete mesh passes nothing on, a tree passes everything on once, and any connected plan
+//   ways     a member passes news to all its peers, except to those that are also linked with the sender,
+//            which serves them itself. For this, each member tells its peers whom it is linked with. So a
+//            complete mesh passes nothing on, a tree passes everything on once, and any connected plan
 //            reaches everybody
 //   credit   a link has only limits::presence_credit_bytes under way. Meanwhile newer steps replace older
 //            ones, so a slow link gets fewer steps and has no queue
@@ -31,7 +31,7 @@ public:
                      const membership& membership, sessions& sessions, hangups& hangups);
 
     void on_presence(session& s, const presence_message& said);
-    // In an area: the channel to that member, which is about to open, runs in a link that stands since then.
+    // In an area: a channel to that member is about to open, in a link that has been up since `linked_since`.
     void expect(const std::string& member, instant linked_since);
     void tend();
     [[nodiscard]] instant due() const;
@@ -84,7 +84,7 @@ private:
     std::uint64_t followed_news_ = 0;       // membership::news when `links_` was made
     std::map<std::string, instant> expected_;
 
-    // What there was when all links were looked at last.
+    // The revision of presence and the end of the message queue when all links were last served.
     std::uint64_t sent_revision_;
     messages::position sent_end_ = 0;
     bool link_lacks_ = false; // a link that has credit may lack something older

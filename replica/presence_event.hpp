@@ -16,7 +16,7 @@ struct member_presence {
     std::string member;
     presence_entries entries;
     bool local = false; // the member is this replica
-    // Since the member's newest step. The time that the step spent inside links is not counted.
+    // The time since the member last sent its entries. Time spent inside links is not counted.
     std::int64_t age_ms = 0;
 
     [[nodiscard]] bool gone() const { return entries.empty(); }

@@ -17,7 +17,8 @@ namespace weft {
 
 namespace {
 
-// Calls `then` on the loop, and tells the elector that its jobs changed. Does nothing if the replica is closed.
+// Calls `then` on the loop, and tells the elector that its jobs changed. Does nothing if the replica is
+// closed.
 void post_to_elector(const std::weak_ptr<driver>& weak, std::function<void(elector&)> then) {
     auto engine = weak.lock();
     if (!engine || engine->closed()) return;
@@ -76,7 +77,7 @@ void primary_task::end() {
         state_->over = true;
         last = std::move(state_->turn);
     }
-    // Only then may it run elsewhere.
+    // The job must have ended here before it may run elsewhere.
     last.request_stop();
     if (last.joinable()) last.join();
     post_to_elector(state_->engine, [id = state_->id](elector& all) { all.jobs().remove(id); });
@@ -106,10 +107,10 @@ result<primary_task> replica::while_primary(primary_task::function job) {
 
 namespace {
 
-// Calls the callbacks of a job as all callbacks are called, so the application may be told late.
+// Calls the callbacks of a job through the queue of all callbacks, so the application may be told late.
 //
-//   times    count from the moment when the replica said so: what is told late is shorter
-//   a start  that was not told when the role ends is never told, nor is its stop. The job has ended then
+//   times    count from the moment when the replica decided, so a late call is given less time
+//   a start  that is still queued when the role ends is dropped, and so is its stop. The job has ended then
 class told_job : public std::enable_shared_from_this<told_job> {
 public:
     // `unstarted` is called on the loop.
@@ -134,7 +135,7 @@ private:
     enum class stage : std::uint8_t { asked, begun, dropped };
     struct turn { // from one start to its stop
         std::atomic<stage> now{stage::asked};
-        std::atomic<std::int64_t> renewed_until{0}; // not told yet; 0: it was
+        std::atomic<std::int64_t> renewed_until{0}; // a renewal that is still queued; 0: none
     };
 
     void start(std::uint64_t token) {

@@ -9,12 +9,11 @@
 
 namespace weft {
 
-// What the replicated data says of the primary: under primary_key the record that the newest primary wrote,
-// and wishes of members. Of records that were written concurrently the newest entry holds, whatever the
-// clocks say.
+// Under primary_key the replicated data holds the record that the newest primary wrote, and the wishes of
+// members. Of concurrent records the one with the newest entry wins, whatever the clocks say.
 [[nodiscard]] primary_record read_primary(const keyspace& state);
 
-// What somebody asks the primary to do, at whatever member. Void once another is the primary.
+// A request to the primary, made at any member. It is void once another member is the primary.
 struct primary_wish {
     std::uint64_t token = 0; // of the primary that is asked
     std::string to;          // whom it hands the role to; empty: nobody
@@ -25,7 +24,7 @@ struct primary_wish {
 
     bool operator==(const primary_wish&) const = default;
 };
-// By the name of who has it.
+// The wishes, by the name of the member that made each.
 [[nodiscard]] std::map<std::string, primary_wish> read_wishes(const keyspace& state);
 [[nodiscard]] std::string encode_wish(const primary_wish& what);
 

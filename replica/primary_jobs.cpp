@@ -18,7 +18,8 @@ primary_jobs::job_id primary_jobs::add(primary_job what) {
     return id;
 }
 
-// A turn that ended because it was told to waits for the next one; also where that has begun meanwhile.
+// A job that stopped because it was told to starts again with the next turn as the primary. That turn may
+// have begun already.
 void primary_jobs::ended(job_id which) {
     auto found = jobs_.find(which);
     if (found == jobs_.end() || !std::exchange(found->second.runs, false)) return;

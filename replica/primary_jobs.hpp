@@ -7,14 +7,14 @@
 
 namespace weft {
 
-// The jobs of a replica, and whether they may run. They do not call back into this while they are told.
-// Loop thread only.
+// The primary jobs of a replica, and whether they may run. A job's callbacks must not call this object. Loop
+// thread only.
 class primary_jobs {
 public:
     using job_id = std::uint64_t;
 
     job_id add(primary_job what);
-    void ended(job_id which);  // its turn; it starts again when the role comes back
+    void ended(job_id which);  // the job stopped; it starts again when the role comes back
     void remove(job_id which); // it has ended, and wants no other turn
 
     void allow(std::uint64_t token);

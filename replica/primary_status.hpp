@@ -18,18 +18,20 @@ struct voter_status {
 struct primary_status {
     bool enabled = false; // the cluster wants one: replica::enable_primary
     std::string name;     // empty: nobody is the primary now
-    bool here = false;    // this replica is, and a majority of the voters confirmed it just now
-    bool heard = false;   // this replica is a voter, and hears it
+    // This replica is the primary, and a majority of the voters confirmed that just now.
+    bool here = false;
+    bool heard = false; // this replica is a voter, and hears the primary
     // The fencing token: the highest term in which somebody was the primary.
     std::uint64_t token = 0;
     std::uint64_t since_ms = 0; // Unix milliseconds
-    std::string why;            // it is the primary, or nobody is
+    std::string why;            // why `name` is the primary, or why nobody is
     std::vector<voter_status> voters;
     std::vector<std::string> waiting; // members that are to vote, and do not yet
     primary_settings settings;
     std::vector<failover> past;  // the latest elections, newest first
     std::uint64_t elections = 0; // how many there were in all
-    std::string runbook;         // as in primary_record, and so is:
+    // These two are as in primary_record.
+    std::string runbook;
     bool runbook_runs = false;
 };
 

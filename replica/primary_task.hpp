@@ -6,17 +6,18 @@
 
 namespace weft {
 
-// What runs only while this replica is the primary, and when nothing of an earlier primary can still run.
+// A job that runs only while this replica is the primary, and only once no job of an earlier primary can
+// still run.
 struct primary_job {
     std::function<void(std::uint64_t token)> start;
-    // It has so long to end: primary_settings::stop_ms, or what an operator gave it.
+    // The job must end within that time: primary_settings::stop_ms, or the time that an operator gave.
     std::function<void(std::int64_t within_ms)> stop;
-    // It may go on for so long if nothing more is heard; called several times within that. May be empty.
+    // The job may go on for `ms` without another call. Called several times within that span. May be empty.
     std::function<void(std::int64_t ms)> renew = {};
 };
 
-// A job of replica::while_primary. Destroying it asks the job to stop, waits until it has, and runs it no
-// more; not on the loop's thread, nor in the job.
+// A job of replica::while_primary. The destructor asks the job to stop, and waits until it has; the job then
+// never runs again. Do not destroy it on the loop's thread, nor from the job.
 class primary_task {
 public:
     primary_task(primary_task&&) noexcept;

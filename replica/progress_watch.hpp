@@ -15,10 +15,11 @@
 
 namespace weft {
 
-// Who waits for a peer, and who is told whenever one has all or gave all. Costs nothing while nobody does.
+// Owns the callers that wait for a peer, and the subscribers to peer_progress. Costs nothing while there are
+// none.
 //
-// A peer confirms changes by itself only after a while (limits::ack_delay_ms). Somebody who waits is not to
-// wait for that, so the peer is asked.
+// A peer confirms changes by itself only after limits::ack_delay_ms. To spare a waiting caller that delay,
+// the peer is asked.
 class progress_watch {
 public:
     using callback = std::function<void(result<void>)>;
@@ -26,8 +27,8 @@ public:
     // `here` is all that this replica has.
     void wait(peer_id whom, peer_wait what, const version_vector& here, instant now,
               instant deadline, callback done);
-    // Until every linked peer has what is `here`. If some of it was not there when the replica started, peers
-    // that are dialed for the first time count as linked: no peer can have it yet.
+    // Waits until every linked peer has all of `here`. If some of that is newer than the replica's start,
+    // peers that are being dialed for the first time count as linked: no peer can have it yet.
     void wait_for_linked(const version_vector& here, instant now, instant deadline, callback done);
     void start(const version_vector& there) { started_with_ = there; }
     [[nodiscard]] subscription_id subscribe(progress_callback whom);
@@ -37,7 +38,7 @@ public:
     void look(turn& step, std::map<session_id, session>& sessions, const peer_table& peers,
               const version_vector& applied);
     [[nodiscard]] instant deadline() const;
-    // Everybody who waits, with this outcome.
+    // Ends all waits with this error.
     void cancel(turn& step, const error& why);
 
     [[nodiscard]] bool is_watched() const { return !waiting_.empty() || !subscribers_.empty(); }
@@ -64,8 +65,9 @@ private:
     std::list<waiter> waiting_;
     std::map<subscription_id, progress_callback> subscribers_;
     std::map<std::string, peer_progress> told_;
-    std::uint64_t next_subscriber_ = std::uint64_t{1}
-                                     << 62U; // apart from those of other subscriptions
+    std::uint64_t next_subscriber_ =
+        std::uint64_t{1} // Starts high, so that the ids differ from those of other subscriptions.
+        << 62U;
 };
 
 } // namespace weft

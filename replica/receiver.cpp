@@ -15,7 +15,8 @@ void receiver::on_runs(session& s, const runs_message& runs) {
     peer_entry* entry = sessions_.entry_of(s);
     for (const shared_bytes& run : runs.runs) {
         s.flow.taken_bytes += run.view.size();
-        // Subscribers are told whole paths, which a run does not repeat: a small frame may become much.
+        // Events for subscribers carry whole paths, which a run does not repeat. So a small frame may need
+        // much memory.
         if (durability_.disk_full() || history_.much_to_tell()) {
             s.asking.ask_resend = true;
             continue;
@@ -52,9 +53,9 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         }
     }
     if (turn_.now < s.acks.at_once_until) durability_.ask_for_sync();
-    // Runs that were dropped are asked for again by interests::look_for_repair. At once would be without a
-    // pause, if the peer has more than can be held back.
-    // Other areas wait until this one has caught up.
+    // interests::look_for_repair asks again for runs that were dropped. Asking at once would loop without a
+    // pause if the peer has more than can be held back.
+    // An area that is catching up acknowledges at once, because other areas wait for it.
     bool hurries = !options_.area.empty() && !s.caught_up;
     if (hurries || s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         acks_.send(s);

@@ -19,7 +19,7 @@ struct region_exposure {
         std::uint64_t operations = 0;
     };
     std::vector<part> parts;
-    // Members elsewhere that this one has no link with: what they have is not counted.
+    // Members in other regions that this member has no link with. What they have is not counted.
     std::vector<std::string> unknown;
 };
 

@@ -21,7 +21,7 @@ error why_closed(const std::shared_ptr<driver>& engine) {
     return engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
 }
 
-// A subscription is ended where it was made.
+// The refusal of member-wide subscriptions at an area: a subscription must be ended where it was made.
 error of_the_member() {
     return {errc::invalid_argument,
             "this is about the member: subscribe at the replica, not at one of its areas"};
@@ -32,8 +32,8 @@ template <class Also>
 void ask(driver& engine, const core::committed& change, ack_level level, std::int64_t timeout_ms,
          std::function<void(result<void>)> done, Also also) {
     auto waits = engine.with_open_core([&](core& c) -> result<void> {
-        instant deadline =
-            engine.now().after_ms(timeout_ms); // while it is open, its clock is there
+        // The driver's clock exists as long as the replica is open.
+        instant deadline = engine.now().after_ms(timeout_ms);
         c.wait(change, level, deadline, std::move(done));
         also(c);
         return {};
@@ -117,8 +117,8 @@ replica::~replica() {
         new (std::nothrow) std::shared_ptr<driver>(std::move(driver_));
         return;
     }
-    // Where this cannot wait, it waits for no peer either: what the replica borrows may be gone soon. So may
-    // what subscribers use.
+    // A destructor that cannot wait does not wait for peers either. What the replica borrows, and what
+    // subscribers use, may be gone soon.
     if (driver_->run().in_loop_thread()) {
         (void)driver_->close();
         driver_->calls().end_events();
@@ -139,7 +139,7 @@ result<void> replica::may_write() {
     return driver_->wait_for_room();
 }
 
-// Unless `waited_for`, threads do not share the count of who refers to the driver.
+// `waited_for` is as in transact_erased.
 commit replica::commit_of(dot first, std::uint64_t end, hlc stamp, bool waited_for) const {
     commit out;
     if (waited_for) out.driver_ = driver_;
@@ -178,7 +178,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
     });
 }
 
-// What writes while this thread has the replica already.
+// The error for a write by a thread that is inside a transaction or a read of this replica.
 error replica::refuse_inside(const std::string& what) {
     bool in_transaction = driver_->unlocked_core().data.history.own().is_open();
     return driver_->refuse_inside(
@@ -371,7 +371,8 @@ void replica::unsubscribe(subscription_id id) {
     };
     bool inside = driver_->inside();
     auto calls = inside ? end(driver_->unlocked_core()) : driver_->with_core(end);
-    // Calls run on the loop: there it is this one that runs, or none.
+    // Callbacks run on the loop. On the loop's thread, either the caller is that callback, or none is
+    // running.
     if (!calls || driver_->run().in_loop_thread()) return;
     if (!inside) {
         calls->wait();
@@ -488,7 +489,7 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
                         std::function<void(result<void>)> done) {
     done = driver_->outward(std::move(done));
     if (driver_->area().empty() && !driver_->closed()) {
-        // Behind the common area come the others.
+        // After the common area, wait for the other areas.
         done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
                 done = std::move(done),
                 until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
@@ -526,7 +527,7 @@ result<void> replica::wait_for_peer(std::string_view peer, peer_wait what,
 }
 
 result<subscription_id> replica::on_peer_progress(progress_callback whom) {
-    // A peer that had everything for a moment is told as such, though it lacks something again.
+    // A peer that had everything for a moment is reported so, even if it lacks something again.
     auto add = [](peer_progress& waiting, const peer_progress& fresh) {
         waiting.has_all = waiting.has_all || fresh.has_all;
         waiting.gave_all = waiting.gave_all || fresh.gave_all;

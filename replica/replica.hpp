@@ -35,19 +35,19 @@ class collection_handle; // find/collection.hpp
 struct sql_answer;       // find/sql.hpp
 struct sql_options;
 
-// A committed change and what can be waited for. Copies name the same change. Of a change in several areas,
-// `id` is that of the part in the first area by name, and a wait is for all parts.
+// A committed change, whose acknowledgement can be waited for. Copies name the same change. For a change in
+// several areas, `id` is the id of the part in the first area by name, and a wait is for all parts.
 class commit {
 public:
     [[nodiscard]] dot id() const { return first_; } // the change's first dot
-    [[nodiscard]] std::uint64_t end() const {
-        return end_;
-    } // its op counters are [id().counter, end())
+    // The change's op counters are [id().counter, end()).
+    [[nodiscard]] std::uint64_t end() const { return end_; }
     [[nodiscard]] hlc stamp() const { return stamp_; }
 
-    // Waits until the change is acknowledged at that level. timed_out means unknown, not rolled back;
-    // closed if the replica closes meanwhile. With a timeout of 10 seconds or more the calling thread may do
-    // the disk's next sync itself. Then it returns when the disk does, even if the time is over.
+    // Waits until the change is acknowledged at that level. timed_out means that the outcome is unknown; the
+    // change is not rolled back. closed: the replica closed meanwhile.
+    // With a timeout of 10 seconds or more, the calling thread may perform the disk's next sync itself. The
+    // call then returns when that sync ends, even if the timeout has passed.
     [[nodiscard]] result<void> wait(ack_level level = ack_level::disk(),
                                     std::int64_t timeout_ms = 30'000) const;
     // Calls `done` once, on the loop.
@@ -63,21 +63,22 @@ private:
     dot first_;
     std::uint64_t end_ = 0;
     hlc stamp_;
-    std::shared_ptr<const void> keeps_; // the area of the change in memory
-    // Of a change in several areas: the parts beside this one.
+    std::shared_ptr<const void> keeps_; // keeps the change's area in memory
+    // The other parts of a change in several areas.
     std::shared_ptr<const std::vector<commit>> others_;
 };
 
 // One copy of the keyspace, running: it logs, syncs and talks to its peers. Made by open_replica
 // (recovery/open_replica.hpp). As a scope it gives handles on its objects.
 //
-//   threads  every call from any thread, also from callbacks; transactions exclude each other and reads. It
-//            may be destroyed in a callback, too: then it closes once that has returned. Subscribers are told
-//            nothing more; answers that were asked for still come
-//   callbacks  run one after the other, in order, where replica_options::callbacks says. One that takes long
-//            delays the other ones, and nothing else. "On the loop" below means this
-//   waiting  a callback may call what waits, unless the application runs the loop itself (asio_loop::run).
-//            There, in tasks posted to a loop, and inside a transaction such calls are refused
+//   threads  every call may come from any thread, also from callbacks. Transactions exclude each other and
+//            reads. A replica may be destroyed in a callback, and then closes once the callback has returned.
+//            Subscribers get no further events, but answers that were asked for still come
+//   callbacks  run one after the other, in order, where replica_options::callbacks says. A slow callback
+//              delays other callbacks, and nothing else. "On the loop" below means: as such a callback
+//   waiting  a callback may make calls that wait, unless the application runs the loop itself
+//            (asio_loop::run). Calls that wait are refused on such a loop, in tasks posted to a loop, and
+//            inside a transaction
 //   errors   every call of a closed replica: closed
 class replica final : public object_scope, private store_access {
 public:
@@ -87,12 +88,13 @@ public:
     replica& operator=(const replica&) = delete;
 
     // Runs `change` with a transaction and commits it, all or nothing, as one change. `change` takes a
-    // transaction& and gives void or result<void>; an error, or a refused write, rolls everything back, as
-    // does an exception, which is passed on. So does what this replica refuses meanwhile: written to inside
-    // its own transaction (r.counter("n") for t.counter("n")) it gives nested_transaction, also here. Reads
-    // of the replica see what the transaction wrote. While more than limits::unlogged_bytes_max of changes
-    // wait for the log, a call waits first. On a loop that the application runs itself, which cannot wait, it
-    // is over_budget once twice as much does.
+    // transaction& and returns void or result<void>. An error or a refused write rolls everything back. So
+    // does an exception, which is passed on.
+    // Inside `change`, write through the transaction: t.counter("n"), not r.counter("n"). A write through the
+    // replica is refused with nested_transaction, and the whole transaction fails with it. Reads through the
+    // replica see what the transaction wrote.
+    // While more than limits::unlogged_bytes_max of changes wait for the log, the call waits first. On a loop
+    // that the application runs itself it cannot wait. There it is over_budget once twice as much is waiting.
     //
     //   auto done = r.transact([](weft::transaction& t) {
     //       t.counter("visits").increment();
@@ -114,10 +116,11 @@ public:
         });
     }
 
-    // The same over several areas: `t` is of this area, and t.area(name) gives each of `areas`. The change is
-    // all or nothing at each member that holds several of them. A change that writes the common area and
-    // another one needs members that all read it: incompatible names those that do not. A call at or with
-    // the common area may first wait for the loop, which writes such a change before the next one.
+    // The same over several areas. `t` belongs to this area, and t.area(name) gives each of `areas`. The
+    // change is all or nothing at each member that holds several of them.
+    // All members must be able to read a change that writes both the common area and another area;
+    // incompatible names the members that cannot. A call that involves the common area may first wait for the
+    // loop, which writes one such change before the next.
     //
     //   r.transact({"site:7", "site:42"}, [](weft::transaction& t) {
     //       t.area("site:7").counter("pumps").decrement();
@@ -140,28 +143,29 @@ public:
     }
 
     // An area of this member, as a replica of its own: docs/areas.md. The empty name is the common area.
-    // Calls about objects, changes, conflicts, snapshots, bundles and `verify` are about that area. Calls
-    // about members, peers' links, tokens, the primary and `close` are about the member; but on_area and
-    // on_primary_change are refused there. The result, and each
-    // handle and subscription from it, keeps the area in memory. The common area's result must not outlive
-    // this replica. Not inside a transaction: see `transact`.
+    // Calls about objects, changes, conflicts, snapshots, bundles and `verify` apply to that area. Calls
+    // about members, links with peers, tokens, the primary and `close` apply to the whole member. on_area and
+    // on_primary_change are refused at an area.
+    // The result keeps the area in memory, and so does each handle and subscription made from it. The result
+    // for the common area must not outlive this replica. Inside a transaction use transaction::area instead.
     //
     //   r.area("site:42").map("door").put("state", "open");
     //
     //   not_held      from every call, if this member does not hold the area; names who does
     //   not_here_yet  from reads of what is missing, until the area's state has come
     [[nodiscard]] replica area(std::string_view name) const;
-    // The same, to be kept or shared; the error comes at once.
+    // The same as a shared pointer. An error is returned here, and not by later calls.
     [[nodiscard]] result<std::shared_ptr<replica>> open_area(std::string_view name) const;
-    [[nodiscard]] const std::string&
-    area_name() const; // of this replica; empty for the common area
-    // not_here_yet while this is an area whose state has not come; for who reads all of its objects.
+    // Empty for the common area.
+    [[nodiscard]] const std::string& area_name() const;
+    // not_here_yet while this is an area whose state has not come. Call it before reading all objects.
     [[nodiscard]] result<void> check_whole() const;
     // The areas that this member holds, by name, without the common one. Opens none.
     [[nodiscard]] result<std::vector<area_status>> areas() const;
 
-    // A partial member takes one more area, and keeps it over restarts. It may write there at once. The state
-    // comes in one step once a full member is linked. Does nothing where the area is held already.
+    // Makes a partial member hold one more area, also after restarts. The member may write there at once. The
+    // area's state arrives in one step once a full member is linked. Does nothing if the area is held
+    // already.
     result<void> hold(std::string_view area);
     // Calls `done` once, on the loop, when the state of the area is here. timed_out says what it waits for.
     void when_here(std::string_view area, std::int64_t timeout_ms,
@@ -180,25 +184,25 @@ public:
     // Calls back when an area's state has come, when it is released, and when it stops.
     [[nodiscard]] result<subscription_id> on_area(area_callback whom);
 
-    // From here on an increment that names no type makes a register of a new name, and no counter: at all
-    // members, in this area. Areas whose names begin with "redis:" do that by themselves.
+    // From now on, an increment of a new name that states no type creates a register instead of a counter.
+    // This holds for this area, at all members. It is the default in areas whose names begin with "redis:".
     result<commit> count_in_registers();
-    // Says that this area gets many small changes for which nobody waits. Where they follow each other
-    // closely, they then gather for up to a millisecond before they go to the log and to other members.
+    // Declares that this area gets many small changes for which nobody waits. Changes that follow each other
+    // closely then gather for up to a millisecond before they go to the log and to other members.
     void prefer_throughput();
 
-    // Stands for all changes that this replica has made under its id: a wait for it is a wait for them. Its
-    // `id` is the newest operation, and it has no stamp.
+    // A commit that stands for all changes that this replica has made under its current id. Waiting for it
+    // waits for them all. Its `id` is the newest operation, and it has no stamp.
     [[nodiscard]] result<commit> last_commit() const;
 
-    // Whether that acknowledgement can ever be had here; invalid_argument if it wants more members than are
-    // configured. `commit::wait` answers the same, when the change is made already.
+    // Whether that level of acknowledgement can ever be reached here. invalid_argument if it needs more
+    // members than are configured. `commit::wait` gives the same error, but only after the change is made.
     [[nodiscard]] result<void> check(ack_level level) const;
 
     // Reads one stable state: `look` runs while nothing changes. It may also read through handles. If it
     // writes, both the write and this read are refused.
     result<void> read(const std::function<void(const keyspace&)>& look) const;
-    // The same with its conflicts, and who reads.
+    // The same with a state_view, which also has the conflicts and this replica's id.
     result<void> read(const std::function<void(const state_view&)>& look) const override;
     result<void> read_object(std::string_view key,
                              const std::function<void(const state_view&)>& look) const override;
@@ -221,16 +225,16 @@ public:
     // The maps whose keys begin so, as structs; with questions and live results: find/collection.hpp.
     template <has_fields Struct>
     [[nodiscard]] collection_handle<Struct> collection(std::string prefix) const;
-    // Has every member that holds this area keep the keys with that prefix in the order of one field. Each
-    // builds the index beside its other work; `status` says when it is ready. Answers are the same with and
-    // without it. add_index does nothing if the index is there; remove_index is not_found if it is not.
+    // An index orders the keys with that prefix by one field, at every member that holds this area. Each
+    // member builds it in the background, and `status` says when it is ready. An index changes no answer.
+    // add_index does nothing if the index exists; remove_index is not_found if it does not.
     result<commit> add_index(std::string_view prefix, std::string_view field);
     result<commit> remove_index(std::string_view prefix, std::string_view field);
 
-    // What waits for a person, in the order of paths; with `all` also what a rule has resolved.
+    // The conflicts that wait for a person, ordered by path. With `all`, also those that a rule has resolved.
     [[nodiscard]] result<std::vector<open_conflict>> conflicts(std::string_view prefix = "",
                                                                bool all = false) const;
-    // Settles one: transaction::resolve as a transaction of its own.
+    // Settles one conflict: transaction::resolve as a transaction of its own.
     result<commit> resolve(const conflict& seen, const resolution& how);
     // A page of the audit trail: what was decided here, when, by whom. `done` is called once, on the loop, or
     // at once if the replica is closed.
@@ -244,7 +248,7 @@ public:
                                                         told_first first = told_first::changes);
     [[nodiscard]] result<subscription_id> subscribe_prefix(std::string prefix, change_callback whom,
                                                            told_first first = told_first::changes);
-    // Refused, with the reason: each takes one text.
+    // These overloads refuse a braced list of texts at compile time, and say why: each call takes one text.
     template <std::size_t N>
         requires(N > 1)
     auto subscribe_key(const char* const (&several)[N], const change_callback& whom,
@@ -257,9 +261,9 @@ public:
                           told_first first = told_first::changes) {
         return subscribe_prefix(std::string(one_text(several)), whom, first);
     }
-    // To follow changes at one's own pace, or to go on after an interruption. `position` is behind the newest
-    // change. `changes_since` gives some of the changes behind a position, and the position to go on from.
-    // `done` is called once, on the loop, or at once if the replica is closed.
+    // For following changes at one's own pace, or for resuming after an interruption. `position` is the
+    // position after the newest change. `changes_since` gives some of the changes after a position, and the
+    // position from which to go on. `done` is called once, on the loop, or at once if the replica is closed.
     [[nodiscard]] result<change_position> position() const;
     void changes_since(change_position since, std::string prefix,
                        std::function<void(result<missed_changes>)> done) const;
@@ -267,17 +271,17 @@ public:
     // call stands for any number of changes, so this costs writers far less than a subscription.
     [[nodiscard]] result<scoped_subscription> on_touch(std::string prefix,
                                                        std::function<void()> whom);
-    // Calls back when a conflict opens, changes or closes, one that a rule resolves among them.
+    // Calls back when a conflict opens, changes or closes. Conflicts that a rule resolves are included.
     [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback whom);
-    // Ends a subscription; scoped_subscription calls it by itself. From any thread. Once it has returned, the
-    // callback is not called any more, and what it uses may be freed. It waits for a call that is running, so
-    // the caller must not hold a lock that this call takes. In a callback it returns at once; inside a
-    // transaction the end of that waits. In tasks posted to a loop with threads of its own (asio_loop::start)
-    // it does not wait.
+    // Ends a subscription; scoped_subscription does that by itself. From any thread. Once this has returned,
+    // the callback is not called any more, and what it uses may be freed.
+    // If the callback is running, this waits for it. So the caller must not hold a lock that the callback
+    // takes. Called from a callback, this returns at once. Inside a transaction, the end of the transaction
+    // waits instead. It does not wait in tasks posted to a loop with threads of its own (asio_loop::start).
     void unsubscribe(subscription_id id);
 
-    // What is true only now, and is never logged: docs/presence.md. Each area has its own presence and its
-    // own messages, among its holders. A read_only replica has both, too.
+    // Presence is state that holds only now, and is never logged: docs/presence.md. Each area has its own
+    // presence and its own messages, among its holders. A read_only replica has both, too.
     //
     //   r.presence().put("at", position);
     //   auto seen = r.on_presence([](const weft::presence_event& e) { ... }); // ends with `seen`
@@ -300,10 +304,11 @@ public:
     // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
     void snapshot(std::function<void(result<snapshot_info>)> done);
 
-    // Are these replicas equal? Compares the whole state, counted anew, with that of one peer, or of all that
-    // are linked or configured, at version vectors that both reach: while everybody writes, and on both sides
-    // on a frozen copy, whose pages cost memory as they are written over. Waits for all outcomes, at most
-    // twice limits::check_ms_max. not_found names the peers.
+    // Checks whether this replica and its peers hold equal states. It recounts the whole state, and compares
+    // it with that of `peer`. An empty `peer` means all peers that are linked or configured.
+    // Both sides compare frozen copies, at a version vector that both reach, while writes go on. A copy costs
+    // memory for the pages that are overwritten meanwhile.
+    // Waits for all outcomes, at most twice limits::check_ms_max. not_found lists the known peers.
     //
     //   unreachable   the peer is not linked      timed_out   what it has did not come here, or it is slow
     //   incompatible  it is older than checks     outdated    a state transfer came between
@@ -313,11 +318,13 @@ public:
     void verify(std::string_view peer,
                 std::function<void(result<std::vector<peer_verification>>)> done);
 
-    // Claims the rights on bounded counters of all replica ids that this member had before, and of members
-    // that are `gone` for good (names, or URLs of peers). Needed after the directory was copied, moved to
-    // another machine or restored, after the end of its log was lost, and for a lost member's replacement;
-    // otherwise a new id has the rights of those before by itself. Only for the one copy that lives on: no
-    // process may ever start again from another copy, nor under the name of a member that is gone.
+    // Claims the rights on bounded counters of all earlier replica ids of this member, and of the members
+    // that are `gone` for good (names, or URLs of peers).
+    // A new id normally inherits the rights of the earlier ones. A claim is needed after the directory was
+    // copied, moved to another machine or restored, after the end of its log was lost, and at the replacement
+    // of a lost member.
+    // Claim only at the one copy that lives on. No process may ever start again from another copy, nor under
+    // the name of a member that is gone.
     //
     // Takes effect, on all counters, when every other known member is linked and nothing that was done under
     // those ids is missing here. Waits for that at most limits::check_ms_max.
@@ -329,77 +336,85 @@ public:
     // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
     void claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done);
 
-    // Who the members of the cluster are, and by which plan they are linked. All members have the same
-    // list: it begins when the first one joins (replica_options::join), or a plan is set. Then every member
+    // The members of the cluster, and the plan that links them. All members have the same list. The list
+    // begins when the first member joins (replica_options::join), or when a plan is set. Then every member
     // adds itself.
     [[nodiscard]] result<cluster_status> cluster() const;
     // Links all members by another plan, while everything goes on. invalid_argument if the members cannot
     // be linked so.
     result<commit> set_topology(const plan_shape& shape);
-    // Changes what is listed of a member; what is not given stays. not_found names the members.
+    // Changes a member's entry in the list. Settings that are not given stay. not_found lists the members.
     result<commit> set_member(const std::string& name, const member_settings& what);
     // Tells all members where programs reach this one by HTTP.
     void state_http(const std::string& url);
-    // Removes one for good: its links are closed, nothing is kept for it, and it does not count for
-    // `majority`. Its changes stay. Also for older_members. invalid_argument: this replica itself
+    // Removes a member for good. Its links are closed, no log is kept for it, and it no longer counts for
+    // `majority`. Its changes stay. Also takes a name from `older_members`. invalid_argument: the name is
+    // this replica's own.
     result<commit> remove_member(const std::string& name);
 
-    // Who may use the cluster's nodes over HTTP from other machines. A token is known by a hash, which the
-    // caller makes; it holds at every member that this change has reached, and until its revocation has.
+    // Tokens allow the use of the cluster's nodes over HTTP from other machines. A token is identified by a
+    // hash, which the caller computes. A token is valid at a member from when this change arrives there until
+    // its revocation arrives.
     result<commit> allow_token(const std::string& hash, access_token what);
     result<commit> revoke_token(const std::string& name); // not_found names the tokens
     [[nodiscard]] result<std::map<std::string, access_token>> tokens() const; // by hash
 
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
-    // Enabling it, at one member, founds a group of up to limits::voters_max members that elect it from then
-    // on. `again` begins anew where most voters are lost for good. `done` is called once, on the loop; so it
-    // is for the next three, which work at every member.
+    // Call enable_primary at one member. It founds a group of up to limits::voters_max members, which elect
+    // the primary from then on. `again` founds a new group, for when most voters are lost for good.
+    // change_primary, disable_primary and transfer_primary work at every member. All four call `done` once,
+    // on the loop.
     //
     //   invalid_argument   there is a primary already; an observer cannot be it
     void enable_primary(const primary_settings& how, bool again,
                         std::function<void(result<void>)> done);
     void change_primary(const primary_settings& how, std::function<void(result<void>)> done);
     void disable_primary(std::function<void(result<void>)> done);
-    // Hands the role to that voter once what runs on the primary has ended, at the latest after drain_ms.
+    // Hands the role to the voter `to` once the primary's jobs have ended, at the latest after `drain_ms`.
     void transfer_primary(std::string to, std::int64_t drain_ms,
                           std::function<void(result<void>)> done);
-    // If this replica is the primary, hands the role to who is next; then, or if it cannot, `done` is called.
+    // If this replica is the primary, hands the role to the next member in line. `done` is called when that
+    // has happened, or when it cannot.
     void leave_primary(std::function<void(result<void>)> done);
-    // Has the primary, wherever it is, work through something that only the application understands: whoever
-    // is the primary finds it in primary().runbook, and notes there how far it is. A later primary goes on
-    // from that. At most limits::runbook_bytes_max of UTF-8. One at a time.
+    // Gives the primary a runbook: a text that only the application understands. The primary finds it in
+    // primary().runbook, and records its progress there with note_runbook. A later primary goes on from that
+    // record. One runbook runs at a time.
+    // `text` is UTF-8, of at most half of limits::runbook_bytes_max. With its progress it may have all of
+    // that.
     void run_runbook(std::string text, std::function<void(result<void>)> done);
-    // Only on the primary; `done` is called when most voters have it. outdated: another is the primary.
+    // Only on the primary. `done` is called when most voters have the text. outdated: another member is the
+    // primary.
     void note_runbook(std::string text, bool runs, std::function<void(result<void>)> done);
-    // What would be missing now if all members of a region were lost, for each region, as far as this member
-    // knows. The archive is lost with the region that it is in.
+    // For each region: what would be missing now if all its members were lost, as far as this member knows.
+    // The archive counts as lost with `archive_region`.
     [[nodiscard]] result<std::vector<region_exposure>>
     exposure(const std::optional<std::string>& archive_region = {}) const;
     // Who is the primary, as it is known here. Costs a lock and a copy.
     [[nodiscard]] primary_status primary() const;
-    // Calls back when another is, or nobody, or this replica begins or ends to be it.
+    // Calls back when the primary changes: to another member, to nobody, or to or from this replica.
     [[nodiscard]] result<subscription_id> on_primary_change(primary_callback whom);
-    // stale_token if a primary with a higher token is known: its holder may do no more in the primary's name.
-    // That none is known here proves nothing: resources remember the highest token that they took.
+    // stale_token if a primary with a higher token is known. The holder of `token` must then do nothing more
+    // as the primary. Success proves nothing, because a newer primary may be unknown here. So a guarded
+    // resource remembers the highest token that it has accepted.
     [[nodiscard]] result<void> check_token(std::uint64_t token) const;
-    // Runs `job` in a thread of its own whenever this replica is the primary, once nothing that ran so on an
-    // earlier primary can still run. When the role ends it is asked to stop, and has
+    // Runs `job` in a thread of its own whenever this replica is the primary. The job starts only when no
+    // such job of an earlier primary can still run. When the role ends, the job is asked to stop, and has
     // primary_settings::stop_ms to return.
     //
     //   auto nightly = r.while_primary([&](std::uint64_t token, std::stop_token stop) {
     //       while (!stop.stop_requested()) pay_next(token);
     //   });
     [[nodiscard]] result<primary_task> while_primary(primary_task::function job);
-    // The same by callbacks on the loop. What it gives ends the job, once, from any thread: call it when the
-    // job was told to stop and has, or is to run no more. Another callback that takes long delays `stop`. If
-    // the role ends before `start` could be called, neither is called.
+    // The same with callbacks on the loop. The returned function ends the job. Call it once, from any thread:
+    // when the job has stopped as it was told to, or when it is to run no more. A slow callback of another
+    // kind delays `stop`. If the role ends before `start` could be called, neither is called.
     [[nodiscard]] std::function<void()> add_primary_job(primary_job what);
 
     // add_peer links with another peer, as if its URL had been among replica_options::peers from the start,
     // and remove_peer ends that. A peer that is removed may still dial this replica; to keep it out:
     // remove_member.
     result<void> add_peer(const std::string& url);
-    // Whether that is a URL which add_peer takes; invalid_argument says why not.
+    // Whether add_peer takes that URL; invalid_argument says why not.
     [[nodiscard]] result<void> check_peer(const std::string& url) const;
     result<void> remove_peer(std::string_view name_url_or_id);
     // Calls `done` once, on the loop, when a peer has everything that is here now, or this replica has
@@ -409,12 +424,12 @@ public:
     // The same, waited for.
     [[nodiscard]] result<void> wait_for_peer(std::string_view name_url_or_id, peer_wait what,
                                              std::int64_t timeout_ms = 30'000);
-    // Calls back whenever a peer has come to have everything, or has given everything.
+    // Calls back whenever a peer has received everything that is here, or has sent everything that it has.
     [[nodiscard]] result<subscription_id> on_peer_progress(progress_callback whom);
 
-    // Changes as bytes. `make_bundle` gives what a replica that has `since` lacks. A large log needs several
-    // bundles: ask again with `upto()` of the last one, until a bundle has no runs. They may be taken in any
-    // order, twice, or not all. `done` is called once, on the loop.
+    // A bundle holds changes as bytes. `make_bundle` gives the changes that a replica at `since` lacks. A
+    // large log needs several bundles: ask again with `upto()` of the last one, until a bundle has no runs.
+    // Bundles may be taken in any order, twice, or only in part. `done` is called once, on the loop.
     void make_bundle(version_vector since, std::function<void(result<bundle_content>)> done) const;
     void take_bundle(bytes data, std::function<void(result<bundle_outcome>)> done);
     // What a member is known to have, for the `since` of a bundle. Give its name, URL or id. not_found names
@@ -439,14 +454,15 @@ public:
     [[nodiscard]] bool read_only() const;          // it takes no local writes
     [[nodiscard]] std::uint64_t wall_ms() const;   // Unix milliseconds, by its clock
 
-    // A clean stop. First it takes no writes any more, gives up the role of the primary, and waits until all
-    // linked peers and the archive have what is here, at most replica_options::close_ms_max. Then it logs
-    // what is open, syncs, writes the end mark, closes links, and ends every wait with `closed`. From any
-    // thread but from inside a transaction; a second call waits for the first. Once it has returned, no
-    // callback runs, and subscribers are told nothing more; answers that replica_options::callbacks was given
-    // before still come there. From a callback on weft's threads it only asks: the close follows the
-    // callback. On a loop that the application runs itself it waits for no peer. The directory is free once
-    // this object is destroyed.
+    // A clean stop. First the replica refuses writes, and gives up the role of the primary. It waits until
+    // all linked peers and the archive have what is here, at most replica_options::close_ms_max. Then it logs
+    // the open run, syncs, writes the end mark, closes links, and ends every wait with `closed`.
+    // From any thread, but not inside a transaction. A second call waits for the first. Once it has returned,
+    // no callback runs, and subscribers get no more events. Answers that were already handed to
+    // replica_options::callbacks still run there.
+    // From a callback on weft's threads it only requests the close, which follows the callback. On a loop
+    // that the application runs itself it waits for no peer. The directory is free once this object is
+    // destroyed.
     result<void> close();
     // The same without waiting; `done` is called once, on the loop.
     void close_then(std::function<void(result<void>)> done);
@@ -459,15 +475,15 @@ private:
     friend class scoped_subscription;
     friend class weak_replica;
 
-    // What `area` gives. It keeps another replica, and its handles use `objects`.
+    // The constructor for `area`. The new replica keeps `kept` alive, and its handles use `objects`.
     replica(const std::shared_ptr<replica>& kept, const access_ref& objects);
-    // A replica whose end closes nothing.
+    // A replica whose destructor does not close the driver.
     [[nodiscard]] static std::shared_ptr<replica> view_of(std::shared_ptr<driver> engine);
-    // The driver of the common area; once that is gone, this one's, which is closed then.
+    // The driver of the common area. Once that is gone: this replica's own driver, which is closed by then.
     [[nodiscard]] std::shared_ptr<driver> member() const;
     [[nodiscard]] result<void> check_alone() const;
     [[nodiscard]] result<void> may_write();
-    // Runs `use` with the locked core. What `sends` is refused inside a transaction.
+    // Runs `use` with the locked core. With `sends` it is refused inside a transaction.
     result<void> with_presence(bool sends, const std::function<result<void>(core&)>& use) const;
     [[nodiscard]] commit commit_of(dot first, std::uint64_t end, hlc stamp,
                                    bool waited_for = true) const;
@@ -477,8 +493,8 @@ private:
                     std::function<void(result<std::vector<peer_verification>>)> done);
     void when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                        std::function<void(result<void>)> done);
-    // Unless `waited_for` nobody waits for the commit: threads then do not share the count of who refers to
-    // the driver.
+    // With `waited_for` false the commit does not refer to the driver, so that threads do not contend for the
+    // driver's reference count.
     result<commit> transact_erased(const std::function<result<void>(transaction&)>& change,
                                    bool waited_for = true);
     result<commit> transact_jointly(std::vector<std::string> areas,
@@ -501,7 +517,7 @@ private:
     life_mark change_life_; // of the transaction that is open
     std::shared_ptr<driver> driver_;
     std::shared_ptr<replica> kept_;
-    bool owns_ = true; // its end closes the driver
+    bool owns_ = true; // the destructor closes the driver
 };
 
 } // namespace weft

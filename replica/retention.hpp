@@ -16,12 +16,13 @@ enum class log_hold : std::uint64_t {};
 // Owns the list of snapshots on the disk and the holds on the log. Decides what stays of both, and for whom.
 //
 //   snapshots   the newest two, one of which may turn out to be damaged; older ones while peers fetch them
-//   log         what follows the oldest snapshot, and what is held; before that, what some member did not
-//               confirm, until the log is too large
-//   full disk   first the log goes that is kept for members, then the older snapshot with the log before the
-//               newest
+//   log         the log after the oldest snapshot stays, and so does held log. Older log stays while some
+//               member has not confirmed it, until the log is too large
+//   full disk   first the log that is kept for members is dropped. Then the older snapshot is dropped, with
+//               the log before the newest
 //
-// The core removes what is named here, after it stored an identity that does not state it any more.
+// The core removes the files that this class gives up, after it has stored an identity that no longer lists
+// them.
 class retention {
 public:
     // Who fetches the snapshot at that log index, for people; empty if nobody does.
@@ -41,22 +42,23 @@ public:
     // Takes out the snapshots that nobody needs any more, and gives their log indexes.
     [[nodiscard]] std::vector<log_index> drop_old(const fetchers& of);
     [[nodiscard]] std::vector<held_snapshot> held_snapshots(const fetchers& of) const;
-    // Has the snapshot to fall back on read once after each start, and whenever another takes that place: it
-    // may rot unseen. The newest was read by the start, or written just now.
+    // Asks for a check of the fallback snapshot, which may rot unseen: once after each start, and whenever
+    // another snapshot becomes the fallback. The newest snapshot needs none: the start read it, or it was
+    // just written.
     void want_verified(turn& step);
     void verified() { verifying_ = false; }
 
     [[nodiscard]] log_index log_first() const { return log_first_; } // the oldest run that is kept
-    // Keeps the log from that run on until it is released, however large the log grows, and a snapshot that
-    // stands there; `why` is for people.
-    // A hold ends with the process. outdated if that run is gone.
+    // Keeps the log from that run on, however large it grows, and a snapshot at that index if there is one.
+    // `why` is for people. A hold ends with `release`, or with the process. outdated if that run is gone.
     [[nodiscard]] result<log_hold> hold(log_index from, std::string why);
     void release(log_hold which);
-    // Each time that the disk took nothing, and once it has space again.
+    // Call disk_full each time the disk refuses a write, and has_space once it has space again.
     void disk_full();
     void has_space();
     [[nodiscard]] bool is_disk_full() const { return full_; }
-    // When it is time to look what of the log may go: before which run. Answered with `cut`.
+    // If it is time to look for log that may be dropped: the run before which to look. `cut` takes the
+    // answer.
     [[nodiscard]] std::optional<log_index> look_for_cut(instant now);
     // True if the log begins later from here on.
     [[nodiscard]] bool cut(const run_log::droppable& found);

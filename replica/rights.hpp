@@ -12,18 +12,18 @@
 
 namespace weft {
 
-// Whose rights on bounded counters a replica spends: those of its own id, and of the ids that it had before.
-// The sum is made at each spending and no right is moved. So what is on its way to an old id counts once it
-// comes, and any number of restarts in a row is the same as one.
+// The replica ids whose rights on bounded counters a replica spends: its current id, and its earlier ids.
+// Their rights are added up at each spending, and no right is moved. So rights that are on their way to an
+// earlier id count once they arrive, and many restarts in a row are the same as one.
 //
-// Two replicas that spend the rights of one id would sell a thing twice. So some of the ids before are
-// *unclaimed*: another copy of the directory may live, or the end of the log was lost, with what was spent.
+// Two replicas that spend the rights of one id would sell a thing twice. So an earlier id is *unclaimed* if
+// another copy of the directory may be in use, or if the end of the log, with what it spent, was lost.
 class own_rights {
 public:
-    // `wrote` are ids before that the log tells of. Those that `before` lacks, because an older release wrote
-    // the identity, are unclaimed.
+    // `wrote` are the earlier ids that the log names. If an older release wrote the identity, `before` may
+    // lack some of them; those are unclaimed.
     void start(replica_id self, earlier_ids before, std::span<const replica_id> wrote);
-    // The replica takes a new id while it runs, because its history was not what it took it for.
+    // The running replica takes a new id, because its history turned out to differ from what it assumed.
     void renew(replica_id self);
     // All ids before become unclaimed. False if there was nothing to lose.
     bool lose();
@@ -31,7 +31,7 @@ public:
     void claim(std::vector<replica_id> ids);
 
     [[nodiscard]] const earlier_ids& earlier() const { return earlier_; }
-    // Both sorted; the first with the own id.
+    // Both are sorted. `spendable` includes the current id.
     [[nodiscard]] std::span<const replica_id> spendable() const;
     [[nodiscard]] std::span<const replica_id> unclaimed() const;
     [[nodiscard]] bool spends(replica_id which) const;

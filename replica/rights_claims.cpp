@@ -97,7 +97,8 @@ result<void> rights_claims::announce_claim() {
         bool ours = member == options_.name || claim_->is_gone(member);
         if (ours && id != ids_.id()) claim_->ids.insert(id);
     }
-    // Others sent rights to ids that never wrote; of a lost directory, nobody may remember whose they were.
+    // Also claim ids that were sent rights and never wrote. If their directory is lost, nobody may remember
+    // whose ids they were.
     for_each_bounded(history_.objects(),
                      [this](std::string_view, const bounded_store::instance& one) {
                          for (const auto& [id, rights] : one.balances()) {
@@ -205,9 +206,9 @@ bool rights_claims::leave_unknown_ids() {
            }) > 0;
 }
 
-// Only changes tell everybody which members there are, and a claim waits for all of them. So a member that
-// was sent rights and never wrote writes a change that adds nothing. Else its rights would look like those of
-// an id that was lost.
+// A claim waits for all members, and members become known only through their changes. So a member that was
+// sent rights and never wrote writes a change that adds 0. Otherwise its rights would look like those of a
+// lost id.
 void rights_claims::answer_sent_rights() {
     if (durability_.disk_full() || !history_.take_rights_came() || options_.read_only) return;
     bool known =

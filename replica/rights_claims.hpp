@@ -24,11 +24,12 @@ namespace weft {
 // Owns the claim under way of rights on bounded counters that belong to earlier ids of this replica, or to
 // members that are gone.
 //
-// A claim must not take what somebody else spends, nor overlook what was spent. So it closes all links, and
-// the Hellos of the new links name the claimed ids. The claim takes effect once every member has read that,
-// and sent its Interest: then each has said which ids it spends the rights of, and what it has of the
-// claimed ids. Of two claims at the same time each would need the other's Interest before that one began: at
-// most one succeeds.
+// A claim must not take rights that another member spends, nor overlook what was spent. So it closes all
+// links, and the Hellos of the new links name the claimed ids. The claim takes effect once every member has
+// read that Hello and sent its Interest. By then each member has said whose rights it spends, and which
+// changes of the claimed ids it has.
+// Of two concurrent claims at most one succeeds: each would need the other member's Interest from before that
+// member began its own claim.
 class rights_claims {
 public:
     rights_claims(const replica_options& options, turn& turn, own_ids& ids,

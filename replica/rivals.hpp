@@ -8,14 +8,14 @@ namespace weft {
 
 // Finds out whether two live processes use one replica id, as where a directory was copied.
 //
-// A restarted process replaces the link of the process before it. Of that one only a Hello or two may still
-// come. If it comes back more often while the new process lives, both are alive. Then both are refused until
-// one has been silent for a while; otherwise they would replace each other for ever.
+// A restarted process replaces the link of its predecessor. A dead predecessor can leave only a Hello or two
+// in transit. If it comes back more often while the new process lives, both are alive. Then both are refused
+// until one has been silent for a while; otherwise they would replace each other for ever.
 class rivals {
 public:
     // The link of that process was replaced by one of another process with the same replica id.
     void note_replaced(const session& gone, instant now);
-    // Whether who says this Hello has a rival. `sessions` are those of this replica.
+    // Whether the sender of this Hello has a rival. `sessions` are those of this replica.
     [[nodiscard]] bool found(const hello_message& hello,
                              const std::map<session_id, session>& sessions, instant now);
 

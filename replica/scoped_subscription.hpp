@@ -15,9 +15,10 @@ class replica;
 //   auto draw = [this](const weft::change_event&) { window.draw(); };
 //   weft::scoped_subscription drawing(r, r.subscribe_key("x", draw));
 //
-// It takes what any subscribe_... or on_... function of the replica gives; an error of that is thrown, as by
-// result::value(). It ends as by replica::unsubscribe: then the callback is not called any more. The
-// replica may be closed or destroyed before. Each object belongs to one thread at a time.
+// The constructor takes the result of any subscribe_... or on_... function of the replica. An error in that
+// result is thrown, as by result::value(). The subscription ends as by replica::unsubscribe, and the callback
+// is not called afterwards. The replica may be closed or destroyed first. Each object belongs to one thread
+// at a time.
 class [[nodiscard]] scoped_subscription {
 public:
     scoped_subscription() = default; // of nothing

@@ -17,11 +17,12 @@ public:
     second_writing(const replica_options& options, const own_ids& ids, history& history,
                    local_changes& changes, enlisting& enlisting);
 
-    // `last` is the change's last operation, and `seen` what the member had seen when it made the change.
-    // What others did later stays: a register keeps the later of two writes, a remove takes nothing that is
-    // newer. Gives how many operations were left out; some spend rights on bounded counters that are not
-    // here. Gives nothing if the cluster has the change, or if `so_far`, which grows, says that it was made
-    // again.
+    // Writes one old change again. `last` is its last operation, and `seen` is what the member had seen when
+    // it made the change. Later work of others stays: a register keeps the later of two writes, and a remove
+    // takes nothing newer.
+    // Returns how many operations were left out, such as those that spend rights on bounded counters that are
+    // not here. Returns nothing if the cluster has the change, or if `so_far` says that it was written again
+    // already. Updates `so_far`.
     [[nodiscard]] result<std::optional<std::size_t>> write_again(dot last, const change_view& old,
                                                                  const version_vector& seen,
                                                                  made_again& so_far,

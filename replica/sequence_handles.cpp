@@ -128,7 +128,8 @@ private:
     author_id author_{};
 };
 
-// An edit names the items that are there, deleted ones too. So a hidden object goes before the edit looks.
+// An edit refers to existing items, deleted ones too. So an expired object is removed before the edit reads
+// it.
 result<void> end_if_expired(store_access& all, std::string_view key) {
     bool is_hidden = false;
     auto looked = all.read([&](const state_view& now) { is_hidden = now.objects.is_hidden(key); });

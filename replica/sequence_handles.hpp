@@ -17,15 +17,15 @@ namespace weft {
 result<void> edit_object(store_access& all, std::span<const std::string_view> path, type_id type,
                          const edit_history::edit& how);
 
-// The object that stands in a list at a position: its name. Errors: invalid_argument behind the end,
-// wrong_type where a value stands.
+// The name of the object at a position of a list. invalid_argument if the position is behind the end;
+// wrong_type if a value stands there.
 [[nodiscard]] result<std::string> object_in(const sequence& list, std::uint64_t at);
 // Puts a new object there, still without content, and gives its name.
 result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_kind type);
 
 class list_element;
 
-// What both share.
+// What the handles on texts and on lists share.
 class sequence_handle : public object_handle {
 public:
     result<void> erase(text_index at, std::uint64_t count = 1);
@@ -33,22 +33,21 @@ public:
     // Creates the object if it is not there: an empty text is there, too.
     result<void> create();
 
-    // A place that stays right while others edit, and where it is.
+    // An anchor is a place that stays right while others edit. `index` gives its current position.
     [[nodiscard]] result<text_anchor> anchor(text_index at, bool behind = true) const;
     [[nodiscard]] result<std::size_t> index(text_anchor anchor) const;
 
-    // Notes what this handle edits in `history`, which must outlive the handle, and which no other text or
-    // list uses. For edits that are
-    // transactions of their own: those of a transaction that is rolled back could not be undone.
+    // Records this handle's edits in `history`, for undo and redo. `history` must outlive the handle, and no
+    // other text or list may use it. Use it only for edits that are transactions of their own: the edits of a
+    // transaction that is rolled back could not be undone.
     //
     //   auto notes = r.text("notes");
     //   notes.remember(history);
     //   notes.insert(0, "Hello");
     //   notes.undo();
     void remember(edit_history& history) { history_ = &history; }
-    result<bool> undo() {
-        return take_back(&edit_history::undo);
-    } // false if there is nothing to undo
+    // Both return false if there is nothing to take back.
+    result<bool> undo() { return take_back(&edit_history::undo); }
     result<bool> redo() { return take_back(&edit_history::redo); }
 
 protected:
@@ -79,9 +78,9 @@ public:
     result<void> insert(text_index at, std::string_view what);
     result<void> append(std::string_view what);
     result<void> replace(text_index at, std::uint64_t count, std::string_view what);
-    // Makes the text read so, and only writes what differs: what others write meanwhile stays.
+    // Makes the text equal to `wanted`. Only the differences are written, so concurrent edits by others stay.
     result<void> assign(std::string_view wanted);
-    // Refused, with the reason: each takes one text.
+    // These overloads refuse a braced list of texts at compile time, and say why: each call takes one text.
     template <std::size_t N>
         requires(N > 1)
     result<void> insert(text_index at, const char* const (&several)[N]) {
@@ -130,7 +129,7 @@ public:
     [[nodiscard]] auto set() const {
         return in_.set<E>(name_);
     }
-    // For the other types: the handles that it makes take `name()`.
+    // For the other types: make a handle from this scope, with `name()`.
     [[nodiscard]] const object_scope& scope() const { return in_; }
     [[nodiscard]] const std::string& name() const& WEFT_BORROWED { return name_; }
     [[nodiscard]] std::string name() && { return std::move(name_); }
@@ -155,8 +154,8 @@ public:
     result<void> push_back(const T& what) {
         return insert_all(UINT64_MAX, {value_traits<T>::wrap(what)});
     }
-    // Several, in their order: push_back({"bread", "milk"}). Two pointers are two texts, too: for what is
-    // between them write push_back(std::string(first, last)).
+    // These insert several elements, in order: push_back({"bread", "milk"}). Two pointers count as two texts,
+    // too. For the characters between two pointers write push_back(std::string(first, last)).
     result<void> insert(std::uint64_t at, std::initializer_list<T> what) {
         return insert_all(at, wrapped(what));
     }
@@ -181,7 +180,7 @@ public:
     using sequence_handle::insert_object; // (std::uint64_t at, type_kind type)
     // The object at a position; wrong_type if there is a value.
     using sequence_handle::object_at; // (std::uint64_t at)
-    // Without objects and elements of another kind.
+    // The elements that are a T. Objects, and values of another kind, are left out.
     [[nodiscard]] result<std::vector<T>> elements() const {
         std::vector<T> out;
         auto done = see([&](const sequence& items) {

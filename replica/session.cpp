@@ -46,7 +46,8 @@ void session::take_interest(interest_message fresh) {
     }
     sending.interest = std::move(fresh);
     std::sort(sending.interest.except.begin(),
-              sending.interest.except.end()); // it is searched for each run
+              // Sorted, because it is searched for each run.
+              sending.interest.except.end());
     sending.wanted = true;
 }
 

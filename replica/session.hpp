@@ -19,8 +19,8 @@ struct session_greeting {
     version_vector told_floor; // the floor in our Hello
     version_vector our_start;  // what we had applied at the peer's Hello
     log_index our_end{};       // of our log then
-    // This member takes an area, which must not be seen in pieces: unless another state comes first, it asks
-    // for the peer's state and not for its log.
+    // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state
+    // instead of its log, unless another state comes first.
     bool gives_whole = false;
     // The Hello of a removed member, until the member has told its own list of removals.
     std::optional<hello_message> held;
@@ -46,13 +46,15 @@ struct session_flow {
     std::uint64_t taken_bytes = 0;   // of runs that came
     std::uint64_t saved_bytes = 0;   // by the compression of runs, in both directions
     std::size_t undrained_bytes = 0; // sent since the link was last drained
-    instant moved;       // when the peer last took some of what it owes for, or owed nothing
+    // When the peer last took or confirmed outstanding bytes, or had none outstanding.
+    instant moved;
     instant last_run_at; // when a run last came
 
     std::uint64_t frames_bytes = 0; // of all frames that were sent
     std::uint64_t frames_taken = 0; // the part of these that the link has taken
-    std::uint64_t owed_end = 0;     // of the last frame that runs or a state's bytes were in
-    instant link_moved;             // when the link last took something, or had taken all
+    // The end of the last frame that carried runs or bytes of a state.
+    std::uint64_t owed_end = 0;
+    instant link_moved; // when the link last took something, or had taken all
 };
 
 // The cursor into our log. Of `sender`.
@@ -68,14 +70,15 @@ struct session_sending {
 // Of `forks`.
 struct session_withheld {
     bool holds = false;         // some of our runs may be withheld from the peer
-    version_vector lacked_past; // what it had of our earlier ids, where that was more than we have
+    version_vector lacked_past; // what the peer had of our earlier ids, where we have less
 };
 
 // State transfer, in both directions. Of `state_exchange`.
 struct session_state {
-    bool below_floor =
-        false;               // we lack some of the peer's floor: nothing streams until we have that
-    instant bad_state_until; // the peer is not asked for its state before: the last one was no good
+    // We lack operations below the peer's floor. Nothing streams until we have them.
+    bool below_floor = false;
+    // The peer is not asked for its state before this time, because its last state was no good.
+    instant bad_state_until;
 
     std::optional<snapshot_ref> serving; // our snapshot that the peer fetches
     std::optional<state_request> asked;  // in an area: waits for a snapshot that is new enough
@@ -91,8 +94,8 @@ struct session_asking {
     bool asked_once = false;
     bool ask_resend = false; // a run from here was dropped
     bool repairing = false;  // causes were missing: everything is wanted here until they came
-    std::set<replica_id>
-        unreadable;           // the peer sent a damaged run of these origins: others are asked
+    // The peer sent a damaged run of these origins, so other peers are asked for them.
+    std::set<replica_id> unreadable;
     instant next_repair;      // when to look whether something does not come
     bool has_more = false;    // since the last look the peer said that it has more than we have
     version_vector lacked;    // what it had and we lacked at the last look
@@ -106,7 +109,8 @@ struct session_acks {
     version_vector reported_durable;
     instant next_asking; // when the peer is told again that somebody here waits for its disk
 
-    // Until `at_once_until` somebody at the peer, or behind it, waits for what is durable of `awaits`.
+    // Until `at_once_until`, a caller at the peer, or behind it, waits for changes of the ids in `awaits` to
+    // be durable.
     instant at_once_until;
     std::vector<replica_id> awaits;
     // What the peer was told that other members have of these ids.
@@ -138,8 +142,8 @@ struct session_lag {
 };
 
 // The protocol state of two replicas over one link. It lives as long as the link; what must outlive a
-// reconnect is in the peer's entry (peer_entry.hpp). The fields at the top say who is there and what it has,
-// and all parts read them. The part that a group's type names decides by that group.
+// reconnect is in the peer's entry (peer_entry.hpp). All parts read the fields at the top, which say who the
+// peer is and what it has. Each group of fields is owned by the part that the comment on its type names.
 // Other parts write into a group only to start it, or to note something for its owner.
 struct session {
     session_id id{};
@@ -177,7 +181,7 @@ struct session {
 
     // For people: the peer's URL until its name is known.
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
-    // By its Hello. A peer whose release knows no areas is neither.
+    // What the peer's Hello says. A peer whose release knows no areas is neither full nor partial.
     [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }
     [[nodiscard]] bool is_full() const {
         return knows_areas() && (greeting.features & feature_full) != 0;

@@ -116,7 +116,7 @@ void sessions::count_taken(session_id id, std::uint64_t frame_bytes, instant whe
 void sessions::count_heard(session_id id, instant when) {
     session* s = find(id);
     if (s == nullptr) return;
-    s->last_heard = s->flow.moved = when; // what it confirms may stand behind that frame
+    s->last_heard = s->flow.moved = when; // the peer's Ack may be queued behind that frame
 }
 
 void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) {
@@ -128,8 +128,8 @@ void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) 
 
 void sessions::count_drained(session_id id, instant when) {
     session* s = find(id);
-    if (s == nullptr || s->flow.undrained_bytes == 0)
-        return; // what was no run does not count: so a peer only reads
+    // Only runs count as progress. Draining other frames shows merely that the peer reads.
+    if (s == nullptr || s->flow.undrained_bytes == 0) return;
     s->flow.moved = when;
     sending_bytes_ -= std::exchange(s->flow.undrained_bytes, 0);
 }

@@ -60,7 +60,7 @@ public:
     // Runs that waited for space on the disk are sent from now on.
     void disk_has_space();
 
-    // Frames went to the session's link. `owed`: the peer is to confirm some of what is in them.
+    // Frames were handed to the session's link. `owed`: they hold something that the peer must confirm.
     void count_sent(session_id id, std::size_t frame_bytes, bool owed, instant when);
     // The link has taken `frame_bytes` of these frames: a peer that takes a large one slowly is not stalled.
     void count_taken(session_id id, std::uint64_t frame_bytes, instant when);

@@ -8,7 +8,7 @@
 
 namespace weft {
 
-// The snapshots of a replica. recovery/disk/snapshot fulfils it on a disk. Loop thread only, but
+// The snapshots of a replica. recovery/disk/snapshot implements it on a disk. Loop thread only, except
 // under_way_bytes.
 class snapshot_store {
 public:

@@ -151,8 +151,8 @@ void snapshots::end_join() { under_way_ = of_join_ = false; }
 
 // ---- what may go
 
-// The identity is stored first, without the snapshots that go. So a file that it names and that is not there
-// was lost.
+// The identity is stored first, without the dropped snapshots. So a file that the identity lists, and that is
+// missing, was really lost.
 bool snapshots::drop_old(const retention::fetchers& fetchers_of) {
     auto gone = retention_.drop_old(fetchers_of);
     if (gone.empty()) return false;

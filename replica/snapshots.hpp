@@ -52,13 +52,14 @@ public:
     void on_written(const snapshot_written& written, const retention::fetchers& fetchers_of);
     void on_verified(const snapshot_verified& verified);
     void on_log_cut_found(const log_cut_found& cut, const retention::behind& who_lacks);
-    // The disk took nothing; and it has space again.
+    // The disk refused a write, or has space again.
     void disk_is_full() { retention_.disk_full(); }
     void disk_has_space();
 
     // Begins the snapshot that is due, and has it written once the log is durable up to it.
     void tend();
-    // Asks what of the log may go. Runs from `needed` on stay, and those that not all members have.
+    // Asks the log which part may be dropped. Runs from `needed` on stay, and so do runs that some member
+    // lacks.
     void want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all);
     [[nodiscard]] instant due() const;
     void cancel(const error& why);

@@ -14,8 +14,8 @@ std::vector<version_vector::entry> state_check::meet(const version_vector& their
     return lacked;
 }
 
-// Both vectors are causally closed, so their join is: what a run up to there depends on is up to there, too,
-// and before it in the log.
+// Both vectors are causally closed, and so is their join. So the causes of a run within `point` are within
+// `point`, too, and come before it in the log.
 result<void> state_check::take(const shared_bytes& run) {
     auto header = read_run_header(run.view);
     WEFT_CHECK(header.has_value());

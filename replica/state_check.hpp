@@ -13,11 +13,11 @@ namespace weft {
 
 using comparison_callback = std::function<void(result<comparison>)>;
 
-// One side of a check: a copy of the state, on its way to the version vector at which both are compared, and
-// what is known there. docs/protocol.md, "Check".
+// One side of a check. It holds a copy of the state, which is advanced to the version vector at which both
+// sides compare, and the results found there. docs/protocol.md, "Check".
 struct state_check {
-    std::uint64_t number = 0; // chosen by who began it
-    bool began = false;       // here
+    std::uint64_t number = 0; // chosen by the side that began the check
+    bool began = false;       // this side began the check
     instant deadline;
     std::vector<comparison_callback> whose;
 
@@ -32,14 +32,15 @@ struct state_check {
     std::vector<range_digest> parts; // of the whole copy
     std::optional<check_digest> ours;
     std::optional<check_digest> theirs;
-    bool differs = false;            // as the two say; from here on it is asked where
-    std::vector<range_digest> asked; // theirs, of which ours are being counted
+    bool differs = false;            // the two digests differ; the sides now find out where
+    std::vector<range_digest> asked; // the peer's ranges, for which ours are being counted
     unsigned narrowing_steps = 0;
 
-    // The other side stands there: so the point is the join of the two. Gives what the copy lacks.
+    // Sets `point` to the join of the copy's vector and `theirs_applied`. Returns what the copy lacks up to
+    // there.
     std::vector<version_vector::entry> meet(const version_vector& theirs_applied);
     [[nodiscard]] bool there() const { return point && behind == 0; }
-    // Takes the run at `cursor`: to the copy, unless it is beyond the point.
+    // Applies the run at `cursor` to the copy, unless the run is beyond `point`. Advances `cursor`.
     [[nodiscard]] result<void> take(const shared_bytes& run);
 };
 

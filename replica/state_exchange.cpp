@@ -7,7 +7,8 @@
 namespace weft {
 namespace {
 
-// After a link came up, its peer's log has so long to bring what we lack, before a state is fetched.
+// After a link has come up, its peer's log gets this long to bring what we lack. Only then is a state
+// fetched.
 constexpr std::int64_t others_first_ms = 3'000;
 
 } // namespace
@@ -103,9 +104,9 @@ bool state_exchange::left_behind(const session& s) const {
     return s.open && !s.known.covers(history_.floor()) && s.known.covers(s.greeting.told_floor);
 }
 
-// Why this peer gets no state of ours, or not now. A state holds the same operations as runs, so what
-// is withheld as runs is withheld here, too. But the lost end of our log may come back only after the peer
-// got our state. So we wait for that end while the peer still sends something, and no longer.
+// Why this peer gets no state of ours, for now or for good. A state holds the same operations as runs, so
+// what is withheld as runs is withheld here, too. But the lost end of our log may come back only after the
+// peer has got our state. So we wait for that end only as long as the peer still sends something.
 std::optional<error> state_exchange::no_state_for(const session& s) const {
     if (ids_.forked() != replica_id{}) {
         return error{errc::dot_reused, "replica id " + to_string(ids_.forked()) +
@@ -132,8 +133,8 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     }
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
-    // The reader of an area is to get all that was here when it came. It is answered once a snapshot has
-    // that.
+    // A peer that fetches an area must get all that was here at its Hello. So the request waits for a
+    // snapshot that has it.
     s.state.asked.reset();
     if (!options_.area.empty() && !has_snapshot_for(s)) {
         s.state.asked = asked;
@@ -186,8 +187,8 @@ void state_exchange::on_read(const state_read& read) {
     session* s = sessions_.find(read.session);
     if (s == nullptr) return;
     s->state.serve_reading = false;
-    if (s->state.serving != read.snapshot || s->state.serve_next != read.offset)
-        return; // asked otherwise since
+    // The peer has asked for something else meanwhile.
+    if (s->state.serving != read.snapshot || s->state.serve_next != read.offset) return;
     error why{errc::io_failed, "a snapshot ends early"};
     if (!read.data) why = read.data.error();
     if (!read.data || read.data->view.empty()) {

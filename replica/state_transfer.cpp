@@ -135,7 +135,8 @@ std::optional<state_transfer::blame> state_transfer::refuse(const error& why) {
 
 // ---- joining
 
-// The joined state is written as a snapshot, so none may be under way, nor begin until we stand on it.
+// The joined state is written as a snapshot. So no other snapshot may be under way, or begin, until the
+// joined state is ours.
 void state_transfer::join_when_ready() {
     if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.under_way()) return;
     incoming_->at = transfer_phase::joining;

@@ -42,11 +42,11 @@ public:
     void start(const std::optional<staged_transfer>& staged) { staged_ = staged; }
     [[nodiscard]] const std::optional<incoming_state>& incoming() const { return incoming_; }
 
-    // Throws away what came of a replica whose log reaches this one after all.
+    // Discards the partial state of a peer whose log turns out to reach this replica after all.
     void drop_needless(const std::function<bool(replica_id)>& log_reaches);
     // Whether a peer may be asked for its state, or for the rest of it.
     [[nodiscard]] bool may_fetch() const;
-    // Asks the peer on that link. What came of the same replica before is kept.
+    // Asks the peer on that link for its state. Bytes that came from the same replica before are kept.
     void fetch(session_id link, replica_id from, const std::string& member);
     void on_chunk(session_id link, const state_chunk& chunk);
     // The peer on that link refused its state, or cannot give it now.
@@ -82,7 +82,7 @@ private:
 
     std::optional<incoming_state> incoming_;
     std::optional<staged_transfer> staged_;
-    // After failures here: each one in a row waits twice as long as the one before.
+    // The wait after failures at this replica. It doubles with each failure in a row.
     instant not_before_;
     unsigned failures_ = 0;
 };

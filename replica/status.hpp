@@ -21,14 +21,14 @@ enum class peer_state : std::uint8_t {
     catching_up,  // one side still lacks what the other had when they met
     active,       // streaming
     paused,       // by an operator
-    blocked,      // a run of its cannot be applied; see `error`
+    blocked,      // one of its runs cannot be applied; see `error`
     failed,       // not reachable now; tried again with a growing delay
 };
 [[nodiscard]] std::string_view to_string(peer_state state);
 
-// Of the lag of a peer over some time, looked at every second.
+// The lag of a peer over some time, sampled every second.
 struct lag_summary {
-    std::uint64_t seconds = 0; // that are known of
+    std::uint64_t seconds = 0; // for which there are samples
     double mean_ms = 0;
     double deviation_ms = 0;
     std::int64_t p50_ms = 0;
@@ -40,7 +40,7 @@ struct lag_summary {
 enum class lag_level : std::uint8_t { normal, warning, critical }; // by the bounds of the options
 [[nodiscard]] std::string_view to_string(lag_level level);
 
-// What somebody lacks of the log.
+// The part of the log that a member or an archive lacks.
 struct missing_part {
     std::uint64_t operations = 0;
     std::uint64_t changes = 0; // an estimate where much is missing
@@ -62,8 +62,8 @@ struct peer_status {
     bool configured = false;
     peer_state state = peer_state::initializing;
     std::string error; // why it is blocked or failed
-    // How long it has lacked something that is here; of one that is away or silent, at least since it was
-    // heard last.
+    // How long the peer has lacked something that is here. For a peer that is away or silent: at least the
+    // time since it was last heard.
     std::int64_t lag_ms = 0;
     std::uint64_t lag_ops = 0;     // operations that are here and it has not acknowledged
     std::uint64_t lag_changes = 0; // the changes that hold these operations
@@ -74,7 +74,8 @@ struct peer_status {
     lag_summary lag_hour;
     lag_summary lag_day;
     link_rates rates;
-    double compression = 1;     // of what its link brought and took: bytes unpacked for each byte
+    // Unpacked bytes for each byte on the link, over both directions.
+    double compression = 1;
     std::int64_t rtt_us = 0;    // of the last heartbeat; 0 if none yet
     std::uint64_t bytes_in = 0; // frames of all sessions with it
     std::uint64_t bytes_out = 0;
@@ -89,7 +90,7 @@ struct peer_status {
     std::uint64_t state_bytes_total = 0; // the size of that state; 0 if none is under way
 };
 
-// Of two states at one version vector.
+// The outcome of comparing two states at one version vector.
 struct comparison {
     bool equal = false;
     std::string keys; // where they differ, for people; empty if that was not found in time
@@ -97,7 +98,7 @@ struct comparison {
     bool operator==(const comparison&) const = default;
 };
 
-// One peer's, with this replica's; or why they could not be compared.
+// The comparison of one peer's state with this replica's, or why there was none.
 struct peer_verification {
     std::string peer; // its name, or its URL while that is not known
     replica_id id{};
@@ -121,7 +122,7 @@ struct transfer_status {
     std::uint64_t bytes_total = 0; // 0 until it is known
 };
 
-// A snapshot that is kept, or consecutive runs of the log, and why; for people.
+// These two name a snapshot, or consecutive runs of the log, that is kept. `why` is for people.
 struct held_snapshot {
     snapshot_info what;
     std::string why;
@@ -135,17 +136,19 @@ struct held_log {
 
 inline constexpr std::uint32_t default_priority = 100;
 
-// What an operator, or a member itself, says of a member. What is not given stays as it is.
+// Settings of a member, from an operator or from the member itself. Fields that are not given stay as they
+// are.
 struct member_settings {
     std::optional<std::string> url = {};
     std::optional<std::string> region = {};
     std::optional<std::uint32_t> cost = {};
-    std::optional<std::uint32_t> priority = {}; // to be the primary; higher is rather
+    std::optional<std::uint32_t> priority = {}; // higher is preferred as the primary
     std::optional<bool> observer = {};          // it never is, and does not vote
     std::optional<std::string> http = {};       // where programs reach it by HTTP
-    bool reset = false; // what was set before goes first: the member's own statements hold again
-    std::optional<bool> partial =
-        {}; // it holds only some areas; only the member itself states this
+    // First drops all earlier settings, so that what the member states of itself holds again.
+    bool reset = false;
+    // The member holds only some areas. Only the member itself states this.
+    std::optional<bool> partial = {};
 };
 
 enum class member_state : std::uint8_t {
@@ -171,11 +174,11 @@ struct member_status {
     std::vector<replica_id> ids; // under which it wrote
     std::int64_t heard_ms = -1;  // since it was last heard on a link; -1 if it never was
     std::uint64_t lag_ops = 0;   // operations that a linked one has not confirmed
-    // So much of its log this replica keeps, because the member did not confirm it on its disk.
+    // The bytes of log that this replica keeps because the member has not confirmed them as durable.
     std::uint64_t kept_bytes = 0;
     bool relays = false;  // the plan sends changes of others through it
     bool partial = false; // it holds only some areas
-    // Of a partial member that the plan links with a single full member: the name of that one.
+    // If the plan links this partial member with a single full member: the name of that full member.
     std::string depends_on = {};
 
     // What a plan needs to know about it.
@@ -185,7 +188,8 @@ struct member_status {
 };
 
 struct cluster_status {
-    std::uint64_t id = 0; // of the list of members: who has another is of another cluster
+    // The id of the list of members. A replica with another id belongs to another cluster.
+    std::uint64_t id = 0;
     plan_shape shape;
     std::vector<member_status> members; // by name; empty before anybody joined, or a plan was set
     std::vector<std::string> older_members = {}; // as in replica_status
@@ -193,8 +197,9 @@ struct cluster_status {
 
 // How far the archive has come with what is here.
 struct archive_status {
-    std::string place;                  // its URL
-    std::uint64_t complete_ms = 0;      // all that was here at that time is there; 0: not known yet
+    std::string place; // its URL
+    // The archive has all that was here at this time; 0 if that is not known yet.
+    std::uint64_t complete_ms = 0;
     missing_part waiting;               // to be copied
     std::string error;                  // why the last try failed; empty if it did not
     std::uint64_t failing_since_ms = 0; // Unix milliseconds
@@ -217,10 +222,10 @@ struct backup_status {
     std::uint64_t reused_bytes = 0; // that the archive had already
     std::uint64_t begun_ms = 0;     // Unix milliseconds
     std::uint64_t ended_ms = 0;
-    std::uint64_t moment_ms = 0; // that it stands for
-    std::string note;            // what was done otherwise than asked for
+    std::uint64_t moment_ms = 0; // the moment that the backup stands for
+    std::string note;            // where the backup departs from the request
     std::string error;           // why it failed, or what it waits for
-    std::uint64_t areas = 0;     // that it has so far, beside the common one
+    std::uint64_t areas = 0;     // backed up so far, beside the common one
 };
 
 // Presence and messages, since the replica or the area was opened.
@@ -258,8 +263,8 @@ struct replica_status {
     std::uint64_t state_bytes_max = 0;
     std::uint64_t buffer_bytes_max = 0; // the budget for the buffers below
     std::uint64_t log_tail_bytes = 0;   // the newest runs of the log
-    std::uint64_t sending_bytes = 0;    // what links have not sent yet,
-    std::uint64_t vector_bytes = 0;     // what peers state of themselves,
+    std::uint64_t sending_bytes = 0;    // handed to links, and not sent yet
+    std::uint64_t vector_bytes = 0;     // the version vectors that peers sent
     std::uint64_t arriving_bytes = 0;   // frames that are not whole yet, and held_back_bytes
     missing_part only_here;             // what no other member and no archive has confirmed
     std::optional<archive_status> archive;
@@ -292,16 +297,16 @@ struct replica_status {
     std::uint64_t clock_behind_ms = 0;           // this machine's clock, where most others say so
     // Clocks that differ from this machine's, where no majority says which one is right.
     std::vector<clock_difference> clocks_differ;
-    std::uint64_t conflicts = 0;               // that are there now
+    std::uint64_t conflicts = 0;               // open now
     std::uint64_t conflicts_waiting = 0;       // that wait for a person
     std::uint64_t conflicts_failing = 0;       // in which a rule applies, and a strategy failed
-    std::uint64_t conflicts_out_of_bounds = 0; // in which what is read is not what a rule allows
+    std::uint64_t conflicts_out_of_bounds = 0; // whose value is outside a rule's bound
     std::uint64_t rules = 0;
     std::uint64_t rules_version = 0; // 0: there are none
     std::uint64_t audit_bytes = 0;
     std::vector<peer_status> peers;
-    // Members whose release cannot read all that this one writes. New types of values wait until they are
-    // upgraded, or removed. The list of members need not have them.
+    // Members whose release cannot read all that this release writes. New types of values cannot be used
+    // until these members are upgraded or removed. They need not be in the list of members.
     std::vector<std::string> older_members;
     std::string area;  // that this status is of; empty for the common one
     area_totals areas; // in the status of the common area

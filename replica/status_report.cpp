@@ -11,8 +11,8 @@
 namespace weft {
 namespace {
 
-// What a member without a link has. Others that vouch for it do so for this replica's own changes; the rest
-// it gets from those that wrote it.
+// What a member without a link is taken to have. Other members vouch for it only about this replica's own
+// changes. It gets all other changes from the members that wrote them.
 version_vector confirmed_unlinked(const peer_entry& p, const version_vector& here, replica_id own) {
     version_vector out = p.has;
     if (p.lag.vouched <= p.heard) return out;

@@ -9,17 +9,18 @@
 
 namespace weft {
 
-// What handles stand on: a transaction or a replica.
+// What a handle reads and writes through: a transaction or a replica.
 class store_access {
 public:
     virtual ~store_access() = default;
     virtual result<void> write(operation&& op) = 0;
-    // Runs `what` as one transaction, or inside the one that this is of; an error of it fails all of that.
+    // Runs `what` as one transaction, or inside the open one. An error of `what` fails that whole
+    // transaction.
     virtual result<void> together(const std::function<result<void>(store_access&)>& what) = 0;
     // Handles that `look` reads through see the same state.
     virtual result<void> read(const std::function<void(const state_view&)>& look) const = 0;
-    // The same for who looks at nothing but the object `key` and what is in it. Threads can do that at the
-    // same time, so `look` must not use the replica.
+    // The same for a `look` that reads only the object `key` and its content. Several threads can do that at
+    // once, so `look` must not use the replica.
     virtual result<void> read_object(std::string_view /*key*/,
                                      const std::function<void(const state_view&)>& look) const {
         return read(look);
@@ -31,7 +32,7 @@ public:
     }
 };
 
-// For handles inside of `look` of store_access::read_object: they read that state.
+// For handles that are used inside the `look` of store_access::read_object: they read the same state.
 class view_access final : public store_access {
 public:
     explicit view_access(const state_view& now) : now_(now) {}
@@ -47,8 +48,8 @@ private:
     const state_view& now_;
 };
 
-// Where a handle reads and writes: a store that it borrows, or one that it keeps. Where a borrowed one has a
-// life_mark, a handle that outlives it is answered `closed`.
+// A handle's reference to its store, which it either borrows or keeps alive. If a borrowed store has a
+// life_mark, a handle that outlives the store gets the error `closed`.
 class access_ref {
 public:
     access_ref(store_access& borrowed) : to_(&borrowed) {}

@@ -187,7 +187,7 @@ void subscribers::tell_later(turn& step, const object_changes& objects) {
     }
 }
 
-// So many keys that they need not be named: only those that hold nothing any more are.
+// Too many keys are late. All live keys will be told, so only the removed keys are still kept by name.
 void subscribers::keep_removed(turn& step, const state_view& state) {
     late_all_ = true;
     late_key_bytes_ = 0;

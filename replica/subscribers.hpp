@@ -18,11 +18,12 @@ namespace weft {
 // Owns the subscriptions to changes and to conflicts, and what waits to be told.
 //
 //   order    the effects of a turn, so the order of the log
-//   states   a peer's state may change many keys at once, and a subscription may begin with all keys. They
-//            are told in slices with pauses, so that they do not all wait at a subscriber that passes them on
-//   late     the application may take long. When too much waits for it, later events are not kept, only which
-//            keys they were about. Once little waits, subscribers are told of these keys as after a transfer,
-//            and of the newest event of each conflict
+//   states   a peer's state may change many keys at once, and a subscription may begin with all keys. Such
+//            keys are told in slices with pauses, so that they do not pile up at a subscriber that passes
+//            them on
+//   late     the application may be slow. When too many events wait for it, only the keys of later events are
+//            kept. Once few events wait, subscribers are told these keys as after a transfer, and the newest
+//            event of each conflict
 class subscribers {
 public:
     // over_limit if there are too many.
@@ -36,7 +37,7 @@ public:
     [[nodiscard]] followers& following() { return following_; }
     [[nodiscard]] const followers& following() const { return following_; }
     void remove(subscription_id id);
-    // Whether somebody asked for changes, or for conflicts. Where nobody did, no event need be made.
+    // Whether there is a subscriber to changes, or to conflicts. Without one, no event need be made.
     [[nodiscard]] bool of_changes() const { return !of_changes_.empty(); }
     [[nodiscard]] bool of_conflicts() const { return !of_conflicts_.empty(); }
 
@@ -45,7 +46,7 @@ public:
     // Tells a change of another replica. Gives the part of the event that describes its operations.
     object_changes tell(turn& step, const change_view& change, const run_header& run,
                         const std::string& member);
-    // Adds to the events of this step what the changed objects read as. At its end, when everything is
+    // Fills in object_change::now in the events of this step. Call at the end of the step, when everything is
     // applied.
     void read_now(const state_view& state);
 
@@ -55,9 +56,9 @@ public:
     // When the next slice of them is due.
     [[nodiscard]] instant due() const;
 
-    // Events of so many bytes wait for the application, and `most` may. At the begin of a step.
+    // Call at the start of a step: `bytes` of events wait for the application, and `most` are allowed.
     void count_waiting(std::size_t bytes, std::size_t most);
-    // Something is told only once at most so many bytes wait: then a step is due.
+    // If events are held back until fewer bytes wait: that number of bytes. A step is due when it is reached.
     [[nodiscard]] std::optional<std::size_t> waits_for_calm() const;
 
 private:

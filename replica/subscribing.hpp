@@ -10,11 +10,11 @@
 #include <string>
 #include <utility>
 
-// What the calls of `replica` share that make a subscription.
+// What the subscribing calls of `replica` share.
 namespace weft {
 
-// Calls `whom` with what is newest when its turn comes, one event for each key, so that little waits however
-// long the application takes. `add` joins an event with one that was not told yet.
+// Wraps `whom` so that at most one event for each key waits, however slow the application is. `add` merges a
+// new event into the waiting one of its key.
 template <class Event>
 std::function<void(const Event&)>
 newest_only(driver& engine, std::function<void(const Event&)> whom,

@@ -50,7 +50,7 @@ value value_at(const state_view& state, const object_change& o) {
             break;
         case type_kind::text:
         case type_kind::list:
-            // Who is told no positions, as when changes are read from the log, takes the whole.
+            // An event without positions, such as one read from the log, carries the whole text or list.
             if (!o.shown && (o.what == "insert" || o.what == "erase"))
                 return whole(there->as<sequence_store>().items(), o.type.kind);
             break;

@@ -15,21 +15,25 @@ namespace weft {
 // What one operation did to one object, as subscribers see it.
 struct object_change {
     std::string key;
-    // Below the key's map; empty for the object itself. Of a sorted set, `member_in` gives the member.
+    // The fields below the key's map; empty for the object itself. For a sorted set, `member_in` gives the
+    // member.
     std::vector<std::string> fields;
     type_id type; // of the object or field
-    // The name of an action, such as "write", "add" or "increment". "expire" has the moment as its argument;
-    // "persist" takes a moment away. When a moment passes, the key is told as after a state transfer.
+    // The name of an action, such as "write", "add" or "increment". "expire" has the moment of expiry as its
+    // argument, and "persist" removes an expiry. When a key expires, it is reported as after a state
+    // transfer.
     std::string what;
-    value
-        argument; // of write, add, remove_element; of insert text, an element, or several as an array
+    // The argument of write, add and remove_element. For insert: the text, an element, or several elements as
+    // an array.
+    value argument;
     std::int64_t amount = 0; // of increment and transfer
-    // What is read there when subscribers are told: of a register, flag or counter its value (of several
-    // concurrent ones the newest); of an element of a set whether it is in; of a set or map that others keep
-    // alive, true. Absent where nothing is. A write that lost against a newer one shows the newer one here.
+    // What a reader sees there when subscribers are told. For a register, flag or counter: its value, the
+    // newest of several concurrent ones. For an element of a set: whether it is in the set. For a set or map
+    // that others keep alive: true. Absent where nothing is. A write that lost against a newer one shows the
+    // newer value here.
     value now = value::absent();
-    // Of insert and erase: what readers see change, so that who shows a text or list can follow. Nothing if
-    // the change is read from the log: then `now` is all of the text or list.
+    // For insert and erase: the edits as readers see them, so that a view of the text or list can follow.
+    // Nothing if the change is read from the log; then `now` is the whole text or list.
     std::optional<std::vector<shown_change>> shown = {};
 };
 
@@ -51,7 +55,8 @@ public:
     // About what it takes in memory, however many share it.
     [[nodiscard]] std::size_t memory_bytes() const { return bytes_; }
     [[nodiscard]] bool shares(const object_changes& other) const { return all_ == other.all_; }
-    // Fills in `now`, or `shown` of one, in all copies. Before anybody is told.
+    // These fill in `now` of all entries, or `shown` of one entry, in all copies. Call them before any
+    // subscriber is told.
     void read_now(const state_view& state) const;
     void show(std::size_t which, const std::optional<std::vector<shown_change>>& what) const;
 
@@ -61,25 +66,26 @@ private:
     std::size_t bytes_ = 0;
 };
 
-// One change, local or remote, with those of its operations that a subscription asked for. After a state
-// transfer events say which keys read otherwise now, a slice of them each (limits::state_keys_told_max):
-// their `first` is of counter 0, and each `what` "state". So do the events that a subscription begins with,
-// if it is to begin with the state; theirs name the type, too, and no member.
+// One change, local or remote, with the operations that a subscription asked for.
+// After a state transfer, events name the keys whose content has changed, up to limits::state_keys_told_max
+// keys in each. In such an event `first` has the counter 0, and each `what` is "state".
+// A subscription with told_first::state begins with events of the same form. These also name the type, and
+// name no member.
 struct change_event {
     dot first;             // the change's name: its first dot
     std::uint64_t end = 0; // behind the op counter of its last operation, told or not
     hlc stamp;
     std::string member; // who made it; empty if not known
     bool local = false;
-    // A peer's state was joined, or callbacks took too long, and some of the keys are still to be told:
-    // changes before this one are in that.
+    // Some keys are still to be reported as "state", because a peer's state was joined or callbacks took too
+    // long. Those events cover changes that came before this one.
     bool state_follows = false;
     object_changes objects;
 };
 
-// Called in log order, without any lock held: it may call the replica. The callbacks of a replica run one
-// after the other. One that takes long delays the other ones, and nothing else. When too many events wait, as
-// many as operations.md says, later ones are told as after a state transfer: which keys read otherwise now.
+// Called in log order, without any lock held, so it may call the replica. The callbacks of a replica run one
+// after the other. A slow callback delays other callbacks, and nothing else. When too many events wait
+// (operations.md says how many), later events only name the changed keys, as after a state transfer.
 using change_callback = std::function<void(const change_event&)>;
 
 enum class subscription_id : std::uint64_t {};
@@ -103,7 +109,7 @@ struct subscriber {
     change_callback whom;
 
     [[nodiscard]] bool wants(const object_changes& some) const;
-    // Calls back with those that the filter asks for: all of them, as a rule, and then no copy is made.
+    // Calls back with the operations that the filter matches. Usually all match, and then no copy is made.
     void tell(const change_event& what) const;
 };
 

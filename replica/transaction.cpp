@@ -15,7 +15,7 @@ transaction::~transaction() {
     if (life_ != nullptr) life_->renew();
 }
 
-// For a name that is none of the parts this gives itself, which has failed then and writes nothing.
+// For an unknown name this returns the transaction itself, which has then failed and writes nothing.
 transaction& transaction::area(std::string_view name) {
     if (name == core_.basics.options.area) return *this;
     if (part_of_ != nullptr) {
@@ -41,7 +41,7 @@ result<void> transaction::write(operation&& op) {
     return done;
 }
 
-// What is refused before it comes to a write fails the transaction too.
+// An error of `what` fails the transaction, also if no write was attempted.
 result<void> transaction::together(const std::function<result<void>(store_access&)>& what) {
     if (failure_) return fail(*failure_);
     auto done = what(*this);

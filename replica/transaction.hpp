@@ -23,7 +23,7 @@ struct joint_transaction {
 class transaction final : public object_scope, private store_access {
 public:
     transaction(core& decisions);
-    // Handles are told when it ends: `life` is of one transaction at a time.
+    // `life` tells handles when the transaction has ended. It serves one transaction at a time.
     transaction(core& decisions, life_mark& life, joint_transaction* part_of = nullptr);
     ~transaction() override;
     transaction(const transaction&) = delete;
@@ -32,10 +32,11 @@ public:
     // Makes `transact` roll back and fail with `aborted` and this text.
     void abort(std::string why);
 
-    // Settles a conflict as a person decides: by a write that has seen its siblings, so it is settled on
-    // every replica that gets it, and what is written meanwhile elsewhere stands beside it, as a smaller
-    // conflict.
-    //   seen      as it was shown. Of a clash of types one is taken; a counter is given a whole number
+    // Settles a conflict as a person decides. The resolution is a write that has seen the conflict's
+    // siblings, so it settles the conflict on every replica that gets it. A concurrent write elsewhere stays
+    // beside it, as a smaller conflict.
+    //   seen      the conflict as it was shown. A type clash is settled by taking one type, a counter by
+    //             giving a whole number
     //   outdated        it is not that conflict any more: nothing is done
     //   bound_exceeded  what is chosen lies outside of the rule's bound
     result<void> resolve(const conflict& seen, const resolution& how);

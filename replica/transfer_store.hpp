@@ -27,7 +27,8 @@ struct staged_transfer {
 // This replica's state joined with the one that came.
 struct joined_state {
     state_image image; // at the log index that this replica's state stood at
-    // Keys that read otherwise than before, in order. Absent if there was nothing before: then all do.
+    // The keys whose content the join changed, in order. Absent if the state was empty before: then all keys
+    // changed.
     std::optional<std::vector<std::string>> changed;
     hlc newest; // stamp that the other side had seen
 };

@@ -18,7 +18,7 @@ element_kind common_kind(std::span<const value> members) {
     return alike ? kind : element_kind::any;
 }
 
-// What takes which write.
+// The types that take each kind of write.
 using taking_kinds = std::span<const type_kind>;
 constexpr std::array register_kinds = {
     type_kind::lww_register,      type_kind::mv_register, type_kind::enable_wins_flag,
@@ -494,10 +494,11 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
     return sum;
 }
 
-// A plain counter beside a bounded one would take every sale, and a second bounded one would have rights of
-// its own. So a replica that started empty makes neither as long as its peers may have a bounded counter of
-// that name. A caller who names the type of a plain one knows that they have none. Where nobody listens at
-// the address of any peer, this may be the first member of its cluster: then a new counter may rise.
+// A replica that started empty creates no counter while its peers may have a bounded counter of that name. A
+// plain counter beside a bounded one would take every sale, and a second bounded one would have rights of its
+// own. There are two exceptions. A caller who names a plain type knows that the peers have no bounded one.
+// And if nobody listens at any peer's address, this may be the cluster's first member, so a new counter may
+// rise.
 result<void> untyped_handle::check_known(const store_access& all, type_id counter,
                                          std::int64_t by) const {
     object_path::parts parts(path_);
@@ -532,7 +533,8 @@ result<void> untyped_handle::increment_bounded(store_access& all, std::int64_t b
     return counter.increment(by);
 }
 
-// Of a remove. The engine refuses it first if more may be on its way here.
+// The error of a remove that finds nothing. The remove is tried first: the engine refuses it if objects may
+// still be on their way here.
 result<void> untyped_handle::not_found(store_access& all, std::optional<type_id> type) const {
     object_path::parts path(path_);
     type_id missing = type.value_or(type_id{}); // without one there is nothing at all of that name

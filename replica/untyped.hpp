@@ -25,14 +25,15 @@ struct untyped_field {
     std::optional<type_id> type = {}; // the one asked for, if any
 };
 
-// A name whose type is known at run time only: how the program's commands, its HTTP interface and `import`
-// write.
+// A handle on a name whose type is known only at run time. The program's commands, its HTTP interface and
+// `import` write through it.
 //
-//   type    the one asked for; else that of the object that is there, if it takes the write; else what the
-//           write makes by itself: a register, a counter, a set of the members' kind
+//   type    the type given to `as`. Without one: the type of the object that is there, if it takes the write.
+//           Where nothing is: a register, a counter, or a set of the members' kind, as the write needs
 //   reads   in a transaction they see what it wrote before
-//   errors  wrong_type if only objects that do not take the write are there: it would silently make a
-//           second object beside them. not_found for removing what is not there. Else as typed handles
+//   errors  wrong_type if no object of that name takes the write, which would otherwise silently make a
+//           second object beside them. not_found for removing what is not there. Otherwise as for typed
+//           handles
 class untyped_handle {
 public:
     untyped_handle(access_ref access, object_path path)
@@ -46,39 +47,42 @@ public:
         return {access_, path_.child(name)};
     }
 
-    // Of a list: the object that stands at a position; wrong_type where a value does.
+    // The object at a position of a list; wrong_type if a value stands there.
     [[nodiscard]] result<untyped_handle> object_at(std::uint64_t at) const;
     // Puts an object of its own into a list, which is made if it is not there. Without a position at the end.
     result<untyped_handle> insert_object(std::optional<std::uint64_t> at, type_kind type) const;
 
-    // Of a register, or, with true or false, of a flag. A text that is there takes text, and a list a JSON
-    // array: only what differs is written.
+    // Writes a register, or a flag if `content` is true or false. An existing text takes a text, and an
+    // existing list takes a JSON array; only the differences are written.
     result<void> set(value content) const;
-    // Of a list, or text of a text; where nothing is, a list is made. Without a position at the end.
+    // Inserts elements into a list, or text into a text; at the end if no position is given. Where nothing
+    // is, a list is made.
     result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what) const;
-    // Of a list: a value in the place of what stands there.
+    // Replaces the element at a position of a list.
     result<void> replace(std::uint64_t at, const value& what) const;
-    // Elements of a list, or characters of a text.
+    // Erases elements of a list, or characters of a text.
     result<void> erase(std::uint64_t at, std::uint64_t count) const;
-    // Of a text, which is made if it is not there: merges edits of what it showed before.
+    // Merges into a text the edits that were made on an earlier version of it, `shown`. Creates the text if
+    // it is not there.
     result<void> merge(const std::vector<item_range>& shown,
                        const std::vector<older_edit>& edits) const;
-    // Of a text: all of it, with its formatting.
+    // Sets a whole text, with its formatting.
     result<void> set_parts(const std::vector<text_part>& wanted) const;
-    // Makes a list of each JSON array, or a text of each text, that a register of this name holds, or one in
-    // the map of this name. Gives how many there were. To be done at one replica: two would write everything
-    // twice.
+    // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists,
+    // or strings into texts. Returns how many were converted. Do it at one replica only: two replicas would
+    // write everything twice.
     result<std::uint64_t> convert(type_kind to) const;
-    // Of a set. Where several have this name, the members' kind says which.
+    // These add and remove members of a set. If several sets have this name, the members' kind selects one.
     result<void> add(std::span<const value> members) const;
     result<void> remove_members(std::span<const value> members) const;
-    // As add_number, where the result is an integer: else wrong_type. With a bound a bounded counter is made
-    // where none is: at 0, or at the bound if 0 is beyond it; wrong_type where one is with another bound.
+    // As add_number, but wrong_type if the result is no integer. With `bound`, a missing counter is created
+    // as a bounded one. It starts at 0, or at the bound if 0 is beyond it. wrong_type if the counter exists
+    // with another bound.
     result<std::int64_t> increment(std::int64_t by = 1,
                                    std::optional<counter_bound> bound = {}) const;
-    // Adds an integer or a fraction to the register or counter that is there, and gives its new value. Of a
-    // new name an integer makes a counter, and a fraction a register. A counter takes no fractions.
-    // See replica::count_in_registers.
+    // Adds an integer or a fraction to the register or counter of this name, and returns the new value. If
+    // the name is new, an integer creates a counter, and a fraction creates a register; but see
+    // replica::count_in_registers. A counter takes no fractions.
     result<value> add_number(const value& by) const;
     // As in object_handle.
     result<void> expire_after(std::chrono::milliseconds life) const {
@@ -86,17 +90,17 @@ public:
     }
     result<void> expire_at(std::int64_t unix_ms) const { return expire(*access_, path_, unix_ms); }
     result<void> persist() const { return expire_at(never_ms); }
-    // Of a map: all these fields, as `set` and `add` write them, but with one look for all types. Fields and
-    // elements that are there and not named stay. No name comes twice.
+    // Writes these fields of a map, as `set` and `add` would, but chooses all types in one read. Existing
+    // fields and elements that are not named stay. No name may come twice.
     result<void> put(std::vector<untyped_field> fields) const;
-    // Every object of this name, or the one of the type asked for.
+    // Removes every object of this name, or only that of the type given to `as`.
     result<void> remove() const;
 
-    // What is there, in the order by which reads without a type choose: the first.
+    // The types of the objects of this name. A read without a type takes the first.
     [[nodiscard]] result<std::vector<type_id>> types() const;
     [[nodiscard]] const std::string& name() const& WEFT_BORROWED { return path_.last(); }
     [[nodiscard]] std::string name() && { return path_.last(); }
-    // For whoever reads by himself: the state, and where this name is in it.
+    // Calls `see` with the state and with the path of this name, for callers that read the state directly.
     result<void> look(
         const std::function<void(const state_view&, std::span<const std::string_view>)>& see) const;
     // For messages: "'user:42' field 'name'".

@@ -8,8 +8,9 @@
 
 namespace weft {
 
-// Starts something that answers on the loop, once, and waits for the answer. `caller` is this thread. If it
-// did some work meanwhile, `known` says whether that was the answer.
+// Calls `start` with a callback that the loop will call once, and waits for that answer. `caller` stands for
+// this thread, which may be given work while it waits. After such work, `known` says whether the wait has
+// succeeded by that.
 template <class Outcome, class Start>
 Outcome waited_for(Start start,
                    const std::shared_ptr<idle_thread>& caller = std::make_shared<idle_thread>(),

@@ -7,7 +7,7 @@
 namespace weft {
 namespace {
 
-// How long before its end a session is looked at for the first time.
+// A silent session is doubted this long before its time is up.
 constexpr std::int64_t doubt_ms = 1'000;
 static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_ms_max);
 
@@ -27,9 +27,9 @@ instant watchdog::doubted_from(const session& s) const {
                   : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
 }
 
-// Why a session has to end: no Hello came, or nothing at all for too long. A process that stood still, or has
-// much to do, may find a peer silent only because it has not read yet what came. So there are two looks, with
-// time to read between them.
+// Why a session has to end: no Hello came, or the peer was silent for too long. A process that was suspended
+// or busy may find a peer silent only because it has not read its input yet. So the session is checked twice,
+// with time to read in between.
 std::optional<error> watchdog::why_lost(session& s) const {
     if (turn_.now < doubted_from(s)) {
         s.doubted.reset();

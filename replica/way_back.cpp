@@ -48,14 +48,14 @@ public:
 private:
     static bool is_live(const object* one) { return one != nullptr && one->live(); }
 
-    // Whether there is nothing to go back from. Of a map, its fields tell.
+    // Whether the object is unchanged between `then` and `begun`. A map is compared field by field, later.
     static bool is_same(type_id type, const object_times& of) {
         bool was = is_live(of.then);
         if (was != is_live(of.begun)) return false;
         return !was || (!is_container(type.kind) && *of.then == *of.begun);
     }
 
-    // Whether something of it is to be added.
+    // With `only_adds_`: whether some of the old object has to be added.
     bool lacks(type_id type, const object_times& of) {
         if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
@@ -88,7 +88,7 @@ private:
         if (read(of.then) != read(of.begun)) refuse(type);
     }
 
-    // It was not there.
+    // For an object that did not exist then.
     void remove(type_id type, const object_times& of) {
         if (!is_newer(*of.now)) return add(type, action::remove);
         if (is_container(type.kind)) return each_child({nullptr, of.begun, of.now});
@@ -205,7 +205,7 @@ private:
         if (!is_live(of.now))
             add(type, action::insert, value::of_bytes(encoded({}))); // an empty one
     }
-    // What `all` has and `some`, parts of it in order, have not.
+    // Appends the parts of `all` that `some` does not cover. `some` are parts of `all`, in order.
     static void add_missing(const item_range& all, const std::vector<item_range>& some,
                             std::vector<item_range>& to) {
         std::uint64_t at = all.first;

@@ -21,10 +21,11 @@ struct back_step {
     [[nodiscard]] operation at(std::span<const std::string_view> views) const;
 };
 
-// What makes objects look as they did. Whatever was written since the way back began stays.
+// The operations that restore objects to an earlier state. Whatever was written after the way back began
+// stays.
 struct way_back {
     std::vector<back_step> steps;
-    std::uint64_t kept = 0;              // parts that stay for that reason
+    std::uint64_t kept = 0;              // parts that stay because they were written since
     std::vector<std::string> impossible; // objects whose type cannot go back, for people
 };
 
@@ -35,17 +36,18 @@ struct object_times {
     const object* now = nullptr;
 };
 
-// Adds the way back of one object. `begun_at` is the version vector of `begun`; `conflicts` says what
-// readers see. With `only_adds` nothing goes that is there, and no value changes: fields and members of sets
-// that lack come back, and counters get on top what they had.
+// Adds the way back of one object. `begun_at` is the version vector of `of.begun`, and `conflicts` says what
+// readers see. With `only_adds` nothing is removed, and no value is overwritten. Missing fields and members
+// of sets come back, and each counter's old value is added to its current one.
 //
 //   cost   O(size of what is there then and now)
 void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,
                    const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
                    bool only_adds = false);
 
-// Adds to the steps of `key`, which begin at `first`, what gives the key the expiry that it had then. One
-// that was set after the beginning stays. Hidden objects are shown before the other steps change them.
+// Adds the steps that give `key` the expiry that it had in `then`. The key's other steps begin at the index
+// `first`. An expiry that was set after the way back began stays. Hidden objects are shown before the other
+// steps change them.
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
                        const keyspace& now, std::size_t first, way_back& out);
 

@@ -13,7 +13,7 @@ class weak_replica {
 public:
     explicit weak_replica(const replica& of);
 
-    // For the calls that follow at once; closed if the replica is gone.
+    // The replica, for immediate use and not to be kept. closed if it is gone.
     [[nodiscard]] result<std::shared_ptr<replica>> lock() const;
 
 private:

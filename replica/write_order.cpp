@@ -54,7 +54,7 @@ void write_order::on_identity_stored(const result<void>& stored) {
         on_written(stored);
         if (stopped_) return;
     }
-    // What is to go goes from a full disk all the same, for the space.
+    // On a full disk, files are removed even without the new identity, to make space.
     if (!unpersisted_ || disk_full_) perform_behind_identity();
     if (stored) write_pending();
 }
@@ -128,7 +128,8 @@ void write_order::on_written(const result<void>& done) {
 
 // ---- what waits for runs
 
-// While runs wait for an identity; not for space, for what is in the log already has to be synced.
+// A sync waits while runs wait for an identity. It does not wait for space: the runs that are in the log
+// already must be synced.
 void write_order::sync() {
     sync_waits_ = runs_wait();
     if (!sync_waits_) sync_now();

@@ -19,8 +19,8 @@ enum class action : std::uint8_t {
     disable = 3,
     add = 4,            // sets: argument
     remove_element = 5, // sets: argument
-    // Counters: amount (any sign; never negative for grow_counter). A caller gives a register its amount, or
-    // a fraction as argument; in a run the argument is an encoded register_increment.
+    // For counters: amount, of any sign but never negative for a grow_counter. For a register, a caller gives
+    // an amount, or a fraction as argument. In a run, a register's argument is an encoded register_increment.
     increment = 6,
     reset = 7,    // counter: rows. Register: argument is the encoded rows that the next write takes
     create = 8,   // bounded_counter: spec. remove_wins_map: the path ends with creations_field
@@ -49,8 +49,8 @@ struct operation {
     std::span<const std::string_view> path; // the key, then fields of maps
     type_id type;                           // of the object at the path
     action what{};
-    // The key is a remove_wins_map for the writer. A caller sets this to have the operation refused
-    // otherwise.
+    // The writer takes the key for a remove_wins_map. A caller sets this to have the operation refused if the
+    // key is none.
     bool in_document = false;
     value argument; // may be lent, by the run that the operation is read from
     std::int64_t amount = 0;
@@ -80,11 +80,11 @@ struct operation {
     return op.argument.as_time_ms().value_or(never_ms);
 }
 
-// Who stands behind a replica id; stated by the first run of each incarnation.
+// The member that a replica id belongs to. The first run of each id states it.
 struct incarnation {
     std::string member;
     std::string region;
-    replica_id predecessor{}; // the same directory's id before that wrote; 0 if none
+    replica_id predecessor{}; // the directory's last earlier id that wrote; 0 if none
 
     bool operator==(const incarnation&) const = default;
 };

@@ -9,7 +9,7 @@
 // A run: consecutive changes of one origin, encoded once, by that origin. docs/formats.md, "Runs".
 namespace weft {
 
-// Of a run that is one part of a change in several areas. Such a run holds that change alone.
+// Marks a run as one part of a change in several areas. Such a run holds only that change.
 struct joint_part {
     std::uint64_t number = 0; // random, not 0; the same in all parts
     std::uint32_t parts = 0;  // 2 to limits::change_areas_max
@@ -64,7 +64,8 @@ public:
     [[nodiscard]] std::uint64_t change_operations() const { return change_operations_; }
     [[nodiscard]] std::uint64_t operations() const { return operations_; } // of ended changes
 
-    // Where the parts of the path of the last operation were written; and what is there.
+    // A range in the run's body. `path` gives the ranges of the last operation's path, and `name` the bytes
+    // of a range.
     struct name_place {
         std::size_t at = 0;
         std::size_t size = 0;

@@ -38,7 +38,7 @@ std::uint64_t heap_bytes_of(const std::string& text) {
     return text.size() > inside_max ? text.size() + 8 : 0;
 }
 
-// With its place, which has the same path. Contents are shared with the state.
+// The memory of an open conflict and of its place, which repeats the path. Values are shared with the state.
 std::uint64_t bytes_of(const open_conflict& one) {
     constexpr std::uint64_t tree_node = 32;
     std::uint64_t path = 0;
@@ -262,7 +262,7 @@ reading conflict_index::read(const keyspace& state, const place& where) const {
     return out;
 }
 
-// `settles` is how, if nobody is named.
+// `settles` says for the audit trail how the conflict was settled, if no person is named.
 void conflict_index::note(touched&& at, std::optional<open_conflict> now, const keyspace& state,
                           std::string_view settles, std::uint64_t stamp_ms, outcome& out) {
     auto known = open_.find(at.where);

@@ -45,8 +45,8 @@ struct resolution {
 // The conflicts of a keyspace, in the order of their paths: what rules decide, and what waits. It is derived
 // from the state and from nothing else, so replicas with equal states and rules have the same.
 //
-//   cost    read: that of the strategies, where several writes stand; else a look.
-//           update: O(log n + siblings); rebuild: one pass over the state
+//   cost    read: the cost of the strategies if several writes stand, else one look-up. update: O(log n +
+//           siblings). rebuild: one pass over the state
 class conflict_index {
 public:
     static constexpr type_id whole_name = before_all_types;
@@ -56,15 +56,15 @@ public:
 
         auto operator<=>(const place&) const = default;
     };
-    // An operation changed something there. The other fields are for a resolution: the person, which kind of
-    // conflict they settled, and what they gave.
+    // A place that an operation changed. The other fields are set by a resolution: the person, the kind of
+    // conflict that they settled, and the value that they gave.
     struct touched {
         place where;
         std::string who = {};
         conflict_kind settles = {};
         sibling given = {};
     };
-    // Updates append to it what they found.
+    // `update` and `rebuild` append their findings to this.
     struct outcome {
         std::vector<audit_entry> entries;
         std::vector<conflict_event> events;
@@ -78,16 +78,16 @@ public:
     // Notes who stands behind a replica id. Strategies see the member and its region.
     void know(replica_id id, const incarnation& who);
 
-    // Without any conflict, but with the same rules and the same knowledge of who is who.
+    // An empty index with the same rules, and the same members for replica ids.
     [[nodiscard]] conflict_index of_same_rules() const;
 
-    // How a rule has the register read; nothing if it is read as without rules.
+    // What a rule makes readers see in the register; nothing if it reads as without rules.
     [[nodiscard]] std::optional<reading> read(std::span<const std::string_view> path, type_id type,
                                               const register_store<value>& writes) const;
     // All writes of a register, in the order of their dots.
     [[nodiscard]] std::vector<sibling> siblings(const register_store<value>& writes) const;
 
-    // Looks again at these places, where the state changed at `stamp_ms`. Takes them out of the span.
+    // Checks these places again, where the state changed at `stamp_ms`. Moves from the elements of `where`.
     void update(const keyspace& state, std::span<touched> where, std::uint64_t stamp_ms,
                 outcome& out);
     // Looks at the whole state. A conflict that is known with the same siblings stays as it is.
@@ -97,10 +97,10 @@ public:
     void load(const keyspace& state, std::uint64_t newest_ms);
     // An entry for each conflict, in order, with the time since when it is open.
     [[nodiscard]] std::vector<audit_entry> decisions() const;
-    // Takes the times from such entries.
+    // Sets since when each conflict is open, from entries that `decisions` made.
     void date(std::span<const audit_entry> all);
 
-    // From now on somebody is told what happens to conflicts, also to those that are open already.
+    // Call when a subscriber comes: remembers how the open type clashes look, for their later events.
     void show(const keyspace& state);
 
     [[nodiscard]] const std::map<place, open_conflict>& all() const { return open_; }
@@ -159,9 +159,9 @@ struct state_view {
     const conflict_index& conflicts;
     const own_rights& rights;
     bool awaits_state = false; // it started empty, and objects of its cluster may be missing
-    bool state_comes = false;  // it awaits the state, and somebody may be there who has it
-    // The time by which objects expire, in Unix milliseconds. In a transaction: when it began. A read that
-    // takes the replica's lock has it if the state may hold expiries.
+    bool state_comes = false;  // it awaits the state, and a peer that has it may be reachable
+    // The time by which objects expire, in Unix milliseconds. In a transaction it is the time when the
+    // transaction began. A read under the replica's lock sets it if the state may hold expiries.
     std::int64_t now_ms = 0;
     std::string_view area = {}; // its name, in a transaction
 };

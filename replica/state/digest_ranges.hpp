@@ -11,12 +11,13 @@ namespace weft {
 // Where two states with one version vector differ: each side compares digests of parts of the keyspace
 // and answers with finer parts, so a few messages name the keys among millions.
 
-// Of an applied vector, as heartbeats carry it: digests are comparable only where it is equal.
+// The hash of an applied vector, as heartbeats carry it. Two digests are comparable only if this hash is
+// equal.
 [[nodiscard]] std::uint64_t hash_of_vector(const version_vector& vector);
 
-// Digests of ranges of a frozen state, counted anew from the objects, a little at a time. Each is divided
-// into at most `parts_max` parts, an even number, that hold about equally many keys: one key each if there
-// are no more; one part if it holds no key.
+// Digests of ranges of a frozen state, recounted from the objects a little at a time. Each range is divided
+// into at most `parts_max` parts, an even number. The parts hold about equally many keys. A range with few
+// keys has one part for each key, and a range without keys has one part.
 //
 //   cost    one pass over each range, in steps of as many entries as the caller likes: elements of sets,
 //           fields of maps, or other objects; a large one counts as one more for each 512 bytes
@@ -61,8 +62,8 @@ private:
     std::size_t left_ = 0; // of the step
     std::vector<level> levels_;
     place inside_;
-    std::vector<std::vector<range_digest>>
-        parts_;                    // of each range so far; the last is being counted
+    // The parts of each range so far. The last range is being counted.
+    std::vector<std::vector<range_digest>> parts_;
     std::string_view key_;         // the key that was counted last
     std::size_t keys_in_last_ = 0; // how many keys the last part holds
     std::size_t keys_a_part_ = 1;  // how many keys a part may hold
@@ -71,7 +72,7 @@ private:
 [[nodiscard]] state_digest sum_of(const std::vector<range_digest>& parts);
 
 struct narrowed_ranges {
-    // Our parts of the lowest and of the highest of their ranges that differ; none if all are equal.
+    // Our parts of two of the peer's ranges: the lowest and the highest that differ. Empty if all are equal.
     std::vector<range_digest> ranges;
     bool found = false; // these cannot be divided further
 };

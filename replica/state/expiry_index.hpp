@@ -17,7 +17,7 @@ namespace weft {
 //   cost    each key that is hidden or shown: O(log n); nothing is scanned
 class expiry_index {
 public:
-    // A clock that is corrected by less than this shows nothing again.
+    // If the clock steps back by less than this, no hidden object is shown again.
     static constexpr std::int64_t jitter_ms = 2'000;
 
     struct due_key {
@@ -34,20 +34,21 @@ public:
     // never_ms if the key has no expiry.
     [[nodiscard]] static std::int64_t moment_of(const map_store& root, std::string_view key);
 
-    // Whether exactly the keys are hidden that are expired at that time.
+    // Whether the hidden keys are exactly those that are expired at that time.
     [[nodiscard]] bool is_current(std::int64_t now_ms) const {
         return now_ms < next_ms_ && now_ms + jitter_ms >= hidden_upto_ms_;
     }
-    // Makes it so. `flipped` gets each key that was hidden or shown, and which of the two.
+    // Hides exactly the keys that are expired at `now_ms`. `flipped` gets each key that was hidden or shown
+    // by that.
     using flip = std::function<void(std::string_view key, bool hidden)>;
     void hide_upto(map_store& root, std::int64_t now_ms, const flip& flipped);
 
-    // Calls `change` while the objects of `key` are shown. It may change their moment. Says whether the key
-    // was hidden before and is not afterwards, or the other way round.
+    // Calls `change` while the objects of `key` are shown. `change` may alter their moment. True if the key
+    // went from hidden to shown, or from shown to hidden.
     bool change(map_store& root, std::string_view key, const std::function<void()>& change);
 
     [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
-    // Those that would be live.
+    // The hidden objects that would otherwise be live.
     [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
     [[nodiscard]] std::int64_t next_ms() const { return next_ms_; } // of the keys that are shown

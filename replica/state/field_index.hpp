@@ -87,7 +87,8 @@ private:
     std::optional<ranked_key> before_;
 };
 
-// The whole index of that field that has all keys with the prefix, and fewest others. Null if there is none.
+// Of the finished indexes on that field that cover the prefix, the one with the fewest other keys. Null if
+// there is none.
 [[nodiscard]] const field_index* index_for(const std::vector<field_index>& all,
                                            std::string_view prefix, std::string_view field);
 

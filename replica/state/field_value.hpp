@@ -23,9 +23,9 @@ using child_entry = map_store::children_type::entry;
 // The order of SQL for results of `comparable`: null, then numbers by size, then texts and binaries by their
 // bytes. 1 and 1.0 are equal. value::absent comes before null.
 [[nodiscard]] std::weak_ordering compare_as_sql(const value& a, const value& b);
-// Never greater for the lesser value: see ordered_map.
+// A number that never orders two values against compare_as_sql: the `head` of ordered_map.
 [[nodiscard]] std::uint64_t head_as_sql(const value& of);
-// Bytes whose order is that of compare_as_sql, and of which none is the beginning of another.
+// Appends bytes that sort as compare_as_sql does. No value's bytes are a prefix of another value's.
 void append_in_order(std::string& to, const value& content);
 
 } // namespace weft

@@ -25,13 +25,14 @@ struct operation_seen {
 
 // Where an operation may have opened, changed or closed a conflict.
 struct contested {
-    bool object =
-        false; // the one at its path holds several writes, or a remove that is kept, or did
-    std::uint32_t names =
-        0; // bit d: one came or went under the first d + 1 parts of its path, and others live there
+    // The object at the operation's path holds several writes or a kept remove, now or before.
+    bool object = false;
+    // Bit d: an object came or went under the first d + 1 parts of the path, and other types live under that
+    // name.
+    std::uint32_t names = 0;
 
     bool flipped = false;      // the objects of its key were hidden, or are shown again
-    bool came_or_went = false; // an object of its key; that alone is no conflict
+    bool came_or_went = false; // an object of the key came or went; that alone is no conflict
 
     explicit operator bool() const { return object || names != 0 || flipped; }
 };
@@ -68,21 +69,22 @@ public:
 
     // The object at a path, if it has a live dot.
     [[nodiscard]] const object* find(std::span<const std::string_view> path, type_id type) const;
-    // Also a counter's record without a live dot, or a set that holds only remove marks.
-    // Of a register also one that holds only removes that are kept.
+    // As `find`, but also gives an object without a live dot: a counter's record, a set that holds only
+    // remove marks, or a register that holds only kept removes.
     [[nodiscard]] const object* find_record(std::span<const std::string_view> path,
                                             type_id type) const;
-    // What the last name of a path lies in; null if that is not there.
+    // The map that contains the last name of a path; null if that map is not there.
     [[nodiscard]] const map_store* around(std::span<const std::string_view> path) const;
-    // The live types under one name, in the order by which reads without a type choose: the first.
+    // The live types under one name. A read without a type takes the first.
     [[nodiscard]] std::vector<type_id> types_at(std::span<const std::string_view> path) const;
 
-    // What readers see of the last operation on a text or list; nothing if that cannot be said in order.
+    // The last operation on a text or list, as the edits that readers see. Nothing if these cannot be given
+    // in order.
     [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const { return shown_; }
 
     [[nodiscard]] const map_store& root() const { return root_; }
     [[nodiscard]] std::size_t objects() const { return root_.live_children(); }
-    // With the hidden ones: the same at all replicas that have applied the same.
+    // Counts hidden objects, too. So it is equal at all replicas that have applied the same operations.
     [[nodiscard]] std::size_t stored_objects() const {
         return objects() + expiries_.hidden_objects();
     }
@@ -102,12 +104,12 @@ public:
     // The creations of the remove_wins_map `key`; null if there is none.
     [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
 
-    // Of a sorted set that is there.
+    // The order of an existing sorted set.
     [[nodiscard]] score_order order_of(std::string_view key) const {
         return orders_.of(root_, key);
     }
-    // The keyspace keeps them current from one operation to the next. replica/indexes decides which there
-    // are. `load` and `put` end them.
+    // The keyspace keeps these indexes current with each operation. replica/indexes decides which exist.
+    // `load` and `put` drop them.
     [[nodiscard]] const std::vector<field_index>& indexes() const { return indexes_; }
     [[nodiscard]] std::vector<field_index>& indexes() { return indexes_; }
 
@@ -122,8 +124,8 @@ public:
     [[nodiscard]] const state_digest& digest() const { return weight_.digest; }
     [[nodiscard]] std::uint64_t state_bytes() const { return weight_.state_bytes; }
 
-    // Frees about so many entries of a state that nobody needs any more: objects, elements of sets, fields of
-    // maps. True once nothing is left; before, it is only to be released further.
+    // Frees about that many entries of a state that nobody needs any more: objects, elements of sets, fields
+    // of maps. True once nothing is left. Until then, the only allowed call is another `release`.
     bool release(std::size_t entries) {
         for (field_index& one : indexes_) {
             if (!one.release(entries)) return false;
@@ -137,7 +139,8 @@ public:
 private:
     using glimpse = map_store::children_type::glimpse;
 
-    // `argument` is that of `op`, which need not hold it any more; `found`, if any, of its key.
+    // `argument` is the argument of `op`, and may have been moved out of it. `found`, if not null, is the
+    // prefetched place of its key.
     contested apply(const operation& op, value&& argument, dot at, hlc stamp,
                     const version_vector& dependencies, undo_log* undo, const glimpse* found);
     void apply_shown(const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
@@ -173,12 +176,12 @@ private:
     std::optional<std::vector<shown_change>> shown_;
 };
 
-// Applies operations one after the other. It asks memory for what several of them will touch before it
-// applies the first: most of the time that one takes is waiting for that, and so the waits overlap. Nothing
-// but the series, and copies, touches the keyspace meanwhile.
+// Applies operations one after the other. Most of an operation's time is spent waiting for memory. So the
+// series prefetches for several operations before it applies the first, and the waits overlap. Meanwhile the
+// keyspace may be copied, but only the series may change it.
 class keyspace::series {
 public:
-    // With `readers`, a gate that is closed, they may read while the series only looks.
+    // `readers`, if given, is a closed gate. The series opens it while it only prefetches.
     series(keyspace& into, std::span<operation> all, read_gate* readers = nullptr)
         : into_(into), left_(all), readers_(readers) {}
 

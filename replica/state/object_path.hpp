@@ -24,7 +24,8 @@ public:
         return fields_.empty() ? key_ : fields_.back();
     }
 
-    // Its parts, as operations and the keyspace take them. Borrows the path, and moves with nothing.
+    // The path's parts, as operations and the keyspace take them. Borrows the path, and cannot be copied or
+    // moved.
     class parts {
     public:
         explicit parts(const object_path& of);

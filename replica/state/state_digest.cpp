@@ -1,6 +1,6 @@
 #include "replica/state/state_digest.hpp"
 
-#define XXH_INLINE_ALL // of what is hashed most is short, and its size known
+#define XXH_INLINE_ALL // most hashed inputs are short, and of a known size
 #include <xxhash.h>
 
 #include <bit>

@@ -24,15 +24,15 @@ struct state_digest {
 struct path_hash {
     std::uint64_t low = 0;
     std::uint64_t high = 0;
-    // Of memory: what the map around the last part keeps of it, beside what the object holds.
+    // The memory of the last part's entry in its map, without what the object holds.
     std::size_t entry_bytes = 0;
 
     [[nodiscard]] path_hash child(std::string_view name, type_id type) const;
 };
 
-// The digest of what one object holds at `path`, and of its parts. Also says how many bytes of memory
-// they take, within a quarter: the state limit is kept with it. Its own entry in the map around it is
-// not among them, because objects may stay there that hold nothing live: see path_hash::entry_bytes.
+// The digest of one object at `path`, with all its parts, and the memory that it takes. The memory is right
+// within a quarter, and the state limit is enforced with it. The object's own entry in its map is not
+// included, because an entry may stay while its object holds nothing live: see path_hash::entry_bytes.
 struct object_weight {
     state_digest digest;
     std::uint64_t state_bytes = 0;

@@ -24,7 +24,7 @@ struct image_origin { // what a replica knows of one replica id, beside its obje
 struct image_header {
     std::string cluster;
     log_index at{};            // of the log: the runs before it, and no others, are in the state
-    hlc newest;                // where the clock of who wrote it stood
+    hlc newest;                // the clock of the replica that wrote the image
     std::uint64_t objects = 0; // live ones
     state_digest digest;       // of the whole state
     std::vector<image_origin> origins; // sorted by id
@@ -49,7 +49,7 @@ struct state_image {
     image_format format = newest_image_format; // to be written in
 };
 
-// Which keys somebody wants; an empty one wants all.
+// Selects keys. An empty function selects all.
 using key_filter = std::function<bool(std::string_view key)>;
 
 // Applies a change whose causes are in the state, as far as it concerns wanted keys. What the header says of
@@ -57,9 +57,9 @@ using key_filter = std::function<bool(std::string_view key)>;
 void apply_change(state_image& to, replica_id origin, const change_view& change,
                   const key_filter& wanted = {});
 
-// Adds a run of the log that the state stands in, behind what it has. dot_reused if the run does not continue
-// what is there of its origin, over_limit if that would be one origin too many; then nothing is changed. The
-// header's objects and digest stay what they were.
+// Applies a further run of the log from which the state was taken. dot_reused if the run does not continue
+// the state's history of its origin; over_limit if its origin would be one too many. After an error nothing
+// is changed. The header's `objects` and `digest` are never updated.
 [[nodiscard]] result<void> apply_run(state_image& to, const run_header& header,
                                      const shared_bytes& run);
 [[nodiscard]] error too_many_origins();
@@ -79,8 +79,9 @@ public:
     ~image_chunks() = default;
 
     [[nodiscard]] bool done() const { return levels_.empty(); }
-    [[nodiscard]] bytes next();     // not when done
-    [[nodiscard]] keyspace take() { // the state, for who frees it; nothing else may follow
+    [[nodiscard]] bytes next(); // not when done
+    // Gives the state up, so that the caller can free it. No other call may follow.
+    [[nodiscard]] keyspace take() {
         levels_.clear();
         return std::move(frozen_);
     }

@@ -71,7 +71,7 @@ void state_join::join_next() {
     leave();
 }
 
-// Goes on behind what the last level stands at; and where that was its end, behind that level.
+// Advances the innermost level. Where that ends the level, advances the level above.
 void state_join::leave() {
     levels_.back().advance();
     while (levels_.back().done()) {

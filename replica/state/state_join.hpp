@@ -21,7 +21,7 @@ public:
         keyspace objects;
         version_vector seen;
     };
-    // Objects of more entries than `large` do not go at once.
+    // An object with more than `large` entries is joined in several steps.
     state_join(side mine, side theirs, std::size_t large = 1'000);
     state_join(const state_join&) = delete; // its places point into its own states
     state_join& operator=(const state_join&) = delete;
@@ -30,7 +30,7 @@ public:
     [[nodiscard]] bool done() const { return levels_.empty(); }
     void step(std::size_t entries); // joins about that many, or what is left of them
     [[nodiscard]] keyspace take() { return std::move(joined_); }
-    // The two states, for who frees them; nothing else may follow.
+    // Gives both states up, so that the caller can free them. No other call may follow.
     [[nodiscard]] std::array<keyspace, 2> take_sides() {
         levels_.clear();
         return {std::move(mine_.objects), std::move(theirs_.objects)};
@@ -94,9 +94,10 @@ private:
     std::vector<std::string> changed_;
 };
 
-// The header of that join, but for its objects and digest: it stands at the log index of `mine`, whose log
-// lacks what only `theirs` has seen, so the floor rises to that. dot_reused if both stand at one operation of
-// an origin with two histories of it; over_limit if they know too many origins together.
+// The header of the joined state, except for its `objects` and `digest`. It keeps the log index of `mine`.
+// That log lacks what only `theirs` has seen, so the floor rises to cover it.
+// dot_reused if both sides end at the same operation of an origin, with different histories. over_limit if
+// they know too many origins together.
 [[nodiscard]] result<image_header> join_headers(const image_header& mine,
                                                 const image_header& theirs);
 

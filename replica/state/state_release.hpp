@@ -4,9 +4,9 @@
 
 namespace weft {
 
-// Frees a state that nobody needs any more, from here on and some of it a turn of the loop: all of a
-// million objects at once would hold the loop for a tenth of a second. Called on that loop, which outlives
-// what is posted.
+// Frees a state that nobody needs any more, a part in each turn of the loop. Freeing a million objects at
+// once would hold the loop for a tenth of a second. Call it on that loop, which must outlive the posted
+// tasks.
 void release_later(loop& run, keyspace old);
 
 } // namespace weft
