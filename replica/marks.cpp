@@ -16,7 +16,7 @@ version_vector vector_of(std::span<const origin_state> all) {
 version_vector time_mark::vector() const { return vector_of(applied); }
 
 void marks::mark_now() {
-    marks_now_ = true;
+    mark_requested_ = true;
     turn_.again();
 }
 
@@ -26,15 +26,15 @@ void marks::is_archived(std::optional<archived_part> what) {
 }
 
 instant marks::due() const {
-    bool changed = marked_ != history_.tail().end() && !history_.applied().empty();
+    bool changed = log_end_at_mark_ != history_.tail().end() && !history_.applied().empty();
     return changed ? next_mark_ : instant::never();
 }
 
 void marks::tend() {
-    if (turn_.now < due() && !marks_now_) return;
-    if (std::exchange(marks_now_, false) || archived_)
+    if (turn_.now < due() && !mark_requested_) return;
+    if (std::exchange(mark_requested_, false) || archived_)
         durability_.ask_for_sync(); // only what is durable is archived
-    marked_ = history_.tail().end();
+    log_end_at_mark_ = history_.tail().end();
     next_mark_ = turn_.now.after_ms(limits::mark_ms);
     turn_.ask(note_mark{{turn_.wall_ms, clocks_.is_doubted(), history_.tail().end(),
                          history_.heads(), history_.objects().digest()}});

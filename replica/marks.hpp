@@ -32,9 +32,9 @@ private:
     durability& durability_;
     const history& history_;
 
-    log_index marked_{}; // where the log ended at the newest mark
+    log_index log_end_at_mark_{}; // where the log ended at the newest mark
     instant next_mark_;
-    bool marks_now_ = false;
+    bool mark_requested_ = false;
     std::optional<archived_part> archived_;
 };
 

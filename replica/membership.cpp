@@ -22,7 +22,7 @@ void membership::read_list() {
     complete_mesh_ = catalogue_.shape.kind == plan_kind::mesh && only_dial < 2 &&
                      (partial < 2 || partial == catalogue_.members.size());
     for (const removal& one : catalogue_.void_removals) {
-        if (!told_void_.insert(one.by).second) continue;
+        if (!reported_void_.insert(one.by).second) continue;
         turn_.report(
             severity::warning, "member.stays",
             "'" + one.member + "' stays a member: who removed it, '" +
@@ -54,12 +54,12 @@ std::vector<member> membership::planned_members() const {
 }
 
 void membership::begin_list() {
-    founds_ = true;
+    begins_list_ = true;
     mark(stale::own_entry);
 }
 
 bool membership::follows_list() const {
-    return catalogue_.exists || founds_ || !options_.join.empty();
+    return catalogue_.exists || begins_list_ || !options_.join.empty();
 }
 
 bool membership::is_listed() const {

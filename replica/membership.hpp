@@ -43,7 +43,7 @@ public:
 
     // A peer wants to join: this replica begins the list.
     void begin_list();
-    [[nodiscard]] bool founds() const { return founds_; }
+    [[nodiscard]] bool founds() const { return begins_list_; }
     // Whether the cluster has a list, or is about to have one.
     [[nodiscard]] bool follows_list() const;
     // Whether the list has this replica, and the state of its cluster is here.
@@ -86,10 +86,10 @@ private:
 
     catalogue catalogue_;
     bool complete_mesh_ = true;
-    bool founds_ = false;
+    bool begins_list_ = false;
     bool knows_holders_ = true;
     std::optional<instant> told_removal_;
-    std::set<dot> told_void_; // removals that were reported as void
+    std::set<dot> reported_void_; // removals that were reported as void
     std::array<bool, 4> stale_{true, false, false, false};
     std::uint64_t news_ = 0;
 };

@@ -8,19 +8,19 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t leave_ms = 10'000;
+constexpr std::int64_t needless_link_ms = 10'000;
 // The side that the plan does not tell to dial dials this much later.
-constexpr std::int64_t answer_ms = 500;
+constexpr std::int64_t late_dial_ms = 500;
 // Many members that start together would dial each other all at once, and answer late. So a member with more
 // than a few links to make spreads its dials out, and the other side waits longer.
 constexpr std::size_t few = 8;
-constexpr std::uint64_t spread_ms = 30;      // for each member above these without a link
-constexpr std::int64_t answer_more_ms = 100; // for each member above these
+constexpr std::uint64_t spread_ms = 30;         // for each member above these without a link
+constexpr std::int64_t late_dial_more_ms = 100; // for each member above these
 // While incoming links have not said Hello, this replica waits up to this long for a member that is to dial
 // it.
-constexpr std::int64_t greeted_ms_max = 30'000;
+constexpr std::int64_t await_dial_ms_max = 30'000;
 // A member that was removed while it was away is dialed for so long, to tell it.
-constexpr std::int64_t calls_ms = 86'400'000;
+constexpr std::int64_t removal_notice_ms = 86'400'000;
 
 // The index of a member in a list that is sorted by name; the list's size if it is not there.
 std::size_t place_of(const std::vector<member>& sorted, std::string_view name) {
@@ -91,10 +91,11 @@ void neighbours::follow_plan(std::vector<member> members) {
     auto& [wanted, dialed, all] = planned_;
     // Two partial members stay without a link: else the death of the only full member would make a mesh of
     // them all.
-    bool is_end = members[place_of(members, options_.name)].partial && has_both_kinds(members);
+    bool links_only_full =
+        members[place_of(members, options_.name)].partial && has_both_kinds(members);
     auto with_everybody = [&] { // except members that neither side can dial
         for (const member& one : members) {
-            if (is_end && one.partial) continue;
+            if (links_only_full && one.partial) continue;
             auto entry = peers_.named(one.name);
             bool met = entry && (peers_[*entry].session || peers_[*entry].given);
             if (met || !one.url.empty() || !addresses_.own().url().empty()) wanted.insert(one.name);
@@ -247,7 +248,7 @@ void neighbours::count_members() {
         if (!gone) {
             p.plan.calls_until = {};
         } else if (p.plan.calls_until == instant{}) {
-            p.plan.calls_until = turn_.now.after_ms(p.session ? 1 : calls_ms);
+            p.plan.calls_until = turn_.now.after_ms(p.session ? 1 : removal_notice_ms);
         }
     }
     durability_.of_members().keep_members(names);
@@ -288,10 +289,11 @@ void neighbours::find_links() {
         if (p.dialing.dials && !did_dial) {
             bool waits = p.listed && planned && !planned_.dialed.contains(p.name);
             auto later = static_cast<std::int64_t>(many > 0 ? random_.below(many * spread_ms) : 0);
-            if (waits) later += answer_ms + static_cast<std::int64_t>(all) * answer_more_ms;
+            if (waits) later += late_dial_ms + static_cast<std::int64_t>(all) * late_dial_more_ms;
             p.dialing.next_dial = std::max(p.dialing.next_dial, turn_.now.after_ms(later));
         }
-        if (was_wanted && !p.plan.should_link) p.plan.leave_at = turn_.now.after_ms(leave_ms);
+        if (was_wanted && !p.plan.should_link)
+            p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
         bool used = !p.listed || p.plan.should_link || p.given || p.joins || p.paused ||
                     p.dialing.connecting;
         if (!used && !p.session) p = {};
@@ -318,7 +320,7 @@ void neighbours::leave_links() {
         // A member that has become a full one needs a link that lasts, to tell the list.
         bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
                            (!options_.is_partial() && is_listed_partial(options_.name));
-        if (is_promoted) p.plan.leave_at = turn_.now.after_ms(leave_ms);
+        if (is_promoted) p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
         if (s.dialed && !is_promoted) needless.push_back(*p.session);
     }
     for (session_id id : needless)
@@ -327,15 +329,16 @@ void neighbours::leave_links() {
 
 void neighbours::dial_what_is_due() {
     // An incoming link that has not said Hello yet may be from the member that is to dial this replica.
-    bool greets = std::any_of(sessions_.begin(), sessions_.end(),
-                              [](const auto& e) { return !e.second.open && !e.second.dialed; });
+    bool some_hello_pending = std::any_of(sessions_.begin(), sessions_.end(), [](const auto& e) {
+        return !e.second.open && !e.second.dialed;
+    });
     for (peer_entry& p : peers_) {
         if (!p.dialing.dials || p.paused || p.dialing.connecting || p.session ||
             p.dialing.next_dial > turn_.now)
             continue;
         bool awaited = p.listed && !p.given && !planned_.dialed.contains(p.name) &&
-                       turn_.now.ms_since(p.plan.should_link_since) < greeted_ms_max;
-        if (greets && awaited) {
+                       turn_.now.ms_since(p.plan.should_link_since) < await_dial_ms_max;
+        if (some_hello_pending && awaited) {
             p.dialing.next_dial = turn_.now.after_ms(limits::heartbeat_ms);
             continue;
         }

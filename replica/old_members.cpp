@@ -6,7 +6,7 @@ namespace weft {
 namespace {
 
 // How long status still shows a peer that was shut out, after it has gone.
-constexpr std::int64_t shown_ms = 60'000;
+constexpr std::int64_t shut_out_shown_ms = 60'000;
 
 error too_old_for_data(const std::string& name) {
     return {
@@ -29,8 +29,8 @@ void old_members::learn(session& s, const hello_message& hello) {
                             [&](const member_format& f) { return f.member == hello.name; });
     s.greeting.reads = own == hello.formats.end() ? 1 : own->level;
     if (own == hello.formats.end()) {
-        news = (is_new_and_old(s, hello) ? formats_.leave_out(hello.name)
-                                         : formats_.meet_silent(hello.name)) ||
+        news = (is_stray_old_release(s, hello) ? formats_.leave_out(hello.name)
+                                               : formats_.meet_silent(hello.name)) ||
                news;
     }
     if (peer_entry* dialed = sessions_.entry_of(s))
@@ -44,7 +44,7 @@ void old_members::hear(std::span<const member_format> stated) {
 
 // An old release that starts empty was started by mistake if nobody named it as a peer and all other members
 // are newer. No format is held back for it. A real upgrade differs: it has other old members.
-bool old_members::is_new_and_old(const session& s, const hello_message& hello) const {
+bool old_members::is_stray_old_release(const session& s, const hello_message& hello) const {
     if (!hello.applied.empty() || history_.applied().empty() || sessions_.is_named_peer(s))
         return false;
     if (membership_.listed().find(hello.name) != nullptr) return false;
@@ -61,8 +61,8 @@ void old_members::formats_changed() {
     turn_.store_identity();
     std::int64_t together_ms =
         std::max<std::int64_t>(100, std::int64_t{10} * static_cast<std::int64_t>(sessions_.size()));
-    instant at = std::max(turn_.now, next_news_);
-    if (at == turn_.now) next_news_ = turn_.now.after_ms(together_ms);
+    instant at = std::max(turn_.now, next_formats_told_);
+    if (at == turn_.now) next_formats_told_ = turn_.now.after_ms(together_ms);
     for (auto& [id, s] : sessions_) s.beats.next_heartbeat = std::min(s.beats.next_heartbeat, at);
 }
 
@@ -102,7 +102,7 @@ void old_members::tend() {
     for (peer_entry& p : peers_) {
         bool named = p.configured || p.joins || p.paused;
         bool went = p.too_old && !named && !p.session && !p.dialing.connecting;
-        if (went && turn_.now.ms_since(p.heard) >= shown_ms) p = {};
+        if (went && turn_.now.ms_since(p.heard) >= shut_out_shown_ms) p = {};
     }
     std::vector<session_id> done;
     for (const auto& [id, s] : sessions_) {

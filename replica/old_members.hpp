@@ -35,7 +35,7 @@ public:
     [[nodiscard]] instant due() const;
 
 private:
-    [[nodiscard]] bool is_new_and_old(const session& s, const hello_message& hello) const;
+    [[nodiscard]] bool is_stray_old_release(const session& s, const hello_message& hello) const;
     void formats_changed();
 
     turn& turn_;
@@ -47,7 +47,7 @@ private:
     hangups& hangups_;
 
     // Formats that are learned before this time are told together, at this time.
-    instant next_news_;
+    instant next_formats_told_;
 };
 
 } // namespace weft

@@ -47,7 +47,7 @@ own_address::own_address(const std::string& advertised, std::span<const std::str
     if (!url_.empty() && !local(url_)) return;
     if (auto found = std::find_if(listening.begin(), listening.end(), wide);
         found != listening.end())
-        unknown_ = wide_ = *found;
+        unknown_ = wildcard_listener_ = *found;
 }
 
 std::string own_address::beside(const std::string& served) const {
@@ -65,9 +65,10 @@ bool own_address::learns_from(const std::string& link) const {
 }
 
 bool own_address::asks(session_id whom, bool only_one, instant now) {
-    if (unknown_.empty() || now < next_ || (whom == asked_ && !only_one)) return false;
-    asked_ = whom;
-    next_ = now.after_ms(ask_ms << std::min(times_++, doublings_max));
+    if (unknown_.empty() || now < next_question_ || (whom == last_asked_ && !only_one))
+        return false;
+    last_asked_ = whom;
+    next_question_ = now.after_ms(ask_ms << std::min(questions_++, doublings_max));
     return true;
 }
 
@@ -78,18 +79,18 @@ bool own_address::learn(const std::string& url) {
     if (local && !url_.empty() && !only_this_machine(host_of(url_))) return false;
     if (!local) {
         unknown_.clear();
-        times_ = 0;
+        questions_ = 0;
     }
-    told_ = false;
+    reported_miss_ = false;
     return std::exchange(url_, url) != url;
 }
 
 void own_address::lost_link(const std::string& url, bool was_last) {
     if (!was_last && only_this_machine(host_of(url))) return;
-    unknown_ = wide_;
+    unknown_ = wildcard_listener_;
     if (!was_last) return; // links that come and go do not speed up the asking
-    next_ = {};
-    times_ = 0;
+    next_question_ = {};
+    questions_ = 0;
 }
 
 std::string with_host_of(std::string_view wide, std::string_view from) {

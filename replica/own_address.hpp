@@ -41,19 +41,19 @@ public:
     [[nodiscard]] bool learn(const std::string& url);
     // A member found no URL that leads here. True the first time, when that is to be reported.
     [[nodiscard]] bool missed() {
-        return !unknown_.empty() && url_.empty() && !std::exchange(told_, true);
+        return !unknown_.empty() && url_.empty() && !std::exchange(reported_miss_, true);
     }
     // A link with that URL ended.
     void lost_link(const std::string& url, bool was_last);
 
 private:
     std::string url_;
-    std::string wide_; // the listener at all addresses; empty if an address was given
+    std::string wildcard_listener_; // the listener at all addresses; empty if an address was given
     std::string unknown_;
-    session_id asked_{};
-    instant next_;
-    unsigned times_ = 0;
-    bool told_ = false;
+    session_id last_asked_{};
+    instant next_question_;
+    unsigned questions_ = 0;
+    bool reported_miss_ = false;
 };
 
 // The URL of a listener at all addresses, with the host of the URL `from` in their place. Empty if other

@@ -24,7 +24,7 @@ public:
             bytes_ += memory_bytes_of(*one.what);
             for (; bytes_ > limits::messages_waiting_bytes_max; ++missed_) (void)take_first();
         }
-        if (waiting_.empty() || std::exchange(asked_, true)) return;
+        if (waiting_.empty() || std::exchange(call_pending_, true)) return;
         hold.unlock();
         ask_for_call();
     }
@@ -60,8 +60,8 @@ private:
         auto calls = calls_.lock();
         if (!calls || calls->events_ended()) return false;
         std::unique_lock hold(mutex_);
-        asked_ = !waiting_.empty();
-        if (!asked_) return false;
+        call_pending_ = !waiting_.empty();
+        if (!call_pending_) return false;
         auto [what, local] = take_first();
         message_event event{what->member, what->topic, what->text, local,
                             std::exchange(missed_, 0)};
@@ -77,7 +77,7 @@ private:
     std::deque<messages::arrival> waiting_;
     std::size_t bytes_ = 0;
     std::uint64_t missed_ = 0;
-    bool asked_ = false; // a call of `tell` is to come, or runs
+    bool call_pending_ = false; // a call of `tell` is to come, or runs
 };
 
 } // namespace

@@ -31,8 +31,9 @@ bool presence_channel::is_in_use() const {
 // ---- links
 
 void presence_channel::expect(const std::string& member, instant linked_since) {
-    if (expected_.size() >= limits::peers_max) expected_.clear(); // of channels that never opened
-    expected_[member] = linked_since;
+    if (expected_since_.size() >= limits::peers_max)
+        expected_since_.clear(); // of channels that never opened
+    expected_since_[member] = linked_since;
 }
 
 void presence_channel::follow_sessions() {
@@ -46,7 +47,7 @@ void presence_channel::follow_sessions() {
         fresh.nonce = s.greeting.nonce;
         fresh.steps = presence_.new_cursor();
         fresh.first_message = fresh.linked_at = messages_.end();
-        if (auto since = expected_.extract(s.name))
+        if (auto since = expected_since_.extract(s.name))
             fresh.first_message = messages_.first_since(since.mapped());
         fresh.next_message = fresh.first_message;
         changed = true;
@@ -56,7 +57,7 @@ void presence_channel::follow_sessions() {
         one.knows_links = false;
         one.onward.reset();
     }
-    link_lacks_ = link_lacks_ || wants_links();
+    some_link_is_behind_ = some_link_is_behind_ || wants_links();
 }
 
 const onward_links& presence_channel::onward_from(session_id id, peer_link& from) {
@@ -98,7 +99,7 @@ void presence_channel::on_presence(session& s, const presence_message& said) {
     peer_link& from = found->second;
     bool was_full = from.sent - from.sent_taken >= limits::presence_credit_bytes;
     from.sent_taken = std::clamp(said.taken, from.sent_taken, from.sent);
-    link_lacks_ = link_lacks_ || was_full;
+    some_link_is_behind_ = some_link_is_behind_ || was_full;
     if (said.sent <= from.taken) return; // it only returns credit, or came twice
 
     auto records = decode_presence_records(said.records.view);
@@ -125,7 +126,8 @@ void presence_channel::on_presence(session& s, const presence_message& said) {
 // ---- frames that go
 
 bool presence_channel::has_news() const {
-    return link_lacks_ || presence_.revision() != sent_revision_ || messages_.end() != sent_end_;
+    return some_link_is_behind_ || presence_.revision() != sent_revision_ ||
+           messages_.end() != sent_end_;
 }
 
 void presence_channel::tend() {
@@ -146,21 +148,21 @@ void presence_channel::leave() {
     presence_.tend();
     do {
         send_all(false);
-    } while (link_lacks_);
+    } while (some_link_is_behind_);
 }
 
 void presence_channel::send_all(bool with_credit) {
     sent_revision_ = presence_.revision();
     sent_end_ = messages_.end();
-    link_lacks_ = false;
+    some_link_is_behind_ = false;
     std::int64_t frames = 0;
     messages::position slowest = sent_end_;
     messages::position fastest = links_.empty() ? sent_end_ : 0;
     for (auto& [id, to] : links_) {
         if (!with_credit || to.sent - to.sent_taken < limits::presence_credit_bytes) {
             frames += send_frame(id, to) ? 1 : 0;
-            link_lacks_ =
-                link_lacks_ || presence_.has_more(to.steps) || to.next_message < sent_end_;
+            some_link_is_behind_ =
+                some_link_is_behind_ || presence_.has_more(to.steps) || to.next_message < sent_end_;
         }
         slowest = std::min(slowest, to.next_message);
         fastest = std::max(fastest, to.next_message);

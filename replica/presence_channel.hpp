@@ -82,12 +82,12 @@ private:
 
     std::map<session_id, peer_link> links_; // of open sessions whose peers know presence
     std::uint64_t followed_news_ = 0;       // membership::news when `links_` was made
-    std::map<std::string, instant> expected_;
+    std::map<std::string, instant> expected_since_;
 
     // The revision of presence and the end of the message queue when all links were last served.
     std::uint64_t sent_revision_;
     messages::position sent_end_ = 0;
-    bool link_lacks_ = false; // a link that has credit may lack something older
+    bool some_link_is_behind_ = false; // a link that has credit may lack something older
     instant next_frames_;
 };
 

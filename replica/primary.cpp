@@ -111,11 +111,11 @@ namespace {
 //
 //   times    count from the moment when the replica decided, so a late call is given less time
 //   a start  that is still queued when the role ends is dropped, and so is its stop. The job has ended then
-class told_job : public std::enable_shared_from_this<told_job> {
+class queued_job : public std::enable_shared_from_this<queued_job> {
 public:
     // `unstarted` is called on the loop.
-    told_job(const std::shared_ptr<driver>& engine, primary_job what,
-             std::function<void()> unstarted)
+    queued_job(const std::shared_ptr<driver>& engine, primary_job what,
+               std::function<void()> unstarted)
         : engine_(engine), what_(std::move(what)), unstarted_(std::move(unstarted)) {}
 
     // For primary_jobs.
@@ -192,7 +192,7 @@ std::function<void()> replica::add_primary_job(primary_job what) {
             then(all);
         });
     };
-    auto told = std::make_shared<told_job>(member(), std::move(what), [id, on_loop] {
+    auto told = std::make_shared<queued_job>(member(), std::move(what), [id, on_loop] {
         on_loop([id](elector& all) { all.jobs().ended(*id); });
     });
     on_loop([id, told](elector& all) { *id = all.jobs().add(told->callbacks()); });

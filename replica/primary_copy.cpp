@@ -11,7 +11,7 @@
 namespace weft {
 namespace {
 
-const map_store* what_is_kept(const keyspace& state) {
+const map_store* primary_map_in(const keyspace& state) {
     std::array<std::string_view, 1> path{primary_key};
     const object* all = state.find(path, {type_kind::map});
     return all == nullptr ? nullptr : &all->as<map_store>();
@@ -42,10 +42,10 @@ std::optional<consent> decode_consent(byte_view from) {
 
 // What each member states for itself, in a register of its own.
 template <class What>
-std::map<std::string, What> said_by_members(const keyspace& state, std::string_view field,
-                                            std::optional<What> (*decode)(byte_view)) {
+std::map<std::string, What> read_by_member(const keyspace& state, std::string_view field,
+                                           std::optional<What> (*decode)(byte_view)) {
     std::map<std::string, What> out;
-    const map_store* all = what_is_kept(state);
+    const map_store* all = primary_map_in(state);
     const object* there = all == nullptr ? nullptr : all->find({field, {type_kind::map}});
     if (there == nullptr) return out;
     for (const auto& child : there->as<map_store>().children()) {
@@ -61,7 +61,7 @@ std::map<std::string, What> said_by_members(const keyspace& state, std::string_v
 
 primary_record read_primary(const keyspace& state) {
     primary_record out;
-    const map_store* all = what_is_kept(state);
+    const map_store* all = primary_map_in(state);
     const object* there =
         all == nullptr ? nullptr : all->find({record_of_primary, {type_kind::lww_register}});
     if (there == nullptr) return out;
@@ -76,11 +76,11 @@ primary_record read_primary(const keyspace& state) {
 }
 
 std::map<std::string, primary_wish> read_wishes(const keyspace& state) {
-    return said_by_members<primary_wish>(state, wishes_of_members, decode_wish);
+    return read_by_member<primary_wish>(state, wishes_of_members, decode_wish);
 }
 
 consents read_consents(const keyspace& state) {
-    return said_by_members<consent>(state, consents_of_members, decode_consent);
+    return read_by_member<consent>(state, consents_of_members, decode_consent);
 }
 
 std::string encode_consent(const consent& what) {

@@ -65,9 +65,8 @@ private:
     std::list<waiter> waiting_;
     std::map<subscription_id, progress_callback> subscribers_;
     std::map<std::string, peer_progress> told_;
-    std::uint64_t next_subscriber_ =
-        std::uint64_t{1} // Starts high, so that the ids differ from those of other subscriptions.
-        << 62U;
+    // Starts high, so that the ids differ from those of other subscriptions.
+    std::uint64_t next_subscriber_ = std::uint64_t{1} << 62U;
 };
 
 } // namespace weft

@@ -22,7 +22,7 @@ error why_closed(const std::shared_ptr<driver>& engine) {
 }
 
 // The refusal of member-wide subscriptions at an area: a subscription must be ended where it was made.
-error of_the_member() {
+error refusal_at_area() {
     return {errc::invalid_argument,
             "this is about the member: subscribe at the replica, not at one of its areas"};
 }
@@ -316,14 +316,14 @@ result<subscription_id> replica::subscribe_conflicts(conflict_callback whom) {
 }
 
 result<subscription_id> replica::on_area(area_callback whom) {
-    if (!driver_->area().empty()) return fail(of_the_member());
+    if (!driver_->area().empty()) return fail(refusal_at_area());
     return subscribe(std::move(whom), [&](core&, area_callback pass) -> result<subscription_id> {
         return driver_->ties().all->subscribe(std::move(pass));
     });
 }
 
 result<subscription_id> replica::on_primary_change(primary_callback whom) {
-    if (!driver_->area().empty()) return fail(of_the_member());
+    if (!driver_->area().empty()) return fail(refusal_at_area());
     return subscribe(std::move(whom), [&](core&, primary_callback pass) -> result<subscription_id> {
         return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
             *driver_, std::move(pass), [](const primary_status&) { return std::string(); },

@@ -59,7 +59,7 @@ void rights_claims::tend() {
         outcome = check_spent();
         // An id that never wrote may have been another member's, which spent its rights and forgot
         // that with its disk.
-        if (!outcome && outcome.error().code == errc::bound_exceeded && leave_unknown_ids())
+        if (!outcome && outcome.error().code == errc::bound_exceeded && drop_ids_that_never_wrote())
             outcome = check_spent();
     }
     if (outcome) {
@@ -198,7 +198,7 @@ result<void> rights_claims::check_spent() const {
 }
 
 // Leaves out the ids that never wrote, but for those that this replica had. False if there were none.
-bool rights_claims::leave_unknown_ids() {
+bool rights_claims::drop_ids_that_never_wrote() {
     const std::vector<replica_id>& own = ids_.rights().earlier().ids;
     return std::erase_if(claim_->ids, [&](replica_id id) {
                return !history_.origins().contains(id) &&

@@ -68,7 +68,7 @@ private:
     [[nodiscard]] std::string_view holder_of(replica_id which) const;
     [[nodiscard]] std::string claim_waits_for();
     [[nodiscard]] result<void> check_spent() const;
-    [[nodiscard]] bool leave_unknown_ids();
+    [[nodiscard]] bool drop_ids_that_never_wrote();
 
     const replica_options& options_;
     turn& turn_;

@@ -85,7 +85,7 @@ void sender::pump(session& s) {
         }
         const logged_run& run = history_.tail().at(s.sending.cursor);
         std::size_t before = batch.runs.size();
-        if (!consider(s, run, batch, batch_bytes)) break;
+        if (!add_if_wanted(s, run, batch, batch_bytes)) break;
         if (batch.runs.size() > before) changes += run.changes;
         s.sending.cursor = next(s.sending.cursor);
         if (batch_bytes >= limits::batch_bytes_target) {
@@ -119,7 +119,7 @@ void sender::on_log_read(const log_read& read) {
         auto header = read_run_header(run.view);
         WEFT_CHECK(header.has_value()); // the log checks what it reads
         std::size_t before = batch.runs.size();
-        if (!consider(*s, as_logged(at, *header, run, {}), batch, batch_bytes)) break;
+        if (!add_if_wanted(*s, as_logged(at, *header, run, {}), batch, batch_bytes)) break;
         if (batch.runs.size() > before) changes += header->changes;
         at = next(at);
     }
@@ -128,8 +128,8 @@ void sender::on_log_read(const log_read& read) {
 }
 
 // Adds the run to the batch if the peer is to get it. False if the cursor has to stop before the run.
-bool sender::consider(session& s, const logged_run& run, runs_message& batch,
-                      std::size_t& batch_bytes) {
+bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batch,
+                           std::size_t& batch_bytes) {
     if (!s.lacks({run.origin, run.end - 1}, ids_.id())) return true;
     if (forks_.is_withheld(s, run.origin)) {
         if (!s.sending.passed_over) s.sending.passed_over = run.origin;

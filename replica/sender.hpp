@@ -39,8 +39,8 @@ public:
 
 private:
     [[nodiscard]] log_index first_lacked(const session& s) const;
-    [[nodiscard]] bool consider(session& s, const logged_run& run, runs_message& batch,
-                                std::size_t& batch_bytes);
+    [[nodiscard]] bool add_if_wanted(session& s, const logged_run& run, runs_message& batch,
+                                     std::size_t& batch_bytes);
     void send_runs(session& s, runs_message& batch, std::uint64_t changes);
 
     const replica_options& options_;

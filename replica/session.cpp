@@ -45,9 +45,8 @@ void session::take_interest(interest_message fresh) {
         known.join(fresh.applied);
     }
     sending.interest = std::move(fresh);
-    std::sort(sending.interest.except.begin(),
-              // Sorted, because it is searched for each run.
-              sending.interest.except.end());
+    // The list is searched for each run.
+    std::sort(sending.interest.except.begin(), sending.interest.except.end());
     sending.wanted = true;
 }
 

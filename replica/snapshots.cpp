@@ -18,24 +18,25 @@ void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
 
 void snapshots::restart_interval() {
     if (options_.snapshot_interval_ms > 0)
-        next_ = turn_.now.after_ms(static_cast<std::int64_t>(options_.snapshot_interval_ms));
+        interval_due_ =
+            turn_.now.after_ms(static_cast<std::int64_t>(options_.snapshot_interval_ms));
 }
 
 void snapshots::take(callback whom) {
-    if (waiters_.size() >= limits::waiters_max) {
+    if (next_waiters_.size() >= limits::waiters_max) {
         auto refused = [whom = std::move(whom)](const result<void>& why) {
             whom(fail(why.error()));
         };
         turn_.ask(answer{refused, fail(errc::over_limit, "too many callers wait already")});
         return;
     }
-    waiters_.push_back(std::move(whom));
+    next_waiters_.push_back(std::move(whom));
     turn_.again();
 }
 
 void snapshots::take_for_peer(bool reads_old_only) {
     for_old_reader_ = reads_old_only;
-    if (!under_way_ && waiters_.empty()) take([](const result<snapshot_info>&) {});
+    if (!under_way_ && next_waiters_.empty()) take([](const result<snapshot_info>&) {});
 }
 
 // ---- when one is taken
@@ -52,7 +53,7 @@ instant snapshots::next_due() const {
     if (!options_.area.empty()) // thousands of small areas must not each keep a long log
         most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
     bool by_size = most > 0 && bytes_since() >= most;
-    return std::max(by_size || replacing_ ? turn_.now : next_, not_before_);
+    return std::max(by_size || replacing_ ? turn_.now : interval_due_, not_before_);
 }
 
 instant snapshots::due() const { return std::min(next_due(), retention_.due()); }
@@ -65,10 +66,10 @@ void snapshots::tend() {
 void snapshots::want_snapshot() {
     if (durability_.disk_full() && grew_since_newest()) return refuse_callers();
     if (!under_way_) {
-        bool asked = !waiters_.empty();
+        bool asked = !next_waiters_.empty();
         if (asked && !grew_since_newest()) {
             const auto& all = retention_.snapshots();
-            answer_all(waiters_, all.empty() ? snapshot_info{} : all.back());
+            answer_all(next_waiters_, all.empty() ? snapshot_info{} : all.back());
             return;
         }
         if (!asked && turn_.now < next_due()) return;
@@ -76,7 +77,7 @@ void snapshots::want_snapshot() {
         taken_ = history_.image();
         logged_at_taken_ = history_.logged_bytes();
         // Later callers wait for the next snapshot; this one may lack their changes.
-        served_ = std::exchange(waiters_, {});
+        current_waiters_ = std::exchange(next_waiters_, {});
     }
     // A snapshot that is visible proves that the log was durable up to it.
     if (!taken_) return;
@@ -95,23 +96,23 @@ void snapshots::want_snapshot() {
 // The disk is full: nobody waits for a snapshot until there is space. A snapshot of a joined state is kept.
 void snapshots::refuse_callers() {
     error why{errc::disk_full, "no snapshot is written until there is space"};
-    answer_all(waiters_, fail(why));
-    if (!taken_ || of_join_) return;
+    answer_all(next_waiters_, fail(why));
+    if (!taken_ || writes_joined_) return;
     taken_.reset();
     under_way_ = false;
-    answer_all(served_, fail(why));
+    answer_all(current_waiters_, fail(why));
 }
 
 void snapshots::on_written(const snapshot_written& written,
                            const retention::fetchers& fetchers_of) {
     // After a snapshot of a joined state none is taken until that state is ours.
-    under_way_ = std::exchange(of_join_, false);
+    under_way_ = std::exchange(writes_joined_, false);
     if (written.failed) {
         not_before_ = turn_.now.after_ms(limits::snapshot_retry_ms);
         turn_.report(severity::warning, "snapshot.failed",
                      to_string(*written.failed) + "; the log is kept, and another is tried in " +
                          std::to_string(limits::snapshot_retry_ms / 1000) + " s");
-        answer_all(served_, fail(*written.failed));
+        answer_all(current_waiters_, fail(*written.failed));
         return;
     }
     replacing_ = for_old_reader_ = false;
@@ -122,7 +123,7 @@ void snapshots::on_written(const snapshot_written& written,
                  "at log run " + std::to_string(static_cast<std::uint64_t>(written.what.at)) +
                      ", " + std::to_string(written.what.size_bytes) + " bytes");
     if (!drop_old(fetchers_of)) turn_.store_identity();
-    answer_all(served_, written.what);
+    answer_all(current_waiters_, written.what);
 }
 
 void snapshots::answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome) {
@@ -133,8 +134,8 @@ void snapshots::answer_all(std::vector<callback>& whose, const result<snapshot_i
 }
 
 void snapshots::cancel(const error& why) {
-    answer_all(served_, fail(why));
-    answer_all(waiters_, fail(why));
+    answer_all(current_waiters_, fail(why));
+    answer_all(next_waiters_, fail(why));
 }
 
 void snapshots::begin_join() {
@@ -144,10 +145,10 @@ void snapshots::begin_join() {
 
 void snapshots::write_joined(const state_image& joined) {
     taken_ = joined;
-    of_join_ = true;
+    writes_joined_ = true;
 }
 
-void snapshots::end_join() { under_way_ = of_join_ = false; }
+void snapshots::end_join() { under_way_ = writes_joined_ = false; }
 
 // ---- what may go
 

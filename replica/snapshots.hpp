@@ -98,12 +98,12 @@ private:
     bool for_old_reader_ = false;    // a peer needs a snapshot in the older format
     std::set<log_index> old_format_; // the snapshots that this process wrote in that format
     bool under_way_ = false;
-    bool of_join_ = false;             // the snapshot under way is that of a joined state
-    std::optional<state_image> taken_; // waits until the log is durable up to it
-    instant next_ = instant::never();  // by interval
-    instant not_before_;               // after a failure
-    std::vector<callback> served_;     // wait for the snapshot under way
-    std::vector<callback> waiters_;    // wait for the next snapshot
+    bool writes_joined_ = false;              // the snapshot under way is that of a joined state
+    std::optional<state_image> taken_;        // waits until the log is durable up to it
+    instant interval_due_ = instant::never(); // by interval
+    instant not_before_;                      // after a failure
+    std::vector<callback> current_waiters_;   // wait for the snapshot under way
+    std::vector<callback> next_waiters_;      // wait for the next snapshot
 };
 
 } // namespace weft

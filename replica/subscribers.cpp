@@ -58,7 +58,7 @@ void subscribers::remove(subscription_id id) {
 }
 
 void subscribers::tell(turn& step, const change_event& what) {
-    if (late_ || waiting_bytes_ > waiting_most_) return tell_later(step, what.objects);
+    if (late_ || waiting_bytes_ > waiting_most_) return note_late_keys(step, what.objects);
     step.untold_bytes += what.objects.memory_bytes();
     bool wanted = false;
     for (const auto& [id, who] : of_changes_) {
@@ -68,12 +68,12 @@ void subscribers::tell(turn& step, const change_event& what) {
         step.ask(std::move(one));
         wanted = true;
     }
-    if (wanted) unread_.push_back(what.objects);
+    if (wanted) events_without_now_.push_back(what.objects);
 }
 
 void subscribers::read_now(const state_view& state) {
-    for (const object_changes& one : unread_) one.read_now(state);
-    unread_.clear();
+    for (const object_changes& one : events_without_now_) one.read_now(state);
+    events_without_now_.clear();
 }
 
 void subscribers::tell(turn& step, const conflict_event& what) {
@@ -155,7 +155,7 @@ void subscribers::tell_beginning(turn& step, const state_view& state) {
     if (!what.objects.empty()) {
         step.untold_bytes += what.objects.memory_bytes();
         step.ask(notify{one.whom, what});
-        unread_.push_back(what.objects);
+        events_without_now_.push_back(what.objects);
     }
     if (!more) beginnings_.pop_front();
 }
@@ -173,7 +173,7 @@ std::optional<std::size_t> subscribers::waits_for_calm() const {
     return waiting_most_ / calm_part;
 }
 
-void subscribers::tell_later(turn& step, const object_changes& objects) {
+void subscribers::note_late_keys(turn& step, const object_changes& objects) {
     if (!std::exchange(late_, true)) {
         step.report_seldom(severity::warning, "callbacks.slow", "subscriptions",
                            "callbacks take longer than changes come, and too many events wait for "
@@ -188,7 +188,7 @@ void subscribers::tell_later(turn& step, const object_changes& objects) {
 }
 
 // Too many keys are late. All live keys will be told, so only the removed keys are still kept by name.
-void subscribers::keep_removed(turn& step, const state_view& state) {
+void subscribers::keep_only_removed_keys(turn& step, const state_view& state) {
     late_all_ = true;
     late_key_bytes_ = 0;
     std::erase_if(late_keys_, [&](const std::string& key) {
@@ -206,7 +206,7 @@ void subscribers::keep_removed(turn& step, const state_view& state) {
         "is there");
 }
 
-void subscribers::tell_late(turn& step) {
+void subscribers::tell_late_keys(turn& step) {
     late_ = false;
     if (!late_keys_.empty()) add_state({}, std::vector(late_keys_.begin(), late_keys_.end()));
     if (std::exchange(late_all_, false)) add_state({}, std::nullopt);
@@ -216,8 +216,8 @@ void subscribers::tell_late(turn& step) {
 }
 
 void subscribers::tell_states(turn& step, const state_view& state) {
-    if (late_key_bytes_ > limits::late_keys_bytes_max) keep_removed(step, state);
-    if (late_ && is_calm()) tell_late(step);
+    if (late_key_bytes_ > limits::late_keys_bytes_max) keep_only_removed_keys(step, state);
+    if (late_ && is_calm()) tell_late_keys(step);
     if (of_changes_.empty()) changed_states_.clear();
     if (due() > step.now) return;
     next_telling_ = step.now.after_ms(limits::state_keys_ms);

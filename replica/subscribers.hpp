@@ -82,15 +82,15 @@ private:
                          std::string& after, std::vector<object_change>& to);
     void tell_beginning(turn& step, const state_view& state);
     [[nodiscard]] bool is_calm() const { return waiting_bytes_ <= waiting_most_ / calm_part; }
-    void tell_later(turn& step, const object_changes& objects);
-    void tell_late(turn& step);
-    void keep_removed(turn& step, const state_view& state);
+    void note_late_keys(turn& step, const object_changes& objects);
+    void tell_late_keys(turn& step);
+    void keep_only_removed_keys(turn& step, const state_view& state);
 
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
     std::map<subscription_id, std::shared_ptr<const conflict_callback>> of_conflicts_;
     followers following_;
     std::uint64_t next_id_ = 1;
-    std::vector<object_changes> unread_; // events that are told with this step
+    std::vector<object_changes> events_without_now_; // events that are told with this step
     std::deque<changed_state> changed_states_;
     std::deque<beginning> beginnings_;
     instant next_telling_;

@@ -6,10 +6,10 @@
 namespace weft {
 namespace {
 
-class finder {
+class way_back_finder {
 public:
-    finder(std::vector<std::string> path, const version_vector& begun_at,
-           const conflict_index& conflicts, way_back& out, bool only_adds)
+    way_back_finder(std::vector<std::string> path, const version_vector& begun_at,
+                    const conflict_index& conflicts, way_back& out, bool only_adds)
         : path_(std::move(path)), begun_at_(begun_at), conflicts_(conflicts), only_adds_(only_adds),
           out_(out) {}
 
@@ -300,7 +300,7 @@ operation back_step::at(std::span<const std::string_view> views) const {
 void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,
                    const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
                    bool only_adds) {
-    finder(path, begun_at, conflicts, out, only_adds).go(type, of);
+    way_back_finder(path, begun_at, conflicts, out, only_adds).go(type, of);
 }
 
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,

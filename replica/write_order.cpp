@@ -19,7 +19,7 @@ void write_order::start(listener whom) {
 
 void write_order::start_full(const replica_identity& who) {
     unpersisted_ = who;
-    identity_first_ = true;
+    runs_need_identity_ = true;
     on_written(fail(errc::disk_full, "the start"));
 }
 
@@ -32,7 +32,7 @@ void write_order::stop() {
 
 void write_order::store(persist_identity& what) {
     unpersisted_ = std::move(what.who);
-    identity_first_ = identity_first_ || what.before_runs;
+    runs_need_identity_ = runs_need_identity_ || what.before_runs;
     store_identity();
 }
 
@@ -48,7 +48,7 @@ void write_order::store_identity() {
 void write_order::on_identity_stored(const result<void>& stored) {
     auto who = std::exchange(storing_, std::nullopt);
     if (stored) {
-        if (!unpersisted_) identity_first_ = false;
+        if (!unpersisted_) runs_need_identity_ = false;
     } else {
         if (!unpersisted_) unpersisted_ = std::move(who);
         on_written(stored);
@@ -75,7 +75,7 @@ void write_order::append(append_log& what) {
 void write_order::write_pending() {
     store_identity();
     if (!unlogged_.empty()) {
-        if (identity_first_) return; // what needs an identity must not be in the log before it
+        if (runs_need_identity_) return; // what needs an identity must not be in the log before it
         on_written(append_unlogged());
     } else if (!unpersisted_ && !storing_) {
         on_written({});

@@ -94,7 +94,7 @@ private:
 
     std::optional<replica_identity> unpersisted_; // the newest identity, which waits to be stored
     std::optional<replica_identity> storing_;     // the identity that is being stored
-    bool identity_first_ = false;                 // runs wait until all that is stored
+    bool runs_need_identity_ = false;             // runs wait until all that is stored
     std::vector<effect> behind_identity_;         // effects that wait for the identity
     std::vector<shared_bytes> unlogged_; // runs that wait for an identity, or found no space
     std::atomic<std::size_t> waiting_bytes_{0};
