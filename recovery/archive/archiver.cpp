@@ -75,7 +75,9 @@ private:
             auto self = weak.lock();
             if (!self) return;
             self->last_vector_ = last.vector();
-            if (!self->under_way_) self->go_on();
+            if (self->under_way_) return;
+            self->timer_->cancel(); // it would begin a second round while this one runs
+            self->go_on();
         });
     }
 

@@ -219,7 +219,10 @@ private:
             errno = 0;
             if (entry->d_name[0] == '.') continue;
             struct stat found{};
-            if (::stat(path_of(name).c_str(), &found) != 0) continue;
+            if (::stat(path_of(name).c_str(), &found) != 0) { // another member may have removed it
+                errno = 0;
+                continue;
+            }
             if (S_ISDIR(found.st_mode)) {
                 name += '/';
                 bool inside = name.starts_with(prefix) || prefix.starts_with(name);

@@ -169,6 +169,19 @@ BOOST_AUTO_TEST_CASE(root_gives_away_what_it_made_and_no_other_file,
     BOOST_TEST(owner(own.path + "/secret") == 0U);
 }
 
+// A link that leads nowhere looks like an object that was removed while its folder was read.
+BOOST_AUTO_TEST_CASE(a_list_leaves_out_what_is_removed_meanwhile) {
+    temporary_directory root;
+    for (int i = 0; i < 20; ++i) { // so that in some folder the link is the last entry
+        std::string folder = root.path + "/" + std::to_string(i);
+        std::filesystem::create_directory(folder);
+        std::filesystem::create_symlink("nowhere", folder + "/gone-" + std::to_string(i));
+    }
+    auto listed = open_directory_store(root.path)->list("");
+    BOOST_REQUIRE(listed.has_value());
+    BOOST_TEST(listed->empty());
+}
+
 BOOST_AUTO_TEST_CASE(a_url_says_which_kind_of_store_it_is) {
     s3_environment none;
     temporary_directory root;
