@@ -5,7 +5,9 @@
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
 #include "clock/system_time.hpp"
+#include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
+#include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/driver.hpp"
@@ -239,9 +241,7 @@ result<void> check_replica_in(const std::string& directory) {
         if (!files) return fail(files.error());
         auto names = (*files)->list();
         if (!names) return fail(names.error());
-        if (std::any_of(names->begin(), names->end(),
-                        [](const std::string& name) { return name.find(".weft") != name.npos; }))
-            return {};
+        if (std::any_of(names->begin(), names->end(), is_weft_file)) return {};
         why = "no replica is there";
     }
     return fail(errc::not_found,
@@ -261,9 +261,7 @@ result<repair_report> repair_replica(const std::string& directory, const replica
     asio_loop run; // nothing here waits for it
     system_time time;
     system_random random;
-    struct : event_sink {
-        void on(const log_event&) override {}
-    } nobody;
+    silent_events nobody;
     auto files = open_posix_disk(directory, run);
     if (!files) return fail(files.error());
     return repair_replica(env{time, random, **files, run, nobody}, options, dry_run);

@@ -3,6 +3,8 @@
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/log_format.hpp"
+#include "recovery/disk/numbered_file.hpp"
+#include "recovery/disk/silent_events.hpp"
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/areas/area_set.hpp"
@@ -17,8 +19,9 @@ namespace weft {
 namespace {
 
 constexpr std::string_view rejoin_prefix = "rejoin-";
-constexpr std::string_view identity_file = "identity.weft"; // goes last: it says that all went …
-constexpr std::string_view done_file = "identity.done";     // … and so, that all was written again
+// The identity file is put aside last, which shows that all other files are. It gets this name once all was
+// written again.
+constexpr std::string_view done_file = "identity.done";
 constexpr std::int64_t ready_look_ms = 200;    // whether the replica has the state of the cluster
 constexpr std::int64_t areas_wait_ms = 60'000; // then another member may be asked
 constexpr std::size_t old_log_read_bytes = 256U << 10U;
@@ -161,9 +164,7 @@ private:
         return {};
     }
 
-    struct : event_sink {
-        void on(const log_event&) override {}
-    } nobody_;
+    silent_events nobody_;
     env doors_;
     disk& files_;
     std::string cluster_;
@@ -323,7 +324,7 @@ result<void> set_aside_member(disk& files) {
     if (already || !there(std::string(identity_file))) return {};
     std::erase_if(*names, [](const std::string& name) {
         return is_aside(name) || name == identity_file || name == known_archives_file ||
-               name.find(".weft") == std::string::npos;
+               !is_weft_file(name);
     });
     names->emplace_back(identity_file);
     for (const std::string& name : *names) {

@@ -327,8 +327,9 @@ result<repair_report> repair_history(env doors, const replica_options& options, 
         return fail(stored.error());
     }
     if (known && known->cluster != options.cluster) {
-        std::string what = doors.files.place() + "/identity.weft: of cluster '" + known->cluster +
-                           "', not of '" + options.cluster + "'";
+        std::string what = doors.files.place() + "/" + std::string(identity_file) +
+                           ": of cluster '" + known->cluster + "', not of '" + options.cluster +
+                           "'";
         if (!holds_files_of(doors.files, options.cluster)) return fail(errc::wrong_cluster, what);
         report.found.push_back(what);
         known.reset();
@@ -359,7 +360,7 @@ result<repair_report> repair_history(env doors, const replica_options& options, 
         report.found.push_back(stopped.substr(0, stopped.find(damage_remedy)));
     if (dry_run) return report;
     if (bad_identity) {
-        auto aside = put_aside(doors.files, "identity.weft");
+        auto aside = put_aside(doors.files, std::string(identity_file));
         if (!aside) return fail(aside.error());
         report.aside.push_back(*aside);
     }

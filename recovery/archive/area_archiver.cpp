@@ -6,6 +6,7 @@
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "replica/areas/area_summary.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
@@ -47,9 +48,7 @@ void write_archived_note(disk& files, const std::string& url, const archived_not
     encode_vector(out, what.upto);
     out.varint(static_cast<std::uint64_t>(what.at));
     out.u64(what.wall_ms);
-    (void)files.remove(archived_file);
-    if (auto made = files.create(archived_file))
-        (void)(*made)->append(wrap(archived_magic, 1, out.view()));
+    (void)write_whole(files, archived_file, wrap(archived_magic, 1, out.view()));
 }
 
 // Such an error stays until an operator acts, and says nothing about other areas.

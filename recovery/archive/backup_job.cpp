@@ -153,10 +153,7 @@ private:
     void choose(const std::vector<listed_backup>& all) {
         auto engine = from_.lock();
         for (const listed_backup& one : all) names_.insert(one.name);
-        if (names_.contains(options_.name))
-            return finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" +
-                                                           options_.name +
-                                                           "' already; give another name"));
+        if (names_.contains(options_.name)) return refuse_name();
         if (options_.kind == backup_kind::full) return take_state();
         for (const listed_backup& one : all) { // the newest is the last
             if (options_.kind == backup_kind::differential && one.what.kind != backup_kind::full)
@@ -433,6 +430,11 @@ private:
             options_.name = name + "-" + std::to_string(n);
     }
 
+    void refuse_name() {
+        finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" + options_.name +
+                                                "' already; give another name"));
+    }
+
     void put_manifest() {
         if (std::exchange(ending_, true)) return;
         auto engine = from_.lock();
@@ -467,9 +469,7 @@ private:
                     ending_ = false;
                     return put_manifest();
                 }
-                finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" +
-                                                        options_.name +
-                                                        "' already; give another name"));
+                refuse_name();
             });
     }
 

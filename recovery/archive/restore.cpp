@@ -9,7 +9,9 @@
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
+#include "recovery/disk/silent_events.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
@@ -25,8 +27,6 @@ namespace weft {
 namespace {
 
 constexpr std::string_view half_restored = "restore.weft";
-
-bool is_weft_file(std::string_view name) { return name.find(".weft") != name.npos; }
 
 // An empty directory, or one that was restored only half.
 result<void> check_empty(disk& files) {
@@ -185,11 +185,6 @@ result<void> check_options(const restore_options& o) {
         return refuse("name the areas to restore, or those to leave out; not both");
     return {};
 }
-
-class silent_events final : public event_sink {
-public:
-    void on(const log_event&) override {}
-};
 
 // One restore. The common area is rebuilt before anything is written. The other areas follow one by one, so
 // that only one of them is in memory.
@@ -531,7 +526,7 @@ result<restore_report> restore(const std::string& url, const std::string& direct
 }
 
 std::string cluster_of(const std::string& directory) {
-    if (::access((directory + "/identity.weft").c_str(), F_OK) != 0) return {};
+    if (::access((directory + "/" + std::string(identity_file)).c_str(), F_OK) != 0) return {};
     asio_loop run; // nothing here waits for it
     auto files = open_posix_disk(directory, run);
     if (!files) return {};

@@ -429,7 +429,11 @@ void audit_log::count_bytes() {
 
 void audit_log::sync_later(sync_callback done) {
     sync_waiters_.push_back(std::move(done));
-    if (!syncing_.empty()) return;
+    begin_sync();
+}
+
+void audit_log::begin_sync() {
+    if (sync_waiters_.empty() || !syncing_.empty()) return;
     syncing_ = std::exchange(sync_waiters_, {});
     sync_next(std::exchange(unsynced_, {}));
 }
@@ -459,9 +463,7 @@ void audit_log::sync_next(std::vector<std::shared_ptr<file>> left) {
 
 void audit_log::synced(const result<void>& outcome) {
     for (const sync_callback& done : std::exchange(syncing_, {})) done(outcome);
-    if (sync_waiters_.empty() || !syncing_.empty()) return;
-    syncing_ = std::exchange(sync_waiters_, {});
-    sync_next(std::exchange(unsynced_, {}));
+    begin_sync();
 }
 
 result<audit_page> audit_log::find(const audit_query& asked) {

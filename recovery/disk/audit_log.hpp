@@ -77,6 +77,7 @@ private:
     void look_again(); // for what will be too old, in a while
     void count_bytes();
     using sync_callback = std::function<void(result<void>)>;
+    void begin_sync(); // unless one is under way, or nobody waits
     void sync_next(std::vector<std::shared_ptr<file>> left);
     void synced(const result<void>& outcome);
 

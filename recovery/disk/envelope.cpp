@@ -5,6 +5,7 @@
 #include "base/frame.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace weft {
 
@@ -45,6 +46,11 @@ result<envelope> unwrap(std::string_view magic, byte_view content) {
         return fail(errc::log_damaged, "the checksum of its header does not match");
     }
     return out;
+}
+
+std::uint32_t crc_of_place(std::uint64_t file_number, std::uint64_t offset) {
+    std::array place{little_endian(file_number), little_endian(offset)};
+    return crc32c(std::as_bytes(std::span(place)));
 }
 
 } // namespace weft

@@ -34,4 +34,8 @@ void wrap_in_place(bytes& whole, std::string_view magic, std::uint32_t version);
 // that magic and its checksum.
 [[nodiscard]] result<envelope> unwrap(std::string_view magic, byte_view content);
 
+// What the CRC-32C of a record starts from: the number of its file and its offset there. So an intact record
+// that stands in another place is not taken for valid.
+[[nodiscard]] std::uint32_t crc_of_place(std::uint64_t file_number, std::uint64_t offset);
+
 } // namespace weft

@@ -11,7 +11,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view identity_name = "identity.weft";
 constexpr std::string_view fresh_name = "identity.weft.new";
 constexpr std::string_view identity_magic = "weft-id\n";
 constexpr std::uint32_t identity_version = 6;
@@ -236,7 +235,7 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
 }
 
 result<std::optional<identity>> load_identity(disk& files) {
-    auto opened = files.open(identity_name);
+    auto opened = files.open(identity_file);
     if (!opened && opened.error().code == errc::not_found) return std::nullopt;
     if (!opened) return fail(opened.error());
     auto size = (*opened)->size();
@@ -244,7 +243,7 @@ result<std::optional<identity>> load_identity(disk& files) {
     auto content = (*opened)->read(0, static_cast<std::size_t>(*size));
     if (!content) return fail(content.error());
 
-    std::string path = files.place() + "/" + std::string(identity_name);
+    std::string path = files.place() + "/" + std::string(identity_file);
     auto damaged = [&](std::size_t at, const std::string& why) {
         return fail(errc::log_damaged, path + ": damaged at byte " + std::to_string(at) + ": " +
                                            why + ". Start without it, under a new replica id");
@@ -280,7 +279,7 @@ result<void> store_identity(disk& files, const identity& who) {
     auto fresh = write_fresh(files, who);
     if (!fresh) return fail(fresh.error());
     if (auto synced = (*fresh)->sync(); !synced) return synced;
-    if (auto renamed = files.rename(fresh_name, identity_name); !renamed) return renamed;
+    if (auto renamed = files.rename(fresh_name, identity_file); !renamed) return renamed;
     return files.sync_directory();
 }
 
@@ -302,7 +301,7 @@ std::shared_ptr<void> store_identity_later(disk& files, loop& run, const identit
     out->fresh->sync_later(
         [&files, answer, still = std::weak_ptr(out)](const result<void>& synced) {
             if (still.expired()) return;
-            result<void> renamed = synced ? files.rename(fresh_name, identity_name) : synced;
+            result<void> renamed = synced ? files.rename(fresh_name, identity_file) : synced;
             if (!renamed) return answer(renamed);
             files.sync_directory_later(answer);
         });

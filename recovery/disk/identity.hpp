@@ -9,9 +9,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weft {
+
+inline constexpr std::string_view identity_file = "identity.weft";
 
 // Who writes in a directory. Kept in `identity.weft`, docs/formats.md.
 struct identity {

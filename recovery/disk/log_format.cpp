@@ -16,11 +16,7 @@ std::uint32_t length_in(std::uint32_t kind_and_length) { return kind_and_length 
 
 std::uint32_t record_crc(std::uint64_t segment_first, std::uint64_t offset, byte_view fields,
                          byte_view payload) {
-    byte_writer place;
-    place.reserve(2 * sizeof(std::uint64_t));
-    place.u64(segment_first);
-    place.u64(offset);
-    return crc32c(payload, crc32c(fields, crc32c(place.view())));
+    return crc32c(payload, crc32c(fields, crc_of_place(segment_first, offset)));
 }
 
 } // namespace

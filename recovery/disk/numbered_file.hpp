@@ -15,6 +15,11 @@ namespace weft {
 [[nodiscard]] std::optional<std::uint64_t> number_in_name(std::string_view kind,
                                                           std::string_view name);
 
+// Whether weft made a file of that name. Unfinished files, and those that were put aside, count too.
+[[nodiscard]] inline bool is_weft_file(std::string_view name) {
+    return name.find(".weft") != std::string_view::npos;
+}
+
 // Reads the 16 hexadecimal digits that to_hex writes of a number.
 [[nodiscard]] std::optional<std::uint64_t> parse_hex(std::string_view digits);
 

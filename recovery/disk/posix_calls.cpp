@@ -31,20 +31,50 @@ int open_path(const std::string& path, int flags, unsigned mode) {
     });
 }
 
+owned_descriptor::~owned_descriptor() {
+    if (number < 0) return;
+    keep_in_children(number);
+    ::close(number);
+}
+
+result<void> write_fully(int descriptor, const std::string& path, byte_view data) {
+    while (!data.empty()) {
+        ssize_t written =
+            uninterrupted([&] { return ::write(descriptor, data.data(), data.size()); });
+        if (written < 0) return refused("write", path);
+        data = data.subspan(static_cast<std::size_t>(written));
+    }
+    return {};
+}
+
+result<bytes> read_fully(int descriptor, const std::string& path, std::uint64_t offset,
+                         bytes into) {
+    std::size_t filled = 0;
+    while (filled < into.size()) {
+        ssize_t got = uninterrupted([&] {
+            return ::pread(descriptor, into.data() + filled, into.size() - filled,
+                           static_cast<off_t>(offset + filled));
+        });
+        if (got < 0) return refused("read", path);
+        if (got == 0) break;
+        filled += static_cast<std::size_t>(got);
+    }
+    into.resize(filled);
+    return into;
+}
+
 result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
-    int open = open_path(path, O_RDONLY);
-    if (open < 0) return refused("open", path);
+    owned_descriptor in(path, O_RDONLY);
+    if (in.number < 0) return refused("open", path);
     std::string out(bytes_max + 1, '\0');
     std::size_t filled = 0;
     ssize_t got = 1;
     while (got > 0 && filled < out.size()) {
-        got = uninterrupted([&] { return ::read(open, out.data() + filled, out.size() - filled); });
+        got = uninterrupted(
+            [&] { return ::read(in.number, out.data() + filled, out.size() - filled); });
         if (got > 0) filled += static_cast<std::size_t>(got);
     }
-    auto why = refused("read", path);
-    keep_in_children(open);
-    ::close(open);
-    if (got < 0) return why;
+    if (got < 0) return refused("read", path);
     if (filled > bytes_max)
         return fail(errc::over_limit, path + ": more than " + std::to_string(bytes_max) + " bytes");
     out.resize(filled);
@@ -67,13 +97,11 @@ result<void> make_directories(const std::string& path, const std::string& whole)
     }
     if (!made && errno != EEXIST) return refused("mkdir", path, errno, whole);
     if (made) give_to_owner_of(parent, path);
-    int open = open_path(parent, O_RDONLY | O_DIRECTORY);
-    if (open < 0) return {}; // a parent that we may not read is one that we did not make either
-    bool synced = sync_directory(open) == 0;
-    auto why = refused("fsync", parent);
-    keep_in_children(open);
-    ::close(open);
-    return synced ? result<void>{} : why;
+    owned_descriptor folder(parent, O_RDONLY | O_DIRECTORY);
+    if (folder.number < 0)
+        return {}; // a parent that we may not read is one that we did not make either
+    if (sync_directory(folder.number) != 0) return refused("fsync", parent);
+    return {};
 }
 
 } // namespace weft

@@ -1,8 +1,10 @@
 #pragma once
+#include "base/bytes.hpp"
 #include "base/result.hpp"
 
 #include <cerrno>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -24,6 +26,25 @@ auto uninterrupted(Call call) {
 
 // Opens a file or directory that no child process gets; -1 and errno if it cannot.
 [[nodiscard]] int open_path(const std::string& path, int flags, unsigned mode = 0);
+
+// Closes a descriptor at the end of its life. `number` is negative if opening failed.
+struct owned_descriptor {
+    explicit owned_descriptor(int opened) : number(opened) {}
+    owned_descriptor(const std::string& path, int flags, unsigned mode = 0)
+        : number(open_path(path, flags, mode)) {}
+    ~owned_descriptor();
+    owned_descriptor(const owned_descriptor&) = delete;
+    owned_descriptor& operator=(const owned_descriptor&) = delete;
+
+    const int number;
+};
+
+// Writes all of `data` at the file's position. `path` is for messages, here and below.
+[[nodiscard]] result<void> write_fully(int descriptor, const std::string& path, byte_view data);
+
+// Fills `into` with the bytes from `offset` on, and shortens it if the file ends before.
+[[nodiscard]] result<bytes> read_fully(int descriptor, const std::string& path,
+                                       std::uint64_t offset, bytes into);
 
 // All of a small file, such as one that a person wrote. over_limit if it has more than `bytes_max`
 [[nodiscard]] result<std::string> read_small_file(const std::string& path, std::size_t bytes_max);

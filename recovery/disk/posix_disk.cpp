@@ -32,18 +32,10 @@ constexpr std::string_view lock_name = "lock";
 constexpr std::size_t spares_kept = 8; // more than a replica has open at once, but for its sockets
 constexpr std::int64_t second_ns = 1'000'000'000;
 
-struct descriptor {
+struct descriptor : owned_descriptor {
     explicit descriptor(int opened, bool a_directory = false)
-        : number(opened), directory(a_directory) {}
-    ~descriptor() {
-        if (number < 0) return;
-        keep_in_children(number);
-        ::close(number);
-    }
-    descriptor(const descriptor&) = delete;
-    descriptor& operator=(const descriptor&) = delete;
+        : owned_descriptor(opened), directory(a_directory) {}
 
-    const int number;
     const bool directory;
     std::mutex syncing;
     bool sync_failed = false; // under `syncing`
@@ -210,13 +202,7 @@ public:
         : open_(std::move(open)), path_(std::move(path)), worker_(std::move(worker)) {}
 
     result<void> append(byte_view data) override {
-        while (!data.empty()) { // opened with O_APPEND
-            ssize_t written =
-                uninterrupted([&] { return ::write(open_->number, data.data(), data.size()); });
-            if (written < 0) return refused("write", path_);
-            data = data.subspan(static_cast<std::size_t>(written));
-        }
-        return {};
+        return write_fully(open_->number, path_, data); // opened with O_APPEND
     }
 
     result<void> append_all(std::span<const byte_view> parts) override {
@@ -269,18 +255,7 @@ public:
         if (!whole) return fail(whole.error());
         if (offset >= *whole) return bytes{};
         out.resize(static_cast<std::size_t>(std::min<std::uint64_t>(size, *whole - offset)));
-        std::size_t filled = 0;
-        while (filled < out.size()) {
-            ssize_t got = uninterrupted([&] {
-                return ::pread(open_->number, out.data() + filled, out.size() - filled,
-                               static_cast<off_t>(offset + filled));
-            });
-            if (got < 0) return refused("read", path_);
-            if (got == 0) break;
-            filled += static_cast<std::size_t>(got);
-        }
-        out.resize(filled);
-        return out;
+        return read_fully(open_->number, path_, offset, std::move(out));
     }
 
     result<std::uint64_t> size() override {
@@ -491,7 +466,7 @@ private:
     }
 
     static std::string first_line(const char* path) {
-        descriptor open(open_path(path, O_RDONLY));
+        owned_descriptor open(path, O_RDONLY);
         std::array<char, 64> room{};
         ssize_t got = open.number < 0 ? 0 : ::read(open.number, room.data(), room.size());
         std::string_view text(room.data(), got < 0 ? 0 : static_cast<std::size_t>(got));

@@ -15,11 +15,7 @@ constexpr std::uint64_t volume_number_end = 1ULL << 62U; // so that no sum overf
 
 // `checked` is all of the record behind its checksum.
 std::uint32_t volume_crc(volume_place at, byte_view checked) {
-    byte_writer place;
-    place.reserve(2 * sizeof(std::uint64_t));
-    place.u64(at.segment);
-    place.u64(at.offset);
-    return crc32c(checked, crc32c(place.view()));
+    return crc32c(checked, crc_of_place(at.segment, at.offset));
 }
 
 std::uint64_t volume_number(byte_reader& in) {

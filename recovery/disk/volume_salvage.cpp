@@ -1,6 +1,7 @@
 #include "recovery/disk/volume_salvage.hpp"
 
 #include "recovery/disk/numbered_file.hpp"
+#include "recovery/disk/silent_events.hpp"
 #include "recovery/disk/volume_format.hpp"
 #include "recovery/disk/volume_replay.hpp"
 
@@ -141,9 +142,7 @@ private:
 } // namespace
 
 result<void> check_volume(env& doors, const std::string& cluster) {
-    struct : event_sink {
-        void on(const log_event&) override {}
-    } nobody;
+    silent_events nobody;
     unchanged_disk files(doors.files);
     env reading{doors.time, doors.random, files, doors.run, nobody};
     volume_index index;

@@ -1,4 +1,3 @@
-#include "base/descriptors.hpp"
 #include "base/file_owner.hpp"
 #include "recovery/disk/posix_calls.hpp"
 #include "recovery/stores/object_store.hpp"
@@ -17,21 +16,6 @@ namespace {
 
 // Where objects are written before they get their names.
 constexpr std::string_view unfinished_folder = ".unfinished";
-
-class open_file {
-public:
-    open_file(const std::string& path, int flags, unsigned mode = 0)
-        : number(open_path(path, flags, mode)) {}
-    ~open_file() {
-        if (number < 0) return;
-        keep_in_children(number);
-        ::close(number);
-    }
-    open_file(const open_file&) = delete;
-    open_file& operator=(const open_file&) = delete;
-
-    const int number;
-};
 
 // A group that may write into the archive's own directory may use all that is in it, whatever the umask of
 // the member that wrote it: so members with users of their own share an archive. Other users get no rights.
@@ -58,7 +42,7 @@ void share(int made, const shared_rights& how, mode_t mode) {
 
 // By descriptors: another user may own the folder around it, and put another file under its name meanwhile.
 void give_to_owner_above(const std::string& path, int made) {
-    open_file folder(path.substr(0, path.rfind('/')), O_RDONLY | O_DIRECTORY);
+    owned_descriptor folder(path.substr(0, path.rfind('/')), O_RDONLY | O_DIRECTORY);
     if (folder.number >= 0) give_to_owner_of(folder.number, made);
 }
 
@@ -67,7 +51,7 @@ result<void> make_shared_folder(const std::string& path, const std::string& fres
                                 const shared_rights& how, const std::string& whole) {
     if (::access(path.c_str(), F_OK) == 0) return {};
     if (::mkdir(fresh.c_str(), S_IRWXU) != 0) return refused("mkdir", path, errno, whole);
-    if (open_file made(fresh, O_RDONLY | O_DIRECTORY | O_NOFOLLOW); made.number >= 0) {
+    if (owned_descriptor made(fresh, O_RDONLY | O_DIRECTORY | O_NOFOLLOW); made.number >= 0) {
         give_to_owner_above(fresh, made.number);
         share(made.number, how, how.of_folder);
     }
@@ -80,16 +64,11 @@ result<void> make_shared_folder(const std::string& path, const std::string& fres
 
 result<void> write_durably(const std::string& path, byte_view content,
                            const std::optional<shared_rights>& shared, const std::string& whole) {
-    open_file out(path, O_WRONLY | O_CREAT | O_EXCL, 0640);
+    owned_descriptor out(path, O_WRONLY | O_CREAT | O_EXCL, 0640);
     if (out.number < 0) return refused("create", path, errno, whole);
     give_to_owner_above(path, out.number);
     if (shared) share(out.number, *shared, shared->of_file);
-    while (!content.empty()) {
-        ssize_t written =
-            uninterrupted([&] { return ::write(out.number, content.data(), content.size()); });
-        if (written < 0) return refused("write", path);
-        content = content.subspan(static_cast<std::size_t>(written));
-    }
+    if (auto written = write_fully(out.number, path, content); !written) return written;
     if (uninterrupted([&] { return ::fdatasync(out.number); }) != 0)
         return refused("fdatasync", path);
     return {};
@@ -124,24 +103,13 @@ public:
     result<bytes> get(std::string_view name, std::uint64_t offset, std::uint64_t size) override {
         if (auto good = check_object_name(name); !good) return fail(good.error());
         std::string path = path_of(name);
-        open_file in(path, O_RDONLY);
+        owned_descriptor in(path, O_RDONLY);
         if (in.number < 0) return refused("open", path, errno, root_);
         struct stat found{};
         if (::fstat(in.number, &found) != 0) return refused("fstat", path, errno, root_);
         auto whole = static_cast<std::uint64_t>(found.st_size);
         bytes out(static_cast<std::size_t>(std::min(size, whole - std::min(offset, whole))));
-        std::size_t filled = 0;
-        while (filled < out.size()) {
-            ssize_t got = uninterrupted([&] {
-                return ::pread(in.number, out.data() + filled, out.size() - filled,
-                               static_cast<off_t>(offset + filled));
-            });
-            if (got < 0) return refused("read", path);
-            if (got == 0) break;
-            filled += static_cast<std::size_t>(got);
-        }
-        out.resize(filled);
-        return out;
+        return read_fully(in.number, path, offset, std::move(out));
     }
 
     result<std::vector<stored_object>> list(std::string_view prefix,
@@ -200,7 +168,7 @@ private:
         }
         if (moved != 0) ::unlink(fresh.c_str());
         // Also what another wrote is to be durable when this returns.
-        open_file where(folder, O_RDONLY | O_DIRECTORY);
+        owned_descriptor where(folder, O_RDONLY | O_DIRECTORY);
         if (where.number < 0) return refused("open", folder, errno, root_);
         if (sync_directory(where.number) != 0) return refused("fsync", folder);
         return moved == 0;
