@@ -34,7 +34,7 @@ class freed_memory {
 public:
     // On the loop, like all that follows.
     freed_memory(loop& run, time_source& time, replica& of)
-        : run_(run), time_(time), of_(of), next_(run.make_timer([this] { look(); })) {
+        : run_(run), time_(time), replica_(of), next_(run.make_timer([this] { look(); })) {
         look();
     }
 
@@ -43,16 +43,16 @@ private:
         constexpr std::uint64_t much = std::uint64_t{32} << 20U;
         if (application_has_freed_memory()) return;
         std::uint64_t state =
-            of_.engine().with_core([](core& c) { return c.data.history.state_bytes(); });
+            replica_.engine().with_core([](core& c) { return c.data.history.state_bytes(); });
         std::uint64_t resident = resident_bytes();
-        std::uint64_t beside =
+        std::uint64_t overhead =
             resident - std::min(state, resident); // what the application has, too
-        bool grows = beside > last_ + much / 4;
-        last_ = beside;
+        bool grows = overhead > last_overhead_ + much / 4;
+        last_overhead_ = overhead;
         if (gave_back_) {
-            usual_ = beside;
+            usual_overhead_ = overhead;
             gave_back_ = false;
-        } else if (!grows && beside > usual_ + std::max(much, usual_ / 4)) {
+        } else if (!grows && overhead > usual_overhead_ + std::max(much, usual_overhead_ / 4)) {
             run_.call_application(
                 give_back_freed_memory); // it may take a while, and the loop goes on
             gave_back_ = true;
@@ -62,11 +62,11 @@ private:
 
     loop& run_;
     time_source& time_;
-    replica& of_;
+    replica& replica_;
     std::unique_ptr<timer> next_;
-    bool gave_back_ = false;  // at the last look
-    std::uint64_t last_ = 0;  // memory beside the state
-    std::uint64_t usual_ = 0; // the same after some was given back
+    bool gave_back_ = false;           // at the last look
+    std::uint64_t last_overhead_ = 0;  // memory beside the state
+    std::uint64_t usual_overhead_ = 0; // the same after some was given back
 };
 
 } // namespace

@@ -181,7 +181,7 @@ private:
 class rewriting : public std::enable_shared_from_this<rewriting> {
 public:
     rewriting(env doors, std::string cluster, const std::shared_ptr<driver>& by)
-        : doors_(doors), files_(doors.files), cluster_(std::move(cluster)), by_(by) {}
+        : doors_(doors), files_(doors.files), cluster_(std::move(cluster)), member_(by) {}
 
     result<void> begin() {
         log_.emplace(doors_, files_, cluster_, sums_);
@@ -199,7 +199,7 @@ public:
 
 private:
     void go_on() {
-        auto member = by_.lock();
+        auto member = member_.lock();
         if (!member || member->closed()) return;
         if (!log_) return next_area(*member);
         driver& engine = area_ ? area_->engine() : *member;
@@ -234,7 +234,8 @@ private:
     void next_area(driver& member) {
         if (areas_.empty()) return finish();
         // The wait also ends if the link is lost.
-        has_areas_ = has_areas_ || (std::exchange(gave_, false) && giver_of(member) == giver_);
+        has_areas_ =
+            has_areas_ || (std::exchange(giver_gave_all_, false) && giver_of(member) == giver_);
         if (!has_areas_) return wait_for_areas(member);
         const auto& [name, files] = *areas_.begin();
         area_files_ = open_salvaged(files, doors_.files.place() + " (old area " + name + ")");
@@ -259,9 +260,9 @@ private:
                       member.now().after_ms(areas_wait_ms),
                       [weak = weak_from_this()](const result<void>& given) {
                           auto self = weak.lock();
-                          auto still = self ? self->by_.lock() : nullptr;
+                          auto still = self ? self->member_.lock() : nullptr;
                           if (!still || still->closed()) return;
-                          self->gave_ = given.has_value();
+                          self->giver_gave_all_ = given.has_value();
                           self->later(ready_look_ms);
                       });
     }
@@ -298,13 +299,13 @@ private:
     env doors_;
     old_files files_;
     std::string cluster_;
-    std::weak_ptr<driver> by_;
+    std::weak_ptr<driver> member_;
     std::unique_ptr<timer> timer_;
     rewritten_sums sums_;
     bool failed_ = false;
     salvaged_volume areas_; // that are still to do
     linked_giver giver_;
-    bool gave_ = false;
+    bool giver_gave_all_ = false;
     bool has_areas_ = false; // as the cluster has them
     // Of the first of `areas_`, once it is its turn.
     std::unique_ptr<disk> area_files_;

@@ -55,7 +55,7 @@ private:
         report_.found.push_back(doors_.files.place() + "/" + name + ": damaged at byte " +
                                 std::to_string(at) + ": " + why);
     }
-    void beyond(std::uint64_t index) { at_ = std::max(at_, index + 1); }
+    void move_end_past(std::uint64_t index) { at_ = std::max(at_, index + 1); }
 
     env& doors_;
     const replica_options& options_;
@@ -67,7 +67,7 @@ private:
     std::map<replica_id, std::uint64_t> seen_; // the highest operation of each that was ever here
     replica_id own_{};
     // A lost run may be this replica's own, and no later run of its own was found.
-    bool unread_ = false;
+    bool own_runs_may_be_lost_ = false;
     std::uint64_t position_ = 0; // where the log ends, if its end is intact
 };
 
@@ -82,7 +82,8 @@ result<void> salvage::read(const std::optional<identity>& known) {
         if (auto taken = read_segment(name); !taken) return taken;
     }
     report_.kept = state_->applied();
-    report_.end_known = known && !unread_ && position_ > 0 && position_ >= known->durable;
+    report_.end_known =
+        known && !own_runs_may_be_lost_ && position_ > 0 && position_ >= known->durable;
     note_gaps();
     return {};
 }
@@ -93,7 +94,7 @@ result<void> salvage::read_snapshots() {
     if (!kept) return fail(kept.error());
     for (std::size_t i = kept->size(); i-- > 0;) {
         log_index at = (*kept)[i].at;
-        beyond(static_cast<std::uint64_t>(at));
+        move_end_past(static_cast<std::uint64_t>(at));
         auto one = load_newest(doors_, std::span(*kept).subspan(i, 1), options_, std::nullopt,
                                std::nullopt);
         if (!one && !is_damage(one.error().code)) return fail(one.error());
@@ -117,7 +118,7 @@ result<void> salvage::read_segment(const std::string& name) {
     std::uint64_t first = *parse_segment_name(name.substr(0, segment_name(0).size()));
     std::uint64_t index = first;
     std::size_t offset = 0;
-    beyond(first);
+    move_end_past(first);
     auto header = parse_segment_header(content.view);
     if (header && header->version != segment_version) {
         return fail(errc::incompatible, doors_.files.place() + "/" + name + ": log format " +
@@ -134,12 +135,12 @@ result<void> salvage::read_segment(const std::string& name) {
     if (header) {
         offset = header->size;
         for (const auto& e : header->origins) seen_[e.id] = std::max(seen_[e.id], e.counter);
-        unread_ = false;
+        own_runs_may_be_lost_ = false;
     } else {
         damaged(name, 0, header.error().detail);
     }
     bool lost = !header; // the place: the next record may begin anywhere
-    unread_ = unread_ || lost;
+    own_runs_may_be_lost_ = own_runs_may_be_lost_ || lost;
     while (offset < content.view.size()) {
         byte_view rest = content.view.subspan(offset);
         std::optional<record> found;
@@ -147,7 +148,7 @@ result<void> salvage::read_segment(const std::string& name) {
         bool is_run = found && found->kind == record_kind::run;
         if (!found || (is_run && !read_run_header(found->payload))) {
             if (!lost) damaged(name, offset, problem_of(rest));
-            lost = unread_ = true;
+            lost = own_runs_may_be_lost_ = true;
             ++offset;
             continue;
         }
@@ -155,7 +156,7 @@ result<void> salvage::read_segment(const std::string& name) {
         index = found->index;
         if (is_run) {
             take(content.part(offset + record_header_bytes, found->payload.size()));
-            beyond(index++);
+            move_end_past(index++);
         }
         offset += found->size;
     }
@@ -167,7 +168,7 @@ result<void> salvage::read_segment(const std::string& name) {
 void salvage::take(const shared_bytes& run) {
     auto header = read_run_header(run.view);
     seen_[header->origin] = std::max(seen_[header->origin], header->end - 1);
-    if (header->origin == own_) unread_ = false;
+    if (header->origin == own_) own_runs_may_be_lost_ = false;
     if (state_->applied().covers({header->origin, header->end - 1})) return;
     if (state_->data.history.replay(run, doors_.time.wall_ms())) taken_.push_back(run);
 }
@@ -189,8 +190,8 @@ result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> stat
 // Appends what an earlier repair could not use yet.
 result<void> regain(env& doors, const replica_options& options, replayed_state there,
                     repair_report& report, bool dry_run) {
-    repair_report unheard; // what is damaged there was said when it was put aside
-    auto runs = salvage(doors, options, unheard).read_aside(std::move(there.start.state));
+    repair_report discarded; // what is damaged there was said when it was put aside
+    auto runs = salvage(doors, options, discarded).read_aside(std::move(there.start.state));
     if (!runs) return fail(runs.error());
     if (runs->empty()) return {};
     for (const shared_bytes& run : *runs) {

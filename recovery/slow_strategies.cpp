@@ -17,7 +17,8 @@ public:
 
     [[nodiscard]] instant now() const { return time_.now(); }
     // `of` is what it was asked about.
-    void took(const std::string& name, instant began, const std::function<std::string()>& of) {
+    void report_if_slow(const std::string& name, instant began,
+                        const std::function<std::string()>& of) {
         instant ended = time_.now();
         std::int64_t took_ms = ended.ms_since(began);
         if (took_ms < limits::strategy_ms_slow) return;
@@ -46,10 +47,10 @@ auto timed(watch& by, const std::string& name, const std::function<std::string()
     instant began = by.now();
     try {
         auto made = asked();
-        by.took(name, began, of);
+        by.report_if_slow(name, began, of);
         return made;
     } catch (...) {
-        by.took(name, began, of);
+        by.report_if_slow(name, began, of);
         throw;
     }
 }

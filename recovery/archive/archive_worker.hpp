@@ -15,17 +15,17 @@ namespace weft {
 class archive_worker {
 public:
     archive_worker(const std::shared_ptr<driver>& from, std::string url, store_options how)
-        : from_(from), url_(std::move(url)), how_(std::move(how)),
-          work_(from->archive().make_worker(from->run())) {}
+        : engine_(from), url_(std::move(url)), how_(std::move(how)),
+          worker_(from->archive().make_worker(from->run())) {}
 
     // Calls `job` with the repository, then `then` of `whose` with the outcome on the loop, unless `whose` or
     // the replica goes before.
     template <class Outcome, class Job, class Owner>
     void run(Job job, Owner& whose, void (Owner::*then)(driver&, const result<Outcome>&)) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         auto outcome = std::make_shared<result<Outcome>>();
-        work_->run(
+        worker_->run(
             [open = engine->archive().open, url = url_, how = how_, into = archive_,
              job = std::move(job), outcome] {
                 if (!into->there) {
@@ -38,7 +38,7 @@ public:
                 }
                 *outcome = job(*into->there);
             },
-            [from = from_, weak = whose.weak_from_this(), then, outcome] {
+            [from = engine_, weak = whose.weak_from_this(), then, outcome] {
                 auto self = weak.lock();
                 auto still = self ? from.lock() : nullptr;
                 if (still && !still->closed()) ((*self).*then)(*still, *outcome);
@@ -53,10 +53,10 @@ private:
         std::unique_ptr<repository> there;
     };
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     std::string url_;
     store_options how_;
-    std::unique_ptr<worker> work_;
+    std::unique_ptr<worker> worker_;
     std::shared_ptr<opened_archive> archive_ = std::make_shared<opened_archive>();
 };
 

@@ -20,9 +20,10 @@ constexpr std::int64_t idle_mark_ms = 60'000; // so often a moment is archived i
 constexpr std::int64_t round_look_ms = 200;
 // Between rounds while the replica closes, and its disk is slow.
 constexpr std::int64_t last_round_ms = 10;
-constexpr std::uint64_t much_bytes = 8U << 20U;
+constexpr std::uint64_t early_round_bytes = 8U << 20U;
 constexpr std::size_t marks_at_once = 10'000;
-constexpr std::int64_t patience = 3; // intervals, in which others may bring their runs themselves
+constexpr std::int64_t patience_intervals =
+    3; // intervals, in which others may bring their runs themselves
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t first_state_ms =
     10'000; // so long a new member waits for what its peers have
@@ -31,96 +32,97 @@ class archiver : public std::enable_shared_from_this<archiver> {
 public:
     archiver(const std::shared_ptr<driver>& from, const archive_options& options,
              std::unique_ptr<object_store> store)
-        : from_(from), options_(options), work_(from->archive().make_worker(from->run())),
-          into_(std::make_shared<repository>(std::move(store))),
-          runs_(std::make_shared<run_shipper>(from, *work_, into_, patience * options.interval_ms)),
+        : engine_(from), options_(options), worker_(from->archive().make_worker(from->run())),
+          repository_(std::make_shared<repository>(std::move(store))),
+          runs_(std::make_shared<run_shipper>(from, *worker_, repository_,
+                                              patience_intervals * options.interval_ms)),
           areas_(from->archive().areas) {
-        now_.status.place = into_->store().place();
-        areas_->use(known_archive(from->files(), now_.status.place));
+        archived_.status.place = repository_->store().place();
+        areas_->use(known_archive(from->files(), archived_.status.place));
     }
     ~archiver() { areas_->stop(); }
     archiver(const archiver&) = delete;
     archiver& operator=(const archiver&) = delete;
 
     void begin() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         timer_ = engine->run().make_timer([weak = weak_from_this()] {
             if (auto self = weak.lock()) self->look();
         });
-        tell();
+        publish_status();
         engine->before_close([weak = weak_from_this()](std::function<void()> over) {
             if (auto self = weak.lock()) self->finish(std::move(over));
         });
-        go_on();
+        begin_round();
     }
 
 private:
     // The replica closes: brings what is here by now to the archive, and the mark that covers it. A store
     // that fails is not waited for.
     void finish(std::function<void()> over) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         over = [areas = areas_, over = std::move(over)] {
             areas->end_waits();
             over();
         };
         bool unsealed =
             engine->with_core([](core& c) { return !c.data.history.own().is_sealed(); });
-        bool all_there = opened_ && !under_way_ && !unsealed && now_.status.error.empty() &&
-                         last_mark_ == engine->log().end() && !areas_->waiting() &&
-                         marks_until_ms_ == UINT64_MAX;
+        bool all_there = opened_ && !round_running_ && !unsealed &&
+                         archived_.status.error.empty() && last_mark_ == engine->log().end() &&
+                         !areas_->waiting() && marks_until_ms_ == UINT64_MAX;
         if (all_there) return over();
-        over_ = std::move(over);
+        on_finished_ = std::move(over);
         runs_->take_all();
         engine->mark([weak = weak_from_this()](const time_mark& last) {
             auto self = weak.lock();
             if (!self) return;
             self->last_vector_ = last.vector();
-            if (self->under_way_) return;
+            if (self->round_running_) return;
             self->timer_->cancel(); // it would begin a second round while this one runs
-            self->go_on();
+            self->begin_round();
         });
     }
 
     // Whether this round was the last one.
     bool finished(const result<void>& outcome) {
-        if (!over_ || !last_vector_) return false;
-        if (outcome && (!now_.upto.covers(*last_vector_) || areas_->waiting())) return false;
-        std::exchange(over_, {})();
+        if (!on_finished_ || !last_vector_) return false;
+        if (outcome && (!archived_.upto.covers(*last_vector_) || areas_->waiting())) return false;
+        std::exchange(on_finished_, {})();
         return true;
     }
 
     // A round is due after the interval, or when much is waiting: the newest runs are still in memory.
     void look() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        bool much = engine->log_bytes() >= log_bytes_ + much_bytes;
+        bool much = engine->log_bytes() >= log_bytes_at_last_round_ + early_round_bytes;
         if (much || engine->now() >= next_round_) {
             // Another member may have begun it at the same time.
-            if (!under_way_ && !into_->settled()) opened_ = false;
-            return go_on();
+            if (!round_running_ && !repository_->settled()) opened_ = false;
+            return begin_round();
         }
         timer_->set(std::min(next_round_, engine->now().after_ms(round_look_ms)));
     }
 
-    void go_on() {
-        auto engine = from_.lock();
+    void begin_round() {
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        under_way_ = true;
+        round_running_ = true;
         if (!opened_) return open(*engine);
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
-        auto look = [into = into_, asked] {
+        auto look = [into = repository_, asked] {
             auto same = into->check_there();
             *asked = same ? requested_runs(into->store()) : fail(same.error());
         };
-        work_->run(look, [weak = weak_from_this(), asked] {
+        worker_->run(look, [weak = weak_from_this(), asked] {
             auto self = weak.lock();
             if (!self) return;
             if (!*asked) {
                 self->opened_ = false; // an operator may replace it
                 return self->end_round(fail(asked->error()));
             }
-            if (**asked != self->answered_) self->copy_again(**asked);
-            self->answered_ = std::move(**asked);
+            if (**asked != self->last_requests_) self->copy_again(**asked);
+            self->last_requests_ = std::move(**asked);
             self->mark_for_areas();
         });
     }
@@ -135,9 +137,9 @@ private:
 
     // A time can be restored once the common area has a later mark, so changes of areas need one, too.
     void mark_for_areas() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        areas_->use(into_->id());
+        areas_->use(repository_->id());
         if (!areas_->waiting()) return ship();
         engine->mark([weak = weak_from_this(), &run = engine->run()](const time_mark&) {
             run.post([weak] {
@@ -148,7 +150,7 @@ private:
 
     // A mark of the common area promises that the archive has all that the areas had at its time.
     void ship_areas() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         areas_->run(*engine, [this, begun_ms = engine->wall_ms()](const area_rounds::outcome& how) {
             area_error_ = how.failed;
@@ -160,8 +162,8 @@ private:
     void ship() {
         runs_->ship([this](const result<void>& shipped) {
             if (!shipped) return end_round(shipped);
-            now_.upto = runs_->covered();
-            tell(); // so that the log is not kept longer than it must be
+            archived_.upto = runs_->covered();
+            publish_status(); // so that the log is not kept longer than it must be
             if (!runs_->lacking().empty()) {
                 close_gap();
             } else if (turn_) {
@@ -172,67 +174,67 @@ private:
     }
 
     void open(driver& engine) {
-        repository_user who = user_of(engine, now_.status.place);
+        repository_user who = user_of(engine, archived_.status.place);
         // By the state the replica knows whose archive it is.
-        if (!begun_) begun_ = engine.now();
-        if (who.awaits_state && engine.now() < begun_->after_ms(first_state_ms))
+        if (!first_open_at_) first_open_at_ = engine.now();
+        if (who.awaits_state && engine.now() < first_open_at_->after_ms(first_state_ms))
             return timer_->set(engine.now().after_ms(round_look_ms));
         auto kept = engine.marks().read(log_index{}, 1);
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
         auto outcome = std::make_shared<result<std::uint64_t>>();
-        auto begin = [into = into_, who, since, outcome] {
+        auto begin = [into = repository_, who, since, outcome] {
             auto opened = into->open(who);
             *outcome = opened ? into->newest_mark_ms(who.member, since) : fail(opened.error());
         };
-        work_->run(begin, [weak = weak_from_this(), outcome] {
+        worker_->run(begin, [weak = weak_from_this(), outcome] {
             auto self = weak.lock();
             if (!self) return;
             if (!*outcome) return self->end_round(fail(outcome->error()));
             self->opened_ = true;
             self->last_mark_ = {};
-            self->now_.status.complete_ms = **outcome;
-            if (auto still = self->from_.lock()) keep_place(*still, *self->into_);
-            self->go_on();
+            self->archived_.status.complete_ms = **outcome;
+            if (auto still = self->engine_.lock()) keep_place(*still, *self->repository_);
+            self->begin_round();
         });
     }
 
     // Archives the marks whose runs are all in the archive. A mark is never there before its runs.
     void send_marks() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         auto batch = std::make_shared<mark_batch>();
         auto read = read_marks(*engine, batch->marks);
         if (!read) return end_round(read);
         if (batch->marks.empty()) {
-            if (engine->now().ms_since(marked_) >= idle_mark_ms)
+            if (engine->now().ms_since(last_marks_sent_at_) >= idle_mark_ms)
                 engine->mark([](const time_mark&) {});
             return end_round({});
         }
         batch->member = engine->options().name;
         batch->others = other_full_members(*engine);
         auto outcome = std::make_shared<result<void>>();
-        work_->run([into = into_, batch, outcome] { *outcome = into->put_marks(*batch); },
-                   [weak = weak_from_this(), batch, outcome, at = engine->now()] {
-                       auto self = weak.lock();
-                       if (!self) return;
-                       if (!*outcome) return self->end_round(*outcome);
-                       self->marked_ = at;
-                       self->last_mark_ = batch->marks.back().at;
-                       self->now_.status.complete_ms = batch->marks.back().wall_ms;
-                       self->end_round({});
-                   });
+        worker_->run([into = repository_, batch, outcome] { *outcome = into->put_marks(*batch); },
+                     [weak = weak_from_this(), batch, outcome, at = engine->now()] {
+                         auto self = weak.lock();
+                         if (!self) return;
+                         if (!*outcome) return self->end_round(*outcome);
+                         self->last_marks_sent_at_ = at;
+                         self->last_mark_ = batch->marks.back().at;
+                         self->archived_.status.complete_ms = batch->marks.back().wall_ms;
+                         self->end_round({});
+                     });
     }
 
     // Gives the marks that were not archived yet. Passes over those that were.
     result<void> read_marks(driver& engine, std::vector<time_mark>& into) {
         std::uint64_t now_ms = engine.wall_ms();
-        std::uint64_t& newest_ms = now_.status.complete_ms;
+        std::uint64_t& newest_ms = archived_.status.complete_ms;
         if (newest_ms > now_ms) newest_ms = 0; // of a mark that was made while the clock was ahead
         for (std::size_t most = marks_at_once;;) {
             auto kept = engine.marks().read(last_mark_, most);
             if (!kept) return fail(kept.error());
             for (time_mark& mark : *kept) {
-                if (!now_.upto.covers(mark.vector())) return {};
+                if (!archived_.upto.covers(mark.vector())) return {};
                 if (mark.wall_ms > marks_until_ms_ && mark.wall_ms <= now_ms) return {};
                 if (mark.wall_ms > newest_ms && mark.wall_ms <= now_ms)
                     into.push_back(std::move(mark));
@@ -244,15 +246,15 @@ private:
     }
 
     void end_round(result<void> outcome) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (auto why = std::exchange(area_error_, {}); why && outcome) outcome = fail(*why);
-        archive_status& told = now_.status;
+        archive_status& told = archived_.status;
         bool was_failing = !told.error.empty();
         told.error = outcome ? "" : to_string(outcome.error());
         if (outcome) {
             told.failing_since_ms = 0;
-            warned_ = false;
+            limit_warned_ = false;
         } else if (told.failing_since_ms == 0) {
             told.failing_since_ms = engine->wall_ms();
         }
@@ -266,25 +268,25 @@ private:
                                            "; writers go on, and the log is kept for the archive"));
         }
         warn_of_limit(*engine);
-        tell();
-        log_bytes_ = engine->log_bytes();
-        under_way_ = false;
+        publish_status();
+        log_bytes_at_last_round_ = engine->log_bytes();
+        round_running_ = false;
         if (finished(outcome)) return;
-        next_round_ = engine->now().after_ms(over_ ? last_round_ms : options_.interval_ms);
+        next_round_ = engine->now().after_ms(on_finished_ ? last_round_ms : options_.interval_ms);
         look();
     }
 
     // Beyond its limit the log is cut, whether the archive has it or not.
     void warn_of_limit(driver& engine) {
         std::uint64_t most = engine.options().log_bytes_max;
-        if (now_.status.error.empty() || warned_ ||
+        if (archived_.status.error.empty() || limit_warned_ ||
             engine.log_bytes() < most / 100 * near_limit_percent)
             return;
-        warned_ = true;
+        limit_warned_ = true;
         report(engine, severity::warning, "archive.log_limit",
                "the log has " + std::to_string(engine.log_bytes()) + " bytes of at most " +
                    std::to_string(most) + ", and the archive has failed since " +
-                   time_text(now_.status.failing_since_ms) +
+                   time_text(archived_.status.failing_since_ms) +
                    ". Beyond the limit the oldest runs go, and a full backup closes the gap once "
                    "the archive "
                    "works again; but moments in the gap cannot be restored");
@@ -293,24 +295,25 @@ private:
     // Runs are missing for good, so one member makes a full backup. The first one by name begins at once.
     // Each later one leaves those before it some rounds of time.
     void close_gap() {
-        auto engine = from_.lock();
-        if (gap_backup_) return;
+        auto engine = engine_.lock();
+        if (closing_gap_) return;
         auto others = other_full_members(*engine);
         auto before_us =
             std::lower_bound(others.begin(), others.end(), engine->options().name) - others.begin();
         if (!gap_since_) gap_since_ = engine->now();
-        if (engine->now() < gap_since_->after_ms(before_us * patience * options_.interval_ms))
+        if (engine->now() <
+            gap_since_->after_ms(before_us * patience_intervals * options_.interval_ms))
             return runs_->look_anew();
-        gap_backup_ = true;
+        closing_gap_ = true;
         if (!turn_) turn_ = std::make_shared<backup_turn>(engine, options_.url, options_.store);
         if (turn_->is_here()) return back_up();
         turn_->ask([weak = weak_from_this()](const result<bool>& has_turn) {
             auto self = weak.lock();
             if (!self) return;
-            self->gap_backup_ = false;
+            self->closing_gap_ = false;
             if (has_turn) {
-                self->turn_failed_ = false;
-            } else if (!std::exchange(self->turn_failed_, true)) {
+                self->turn_failure_reported_ = false;
+            } else if (!std::exchange(self->turn_failure_reported_, true)) {
                 self->report_gap(has_turn.error());
             }
             self->runs_->look_anew(); // another member may just have closed it
@@ -318,15 +321,15 @@ private:
     }
 
     void back_up() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         report(*engine, severity::info, "archive.gap",
-               now_.status.place +
+               archived_.status.place +
                    ": it lacks runs that no log has any more, so a full backup is made");
         begin_backup(engine, options_.url, {.kind = backup_kind::full, .store = options_.store},
                      [weak = weak_from_this()](const result<backup_status>& made) {
                          auto self = weak.lock();
                          if (!self) return;
-                         self->gap_backup_ = false;
+                         self->closing_gap_ = false;
                          self->gap_since_.reset();
                          self->runs_->look_anew();
                          if (made) return self->turn_->end();
@@ -337,43 +340,43 @@ private:
     }
 
     void report_gap(const error& why) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (engine) report(*engine, severity::warning, "archive.gap_stays", to_string(why));
     }
 
-    void tell() {
-        auto engine = from_.lock();
-        if (engine) engine->with_core([this](core& c) { c.data.marks.is_archived(now_); });
+    void publish_status() {
+        auto engine = engine_.lock();
+        if (engine) engine->with_core([this](core& c) { c.data.marks.is_archived(archived_); });
     }
     static void report(driver& engine, severity level, std::string what, std::string text) {
         engine.doors().events.on({level, std::move(what), std::move(text)});
     }
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     archive_options options_;
-    std::unique_ptr<worker> work_;
-    std::shared_ptr<repository> into_;
+    std::unique_ptr<worker> worker_;
+    std::shared_ptr<repository> repository_;
     std::shared_ptr<run_shipper> runs_;
     std::shared_ptr<area_rounds> areas_;
     std::optional<error> area_error_;           // of this round
     std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;
     instant next_round_;
-    std::uint64_t log_bytes_ = 0; // at the end of the last round
+    std::uint64_t log_bytes_at_last_round_ = 0; // at the end of the last round
     bool opened_ = false;
-    bool under_way_ = false;       // a round
-    std::optional<instant> begun_; // when it first tried to open the archive
-    archived_part now_;
+    bool round_running_ = false;           // a round
+    std::optional<instant> first_open_at_; // when it first tried to open the archive
+    archived_part archived_;
     log_index last_mark_{}; // where the newest archived one stands
-    instant marked_;
-    std::vector<missing_runs> answered_; // the requests that were there last
-    bool warned_ = false;                // of the log's limit
-    bool gap_backup_ = false;
+    instant last_marks_sent_at_;
+    std::vector<missing_runs> last_requests_; // the requests that were there last
+    bool limit_warned_ = false;               // of the log's limit
+    bool closing_gap_ = false;
     std::optional<instant> gap_since_;
-    std::shared_ptr<backup_turn> turn_; // to make it
-    bool turn_failed_ = false;          // to ask for it, and that was told
+    std::shared_ptr<backup_turn> turn_;  // to make it
+    bool turn_failure_reported_ = false; // to ask for it, and that was told
     // At the end: who waits for it, and what is to be in the archive by then.
-    std::function<void()> over_;
+    std::function<void()> on_finished_;
     std::optional<version_vector> last_vector_;
 };
 

@@ -63,8 +63,8 @@ bool is_lasting(errc code) {
 class area_archiver : public std::enable_shared_from_this<area_archiver> {
 public:
     area_archiver(const std::shared_ptr<driver>& from, std::size_t lane)
-        : from_(from), run_(from->run()), area_(from->area()), lane_(lane),
-          url_(from->options().archive.url), has_(read_archived_note(from->files(), url_)) {}
+        : engine_(from), run_(from->run()), area_(from->area()), lane_(lane),
+          url_(from->options().archive.url), archived_(read_archived_note(from->files(), url_)) {}
     ~area_archiver() {
         if (done_) run_.post([done = std::move(done_)] { done(false); });
     }
@@ -76,35 +76,35 @@ public:
 
     // 0: the repository is not known yet.
     void use(std::uint64_t repository_id) {
-        if (repository_id != 0 && has_.repository_id != repository_id) {
-            has_ = {repository_id, {}};
+        if (repository_id != 0 && archived_.repository_id != repository_id) {
+            archived_ = {repository_id, {}};
             opened_ = false;
         }
-        tell();
+        publish_status();
     }
     void copy_again(const missing_runs& which) { asked_.push_back(which); }
 
     [[nodiscard]] bool waiting() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return false;
         return !asked_.empty() || engine->with_core([this](core& c) {
-            return !c.data.history.own().is_sealed() || !has_.upto.covers(c.applied());
+            return !c.data.history.own().is_sealed() || !archived_.upto.covers(c.applied());
         });
     }
 
     // The area finishes. It calls `over` when the archive has all of it.
     void before_close(std::function<void()> over) {
-        over_ = std::move(over);
+        on_finished_ = std::move(over);
         if (!waiting()) end_wait();
     }
     void end_wait() {
-        if (over_) std::exchange(over_, {})();
+        if (on_finished_) std::exchange(on_finished_, {})();
     }
 
     // Notes what this round is to copy. All areas do so at once, and share one sync.
     void mark() {
         goal_.reset();
-        from_.lock()->mark([weak = weak_from_this()](const time_mark& now) {
+        engine_.lock()->mark([weak = weak_from_this()](const time_mark& now) {
             if (auto self = weak.lock()) self->goal_ = now;
         });
     }
@@ -113,24 +113,24 @@ public:
     // the area closes.
     void copy(const backup_means& means, std::function<void(const result<bool>&)> done) {
         done_ = std::move(done);
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return finish(false);
-        looks_ = 0;
+        disk_waits_ = 0;
         backed_up_ = false;
-        if (!into_) {
+        if (!repository_) {
             means_ = means;
-            into_ = std::make_shared<repository>(means.store, area_);
-            runs_ = std::make_shared<run_shipper>(engine, *means_.work, into_, 0);
+            repository_ = std::make_shared<repository>(means.store, area_);
+            runs_ = std::make_shared<run_shipper>(engine, *means_.work, repository_, 0);
             runs_->look_before_copying();
         }
         if (opened_) return ship();
-        beside([who = user_of(*engine, into_->whole_place())](
-                   repository& into) { return into.open(who); },
-               [this] {
-                   opened_ = true;
-                   runs_->look_anew();
-                   ship();
-               });
+        on_worker([who = user_of(*engine, repository_->whole_place())](
+                      repository& into) { return into.open(who); },
+                  [this] {
+                      opened_ = true;
+                      runs_->look_anew();
+                      ship();
+                  });
     }
 
 private:
@@ -146,13 +146,13 @@ private:
     }
 
     void wait_for_disk() {
-        if (++looks_ > durable_looks_max) return finish(false);
+        if (++disk_waits_ > durable_looks_max) return finish(false);
         if (!timer_) {
             timer_ = run_.make_timer([weak = weak_from_this()] {
                 if (auto self = weak.lock()) self->ship();
             });
         }
-        timer_->set(from_.lock()->now().after_ms(durable_look_ms));
+        timer_->set(engine_.lock()->now().after_ms(durable_look_ms));
     }
 
     // The area came here as a state, or its log was cut. Members do not take turns as for the common area: if
@@ -160,7 +160,7 @@ private:
     void close_gap() {
         runs_->look_anew();
         if (std::exchange(backed_up_, true)) return finish(false);
-        begin_area_backup(from_.lock(), means_, {.kind = backup_kind::full},
+        begin_area_backup(engine_.lock(), means_, {.kind = backup_kind::full},
                           [weak = weak_from_this()](const result<made_backup>& made) {
                               auto self = weak.lock();
                               if (!self) return;
@@ -172,14 +172,14 @@ private:
 
     // Each state is marked once, with the first time at which the area had it.
     void send_marks() {
-        auto engine = from_.lock();
-        auto kept = engine->marks().read(std::min(has_.at, goal_->at), SIZE_MAX);
+        auto engine = engine_.lock();
+        auto kept = engine->marks().read(std::min(archived_.at, goal_->at), SIZE_MAX);
         if (!kept) return finish(fail(kept.error()));
         kept->push_back(*goal_); // also if it could not be written
         auto batch = std::make_shared<mark_batch>();
         batch->member = engine->options().name;
         version_vector goal = goal_->vector();
-        version_vector marked = has_.upto;
+        version_vector marked = archived_.upto;
         for (time_mark& one : *kept) {
             version_vector then = one.vector();
             if (marked.covers(then) || !goal.covers(then) || one.wall_ms > goal_->wall_ms) continue;
@@ -187,27 +187,29 @@ private:
             batch->marks.push_back(std::move(one));
         }
         if (batch->marks.empty()) return finish(true);
-        beside([batch](repository& into) { return into.put_marks(*batch); },
-               [this] {
-                   has_ = {has_.repository_id, goal_->vector(), goal_->at, goal_->wall_ms};
-                   write_archived_note(from_.lock()->files(), url_, has_);
-                   finish(true);
-               });
+        on_worker([batch](repository& into) { return into.put_marks(*batch); },
+                  [this] {
+                      archived_ = {archived_.repository_id, goal_->vector(), goal_->at,
+                                   goal_->wall_ms};
+                      write_archived_note(engine_.lock()->files(), url_, archived_);
+                      finish(true);
+                  });
     }
 
-    void beside(std::function<result<void>(repository&)> job, std::function<void()> then) {
+    void on_worker(std::function<result<void>(repository&)> job, std::function<void()> then) {
         auto outcome = std::make_shared<result<void>>();
-        means_.work->run([into = into_, job = std::move(job), outcome] { *outcome = job(*into); },
-                         [weak = weak_from_this(), outcome, then = std::move(then)] {
-                             auto self = weak.lock();
-                             if (!self || self->from_.expired()) return;
-                             if (!*outcome) return self->finish(fail(outcome->error()));
-                             then();
-                         });
+        means_.work->run(
+            [into = repository_, job = std::move(job), outcome] { *outcome = job(*into); },
+            [weak = weak_from_this(), outcome, then = std::move(then)] {
+                auto self = weak.lock();
+                if (!self || self->engine_.expired()) return;
+                if (!*outcome) return self->finish(fail(outcome->error()));
+                then();
+            });
     }
 
     void finish(const result<bool>& copied) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         error_ = copied ? "" : to_string(copied.error());
         if (copied) {
             failing_since_ms_ = 0;
@@ -215,33 +217,33 @@ private:
             opened_ = false;
             if (failing_since_ms_ == 0 && engine) failing_since_ms_ = engine->wall_ms();
         }
-        tell();
-        if (over_ && !waiting()) end_wait();
+        publish_status();
+        if (on_finished_ && !waiting()) end_wait();
         if (done_) std::exchange(done_, {})(copied ? copied : fail(in_area(area_, copied.error())));
     }
 
     // The area stays open, and keeps its log, until this covers what it has applied.
-    void tell() {
-        auto engine = from_.lock();
+    void publish_status() {
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        archived_part now{has_.upto, {url_, has_.wall_ms, {}, error_, failing_since_ms_}};
+        archived_part now{archived_.upto, {url_, archived_.wall_ms, {}, error_, failing_since_ms_}};
         engine->with_core([&](core& c) { c.data.marks.is_archived(std::move(now)); });
     }
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     loop& run_;
     std::string area_;
     std::size_t lane_;
     std::string url_;
-    archived_note has_;
+    archived_note archived_;
     std::string error_;
     std::uint64_t failing_since_ms_ = 0;
     std::vector<missing_runs> asked_; // by a repair
-    std::function<void()> over_;
+    std::function<void()> on_finished_;
 
     // From the first change on.
     backup_means means_;
-    std::shared_ptr<repository> into_;
+    std::shared_ptr<repository> repository_;
     std::shared_ptr<run_shipper> runs_;
     bool opened_ = false; // the repository
 
@@ -249,7 +251,7 @@ private:
     std::optional<time_mark> goal_;
     std::function<void(const result<bool>&)> done_;
     std::unique_ptr<timer> timer_;
-    int looks_ = 0;
+    int disk_waits_ = 0;
     bool backed_up_ = false;
 };
 

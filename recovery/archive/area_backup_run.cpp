@@ -15,7 +15,7 @@ constexpr std::int64_t area_busy_ms = 200; // until another backup of the area m
 area_backup_run::area_backup_run(const std::shared_ptr<driver>& member, backup_means means,
                                  backup_options options, area_backups earlier, listener whom)
     : member_(member), means_(std::move(means)), options_(std::move(options)),
-      earlier_(std::move(earlier)), whom_(std::move(whom)), areas_(held_areas(*member)) {
+      earlier_(std::move(earlier)), listener_(std::move(whom)), areas_(held_areas(*member)) {
     options_.name.clear(); // an area may have a backup of that name already
 }
 
@@ -30,12 +30,12 @@ void area_backup_run::next() {
     auto member = member_.lock();
     if (!member || member->closed()) return;
     if (at_ == areas_.size()) {
-        whom_.progress(sums_);
-        return whom_.done(std::move(made_));
+        listener_.progress(sums_);
+        return listener_.done(std::move(made_));
     }
     sums_.doing = "copying area " + std::to_string(at_ + 1) + " of " +
                   std::to_string(areas_.size()) + ", " + areas_[at_];
-    whom_.progress(sums_);
+    listener_.progress(sums_);
     back_up_one(*member);
 }
 
@@ -81,7 +81,7 @@ void area_backup_run::take(const result<made_backup>& made) {
     if (why == errc::locked) return timer_->set(member->now().after_ms(area_busy_ms));
     if (why == errc::log_damaged || why == errc::closed) return leave_out(made.error());
     open_.reset();
-    whom_.done(fail(in_area(areas_[at_], made.error())));
+    listener_.done(fail(in_area(areas_[at_], made.error())));
 }
 
 void area_backup_run::leave_out(const error& why) {

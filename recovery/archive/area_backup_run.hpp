@@ -39,7 +39,7 @@ private:
     backup_means means_;
     backup_options options_;
     area_backups earlier_;
-    listener whom_;
+    listener listener_;
     std::vector<std::string> areas_;
     std::size_t at_ = 0;
     std::shared_ptr<replica> open_; // the area whose turn it is

@@ -40,7 +40,7 @@ result<existing_parts> parts_in(object_store& store) {
 
 // Looks whether an object on which the backup relies was marked as expired since it began. Marked objects go
 // only after a long wait, so there is time to write the manifest, or to make the backup again.
-result<void> check_there(object_store& store, const backup_manifest& manifest) {
+result<void> check_not_expired(object_store& store, const backup_manifest& manifest) {
     auto now = parts_in(store);
     if (!now) return fail(now.error());
     for (const std::string& name : objects_of(manifest)) {
@@ -89,16 +89,15 @@ public:
 
     backup_job(const std::shared_ptr<driver>& from, backup_options options, backup_means means,
                callback done, role as)
-        : from_(from), run_(from->run()), options_(std::move(options)), role_(as),
-          means_(std::move(means)),
-          work_(std::make_unique<counted_worker>(means_.work,
-                                                 [this](int change) { expect_answer(change); })),
-          into_(std::make_shared<repository>(means_.store, from->area())), done_(std::move(done)),
-          is_named_(!options_.name.empty()) {
-        told_.under_way = true;
-        told_.place = into_->store().place();
-        told_.begun_ms = asked_ms_ = from->wall_ms();
-        told_.kind = to_string(options_.kind);
+        : engine_(from), run_(from->run()), options_(std::move(options)), role_(as),
+          means_(std::move(means)), worker_(std::make_unique<counted_worker>(
+                                        means_.work, [this](int change) { count_call(change); })),
+          repository_(std::make_shared<repository>(means_.store, from->area())),
+          done_(std::move(done)), is_named_(!options_.name.empty()) {
+        status_.under_way = true;
+        status_.place = repository_->store().place();
+        status_.begun_ms = asked_ms_ = from->wall_ms();
+        status_.kind = to_string(options_.kind);
     }
 
     ~backup_job() {
@@ -109,14 +108,14 @@ public:
     backup_job& operator=(const backup_job&) = delete;
 
     void begin() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         timer_ = engine->run().make_timer([weak = weak_from_this()] {
             auto self = weak.lock();
             if (!self) return;
-            for (const auto& step : std::exchange(self->next_, {})) step();
+            for (const auto& step : std::exchange(self->delayed_steps_, {})) step();
         });
-        patience_ = engine->run().make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->look_after_store();
+        watchdog_ = engine->run().make_timer([weak = weak_from_this()] {
+            if (auto self = weak.lock()) self->watch_store();
         });
         if (role_ != role::part) {
             if (!engine->area().empty())
@@ -126,11 +125,11 @@ public:
                 to->why = why;
             });
         }
-        tell("looking at what is there");
+        publish_status("looking at what is there");
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
-        repository_user who = user_of(*engine, into_->whole_place());
+        repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;
-        beside<there>(
+        on_worker<there>(
             [who](repository& into) -> result<there> {
                 if (auto opened = into.open(who); !opened) return fail(opened.error());
                 auto backups = into.backups();
@@ -140,9 +139,9 @@ public:
                 return there{std::move(*backups), std::move(*parts)};
             },
             [this](there found) {
-                if (auto still = from_.lock()) keep_place(*still, *into_);
+                if (auto still = engine_.lock()) keep_place(*still, *repository_);
                 parts_there_ = std::make_shared<const existing_parts>(std::move(found.second));
-                choose(found.first);
+                choose_base(found.first);
             },
             role_ == role::part);
     }
@@ -150,8 +149,8 @@ public:
 private:
     // ---- steps
 
-    void choose(const std::vector<listed_backup>& all) {
-        auto engine = from_.lock();
+    void choose_base(const std::vector<listed_backup>& all) {
+        auto engine = engine_.lock();
         for (const listed_backup& one : all) names_.insert(one.name);
         if (names_.contains(options_.name)) return refuse_name();
         if (options_.kind == backup_kind::full) return take_state();
@@ -162,14 +161,15 @@ private:
             base_ = one.what.moment.vector();
             base_backup_ = one;
         }
-        if (manifest_.base.empty()) return instead("there is no full backup yet to build on");
-        tell("copying changes");
+        if (manifest_.base.empty())
+            return fall_back_to_full("there is no full backup yet to build on");
+        publish_status("copying changes");
         engine->mark([weak = weak_from_this()](const time_mark& mark) {
             auto self = weak.lock();
             if (!self) return;
             if (!mark.vector().covers(self->base_))
-                return self->instead("this member has not yet all of backup '" +
-                                     self->manifest_.base + "'");
+                return self->fall_back_to_full("this member has not yet all of backup '" +
+                                               self->manifest_.base + "'");
             self->manifest_.moment = mark;
             self->ship();
         });
@@ -178,15 +178,15 @@ private:
     // ---- changes
 
     void ship() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine) return;
-        if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *work_, into_, 0, base_);
+        if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
         runs_->ship([this](const result<void>& shipped) {
-            if (!shipped) return again_later(shipped.error(), [this] { ship(); });
+            if (!shipped) return retry_or_fail(shipped.error(), [this] { ship(); });
             first_failure_.reset();
-            if (!told_.error.empty()) {
-                told_.error.clear();
-                tell("copying changes");
+            if (!status_.error.empty()) {
+                status_.error.clear();
+                publish_status("copying changes");
             }
             // What is not durable yet will be soon.
             if (!runs_->covered().covers(manifest_.moment.vector()))
@@ -197,21 +197,23 @@ private:
 
     void name_packs() {
         using packs = std::optional<repository::chosen_packs>;
-        beside<packs>([after = base_, upto = manifest_.moment.vector()](
-                          repository& into) { return into.packs_between(after, upto); },
-                      [this](packs found) {
-                          if (!found)
-                              return instead("the log does not reach back to backup '" +
+        on_worker<packs>(
+            [after = base_, upto = manifest_.moment.vector()](repository& into) {
+                return into.packs_between(after, upto);
+            },
+            [this](packs found) {
+                if (!found)
+                    return fall_back_to_full("the log does not reach back to backup '" +
                                              manifest_.base + "'");
-                          manifest_.packs = std::move(found->names);
-                          manifest_.pack_bytes = told_.stored_bytes = found->bytes;
-                          put_manifest();
-                      });
+                manifest_.packs = std::move(found->names);
+                manifest_.pack_bytes = status_.stored_bytes = found->bytes;
+                put_manifest();
+            });
     }
 
-    void instead(const std::string& why) {
-        told_.note = "a full backup was made, and not a " + told_.kind + " one: " + why;
-        told_.kind = to_string(options_.kind = backup_kind::full);
+    void fall_back_to_full(const std::string& why) {
+        status_.note = "a full backup was made, and not a " + status_.kind + " one: " + why;
+        status_.kind = to_string(options_.kind = backup_kind::full);
         manifest_ = {};
         base_backup_.reset();
         take_state();
@@ -220,18 +222,18 @@ private:
     // ---- a state
 
     void take_state() {
-        tell("taking a snapshot");
-        auto engine = from_.lock();
+        publish_status("taking a snapshot");
+        auto engine = engine_.lock();
         auto interrupted = read_backup_marker(engine->doors().files);
         const auto& kept = engine->snapshots().kept();
-        bool goes_on = interrupted && interrupted->place == told_.place &&
+        bool goes_on = interrupted && interrupted->place == status_.place &&
                        interrupted->begun_ms <= engine->wall_ms() && // else a clock was wrong
                        interrupted->begun_ms + backup_marker::use_ms > engine->wall_ms() &&
                        (options_.name.empty() || options_.name == interrupted->name) &&
                        std::find(kept.begin(), kept.end(), interrupted->snapshot) != kept.end();
         if (goes_on) {
             options_.name = interrupted->name;
-            told_.note =
+            status_.note =
                 "it goes on with the backup that was interrupted: what was written since " +
                 time_text(interrupted->begun_ms) + " is not in it";
             asked_ms_ = interrupted->begun_ms;
@@ -239,7 +241,7 @@ private:
         }
         engine->mark([weak = weak_from_this()](const time_mark& mark) {
             auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
+            auto still = self ? self->engine_.lock() : nullptr;
             if (!still) return;
             self->clock_doubted_ = mark.clock_doubted;
             still->with_core([weak](core& c) {
@@ -254,13 +256,13 @@ private:
     }
 
     void read_state(const snapshot_info& from) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         auto held = engine->with_core([&](core& c) {
-            return c.data.snapshots.hold(from.at, "the backup to " + told_.place);
+            return c.data.snapshots.hold(from.at, "the backup to " + status_.place);
         });
         if (!held) return finish(fail(held.error()));
         hold_ = *held;
-        if (from.size_bytes == 0) return take_nothing(*engine);
+        if (from.size_bytes == 0) return back_up_empty_state(*engine);
         std::string name = snapshot_name(from.at);
         auto opened = engine->doors().files.open(name);
         if (!opened) return finish(fail(opened.error()));
@@ -269,19 +271,19 @@ private:
             *snapshot_, engine->doors().files.place() + "/" + name, from.at);
         auto header = source_->header(engine->options().cluster);
         if (!header) return finish(fail(header.error()));
-        told_.all_bytes = from.size_bytes;
+        status_.all_bytes = from.size_bytes;
         manifest_.moment = moment_of(*header, *engine);
         manifest_.state = std::move(*header);
         manifest_.packed = options_.packed;
-        name_it();
+        choose_name();
         write_backup_marker(engine->doors().files,
-                            {told_.place, options_.name, from, told_.begun_ms});
-        tell("copying the state");
+                            {status_.place, options_.name, from, status_.begun_ms});
+        publish_status("copying the state");
         read_some();
     }
 
     // The common area may be empty while other areas are not.
-    void take_nothing(driver& engine) {
+    void back_up_empty_state(driver& engine) {
         if (!has_areas(engine))
             return finish(fail(errc::not_found, "this replica holds nothing yet"));
         manifest_.state.emplace().cluster = engine.options().cluster;
@@ -310,7 +312,7 @@ private:
 
     // A piece of the snapshot, then what else there is to do on the loop, and so on.
     void read_some() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         for (std::size_t read = 0;
              source_ && read < state_read_bytes && chunk_bytes_ < part_raw_bytes;) {
@@ -322,7 +324,7 @@ private:
             }
             read += static_cast<std::size_t>((*chunk)->raw_bytes);
             chunk_bytes_ += static_cast<std::size_t>((*chunk)->raw_bytes);
-            told_.done_bytes += (*chunk)->stored.size();
+            status_.done_bytes += (*chunk)->stored.size();
             chunks_.push_back(std::move(**chunk));
         }
         if (chunk_bytes_ >= part_raw_bytes || (!source_ && !chunks_.empty())) send_part();
@@ -369,7 +371,7 @@ private:
     }
 
     void store(const std::shared_ptr<packed_part>& part) {
-        beside<bool>(
+        on_worker<bool>(
             [part, there = parts_there_](repository& into) -> result<bool> {
                 if (there->there.contains(name_of(part->what))) return false;
                 if (auto same = into.check_there(); !same) return fail(same.error());
@@ -378,11 +380,11 @@ private:
             [this, part](bool fresh) {
                 --on_their_way_;
                 packers_.push_back(std::move(part->packer));
-                (fresh ? told_.stored_bytes : told_.reused_bytes) += part->what.stored_bytes;
+                (fresh ? status_.stored_bytes : status_.reused_bytes) += part->what.stored_bytes;
                 manifest_.parts.resize(std::max(manifest_.parts.size(), part->at + 1));
                 manifest_.parts[part->at] =
                     part->what; // one that was tried again comes behind others
-                tell("copying the state");
+                publish_status("copying the state");
                 read_some();
             });
     }
@@ -394,17 +396,17 @@ private:
     }
 
     void copy_areas() {
-        beside<area_backups>(
+        on_worker<area_backups>(
             [base = base_backup_](repository& into) -> result<area_backups> {
                 if (!base) return area_backups{};
                 return read_area_backups(into.store(), base->name, base->what);
             },
             [this](area_backups earlier) {
-                auto moved = [this, before = told_](const backup_status& sums) {
-                    told_.areas = sums.areas;
-                    told_.stored_bytes = before.stored_bytes + sums.stored_bytes;
-                    told_.reused_bytes = before.reused_bytes + sums.reused_bytes;
-                    tell(sums.doing);
+                auto moved = [this, before = status_](const backup_status& sums) {
+                    status_.areas = sums.areas;
+                    status_.stored_bytes = before.stored_bytes + sums.stored_bytes;
+                    status_.reused_bytes = before.reused_bytes + sums.reused_bytes;
+                    publish_status(sums.doing);
                 };
                 auto done = [this](result<area_backups> made) {
                     if (!made) return finish(fail(made.error()));
@@ -413,7 +415,7 @@ private:
                     put_manifest();
                 };
                 area_run_ = std::make_shared<area_backup_run>(
-                    from_.lock(), means_, options_, std::move(earlier),
+                    engine_.lock(), means_, options_, std::move(earlier),
                     area_backup_run::listener{moved, done});
                 area_run_->begin();
             });
@@ -421,9 +423,9 @@ private:
 
     // ---- the end
 
-    void name_it() {
+    void choose_name() {
         if (!options_.name.empty()) return;
-        std::string name = time_text(manifest_.moment.wall_ms) + "-" + told_.kind;
+        std::string name = time_text(manifest_.moment.wall_ms) + "-" + status_.kind;
         std::erase(name, ':');
         options_.name = name;
         for (int n = 2; names_.contains(options_.name); ++n)
@@ -431,25 +433,25 @@ private:
     }
 
     void refuse_name() {
-        finish(fail(errc::invalid_argument, told_.place + ": there is a backup '" + options_.name +
-                                                "' already; give another name"));
+        finish(fail(errc::invalid_argument, status_.place + ": there is a backup '" +
+                                                options_.name + "' already; give another name"));
     }
 
     void put_manifest() {
         if (std::exchange(ending_, true)) return;
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!area_run_ && has_areas(*engine)) return copy_areas();
-        name_it();
+        choose_name();
         manifest_.kind = options_.kind;
         manifest_.cluster = engine->options().cluster;
         manifest_.member = engine->options().name;
         manifest_.made_ms = engine->wall_ms();
-        beside<bool>(
+        on_worker<bool>(
             [name = std::string(backups_prefix) + options_.name,
              list = area_backups_object(options_.name, manifest_), areas = areas_,
              manifest = manifest_](repository& into) -> result<bool> {
                 if (auto same = into.check_there(); !same) return fail(same.error());
-                if (auto still = check_there(into.store(), manifest); !still)
+                if (auto still = check_not_expired(into.store(), manifest); !still)
                     return fail(still.error());
                 auto listed = areas.empty() ? true : into.store().put(list, encode(areas));
                 if (!listed) return listed;
@@ -462,7 +464,7 @@ private:
                 return *there == content;
             },
             [this](bool fresh) {
-                if (fresh) remove_backup_marker(from_.lock()->files());
+                if (fresh) remove_backup_marker(engine_.lock()->files());
                 if (fresh) return finish(check_none_left_out(options_.name, areas_));
                 if (!is_named_) { // another member made one of the same second
                     names_.insert(std::exchange(options_.name, {}));
@@ -474,24 +476,24 @@ private:
     }
 
     void finish(const result<void>& outcome) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || !done_) return;
         source_.reset();
         if (hold_) engine->with_core([this](core& c) { c.data.snapshots.release(*hold_); });
-        told_.under_way = false;
-        told_.ended_ms = engine->wall_ms();
-        told_.moment_ms = manifest_.moment.wall_ms;
-        told_.error = outcome ? "" : to_string(outcome.error());
-        tell(outcome ? "done" : "failed");
+        status_.under_way = false;
+        status_.ended_ms = engine->wall_ms();
+        status_.moment_ms = manifest_.moment.wall_ms;
+        status_.error = outcome ? "" : to_string(outcome.error());
+        publish_status(outcome ? "done" : "failed");
         if (role_ != role::part) {
             engine->doors().events.on(
                 {outcome ? severity::info : severity::warning,
                  outcome ? "backup.done" : "backup.failed",
-                 told_.place + ": " + (outcome ? options_.name : told_.error)});
+                 status_.place + ": " + (outcome ? options_.name : status_.error)});
         }
         engine->let_go(this);
         auto done = std::exchange(done_, {});
-        done(outcome ? result<made_backup>({told_, manifest_.moment}) : fail(outcome.error()));
+        done(outcome ? result<made_backup>({status_, manifest_.moment}) : fail(outcome.error()));
     }
 
     // ---- how work is done
@@ -499,40 +501,40 @@ private:
     // Runs `job` on a worker, then `then` with its outcome on the loop. If the store does not answer, it is
     // asked again later. Not so without `patient`: at the first call the URL may be wrong.
     template <class Outcome>
-    void beside(const std::function<result<Outcome>(repository&)>& job,
-                const std::function<void(Outcome)>& then, bool patient = true) {
+    void on_worker(const std::function<result<Outcome>(repository&)>& job,
+                   const std::function<void(Outcome)>& then, bool patient = true) {
         auto outcome = std::make_shared<result<Outcome>>();
-        work_->run([into = into_, job, outcome] { *outcome = job(*into); },
-                   [weak = weak_from_this(), outcome, job, then, patient] {
-                       auto self = weak.lock();
-                       if (!self || !self->done_ || self->from_.expired()) return;
-                       if (*outcome) {
-                           self->first_failure_.reset();
-                           self->told_.error.clear();
-                           return then(std::move(**outcome));
-                       }
-                       if (!patient) return self->finish(fail(outcome->error()));
-                       self->again_later(outcome->error(), [self = self.get(), job, then] {
-                           self->beside(job, then);
-                       });
-                   });
+        worker_->run([into = repository_, job, outcome] { *outcome = job(*into); },
+                     [weak = weak_from_this(), outcome, job, then, patient] {
+                         auto self = weak.lock();
+                         if (!self || !self->done_ || self->engine_.expired()) return;
+                         if (*outcome) {
+                             self->first_failure_.reset();
+                             self->status_.error.clear();
+                             return then(std::move(**outcome));
+                         }
+                         if (!patient) return self->finish(fail(outcome->error()));
+                         self->retry_or_fail(outcome->error(), [self = self.get(), job, then] {
+                             self->on_worker(job, then);
+                         });
+                     });
     }
 
-    void expect_answer(int change) {
-        asked_ += change;
-        auto engine = from_.lock();
+    void count_call(int change) {
+        calls_running_ += change;
+        auto engine = engine_.lock();
         if (!engine || !done_) return;
-        answered_ = engine->now();
-        patience_->cancel();
-        if (asked_ > 0) patience_->set(engine->now().after_ms(look_after_ms));
+        last_answer_at_ = engine->now();
+        watchdog_->cancel();
+        if (calls_running_ > 0) watchdog_->set(engine->now().after_ms(look_after_ms));
     }
 
     // While a call lasts. It may hang for as long as a disk of another machine is away.
-    void look_after_store() {
-        auto engine = from_.lock();
+    void watch_store() {
+        auto engine = engine_.lock();
         if (!engine || !done_) return;
-        if (engine->now().ms_since(answered_) >= give_up_ms) {
-            return finish(fail(errc::timed_out, told_.place + ": no answer for " +
+        if (engine->now().ms_since(last_answer_at_) >= give_up_ms) {
+            return finish(fail(errc::timed_out, status_.place + ": no answer for " +
                                                     std::to_string(give_up_ms / 60'000) +
                                                     " minutes"));
         }
@@ -541,60 +543,60 @@ private:
             std::lock_guard hold(trouble_->lock);
             std::swap(why, trouble_->why);
         }
-        if (!why.empty()) tell_trouble(why);
-        patience_->set(engine->now().after_ms(look_after_ms));
+        if (!why.empty()) publish_trouble(why);
+        watchdog_->set(engine->now().after_ms(look_after_ms));
     }
 
-    void again_later(const error& why, std::function<void()> what) {
-        auto engine = from_.lock();
+    void retry_or_fail(const error& why, std::function<void()> what) {
+        auto engine = engine_.lock();
         bool passing = why.code == errc::unreachable || why.code == errc::io_failed ||
                        why.code == errc::timed_out || why.code == errc::disk_full ||
                        why.code == errc::link_lost;
         if (!first_failure_) first_failure_ = engine->now();
         if (!passing || engine->now().ms_since(*first_failure_) >= give_up_ms)
             return finish(fail(why));
-        tell_trouble(to_string(why));
+        publish_trouble(to_string(why));
         later(store_retry_ms, std::move(what));
     }
 
-    void tell_trouble(const std::string& why) {
-        told_.error = why;
-        tell("waiting for the store");
+    void publish_trouble(const std::string& why) {
+        status_.error = why;
+        publish_status("waiting for the store");
     }
 
     void later(std::int64_t ms, std::function<void()> what) {
-        auto engine = from_.lock();
-        next_.push_back(std::move(what));
+        auto engine = engine_.lock();
+        delayed_steps_.push_back(std::move(what));
         timer_->set(engine->now().after_ms(ms));
     }
 
-    void tell(std::string doing) {
-        told_.name = options_.name;
-        told_.doing = std::move(doing);
-        if (auto engine = from_.lock()) engine->tell_backup(told_);
+    void publish_status(std::string doing) {
+        status_.name = options_.name;
+        status_.doing = std::move(doing);
+        if (auto engine = engine_.lock()) engine->tell_backup(status_);
     }
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     loop& run_;
     std::shared_ptr<replica> stays_open_; // the area
     backup_options options_;
     role role_;
     backup_means means_;
-    std::unique_ptr<worker> work_;
-    std::shared_ptr<repository> into_;
+    std::unique_ptr<worker> worker_;
+    std::shared_ptr<repository> repository_;
     callback done_;
     std::unique_ptr<timer> timer_;
-    std::vector<std::function<void()>> next_; // when the timer fires
-    std::optional<instant> first_failure_;    // in a row
-    struct trouble {                          // that a call of the store has, told from its thread
+    std::vector<std::function<void()>> delayed_steps_; // when the timer fires
+    std::optional<instant> first_failure_;             // in a row
+    struct trouble { // that a call of the store has, told from its thread
         std::mutex lock;
         std::string why;
     };
     std::shared_ptr<trouble> trouble_ = std::make_shared<trouble>();
-    int asked_ = 0;    // calls that last …
-    instant answered_; // … since when none ended
-    std::unique_ptr<timer> patience_;
-    backup_status told_;
+    int calls_running_ = 0;  // calls that last …
+    instant last_answer_at_; // … since when none ended
+    std::unique_ptr<timer> watchdog_;
+    backup_status status_;
     backup_manifest manifest_;
     std::shared_ptr<const existing_parts> parts_there_;
     bool is_named_;               // by who asked for it

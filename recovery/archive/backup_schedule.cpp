@@ -22,14 +22,14 @@ constexpr std::int64_t ahead_ms_max = 300'000; // of the clock that dated a back
 class regular_backups : public std::enable_shared_from_this<regular_backups> {
 public:
     explicit regular_backups(const std::shared_ptr<driver>& from)
-        : from_(from), plan_(plan_of(from->options())), archive_(from, plan_.url, plan_.store),
+        : engine_(from), plan_(plan_of(from->options())), archive_(from, plan_.url, plan_.store),
           turn_(std::make_shared<backup_turn>(from, plan_.url, plan_.store)) {}
 
     void begin() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         timer_ = engine->run().make_timer([weak = weak_from_this()] {
             auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
+            auto still = self ? self->engine_.lock() : nullptr;
             if (still && !still->closed()) ((*self).*self->next_)(*still);
         });
         wait(*engine);
@@ -122,18 +122,18 @@ private:
         bool is_empty = engine.with_core([](core& c) { return c.applied().entries().empty(); }) &&
                         held_areas(engine).empty();
         if (is_empty || age_ms(engine, false) < plan_.every_ms) {
-            failed_ = false;
-            due_.reset();
+            failure_reported_ = false;
+            due_since_.reset();
             turn_->end();
             return wait(engine);
         }
         if (turn_->is_here()) return make(engine);
-        if (!due_) due_ = engine.now();
+        if (!due_since_) due_since_ = engine.now();
         std::int64_t before_us_ms = members_before(engine) * looks_between_members * look_ms();
-        if (engine.now().ms_since(*due_) < before_us_ms) return wait(engine);
+        if (engine.now().ms_since(*due_since_) < before_us_ms) return wait(engine);
         turn_->ask([weak = weak_from_this()](const result<bool>& has_turn) {
             auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
+            auto still = self ? self->engine_.lock() : nullptr;
             if (!still) return;
             if (!has_turn) return self->fail_to_begin(*still, has_turn.error());
             *has_turn ? self->look(*still) : self->wait(*still);
@@ -151,8 +151,8 @@ private:
     }
 
     void fail_to_begin(driver& engine, const error& why) {
-        if (!std::exchange(failed_, true))
-            tell(engine, "backup.failed", "no backup can be made: " + to_string(why));
+        if (!std::exchange(failure_reported_, true))
+            warn(engine, "backup.failed", "no backup can be made: " + to_string(why));
         wait(engine);
     }
 
@@ -162,7 +162,7 @@ private:
         begin_backup(engine.shared_from_this(), plan_.url, {.kind = kind, .store = plan_.store},
                      [weak = weak_from_this()](const result<backup_status>& made) {
                          auto self = weak.lock();
-                         auto still = self ? self->from_.lock() : nullptr;
+                         auto still = self ? self->engine_.lock() : nullptr;
                          if (!still) return;
                          if (made) return self->tidy_up(*still);
                          // While somebody else makes one here, the turn is kept.
@@ -178,10 +178,10 @@ private:
         if (plan_.keep_days == 0) return wait(engine);
         engine.mark([weak = weak_from_this()](const time_mark& now) {
             auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
+            auto still = self ? self->engine_.lock() : nullptr;
             if (!still) return;
             if (!now.clock_doubted) return self->expire_old(*still);
-            tell(*still, "backup.not_expired",
+            warn(*still, "backup.not_expired",
                  "old backups stay: most other members contradict this machine's clock, which "
                  "says " +
                      time_text(now.wall_ms));
@@ -200,15 +200,15 @@ private:
 
     void expired(driver& engine, const result<expiry_report>& how) {
         std::string why = how ? how->doubt : "old backups stay: " + to_string(how.error());
-        if (!why.empty()) tell(engine, "backup.not_expired", why);
+        if (!why.empty()) warn(engine, "backup.not_expired", why);
         wait(engine);
     }
 
-    static void tell(driver& engine, const char* what, std::string text) {
+    static void warn(driver& engine, const char* what, std::string text) {
         engine.doors().events.on({severity::warning, what, std::move(text)});
     }
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     backup_schedule plan_;
     archive_worker archive_;
     std::shared_ptr<backup_turn> turn_;
@@ -216,8 +216,8 @@ private:
     step next_ = nullptr; // when the timer fires
     known_backups known_;
     bool looked_ = false;
-    std::optional<instant> due_; // since when one is
-    bool failed_ = false;        // and that was told
+    std::optional<instant> due_since_; // since when one is
+    bool failure_reported_ = false;    // and that was told
 };
 
 } // namespace

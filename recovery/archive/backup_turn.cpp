@@ -7,8 +7,8 @@ namespace weft {
 namespace {
 
 constexpr std::uint64_t holder_bytes_max = 4'096;
-constexpr std::int64_t sign_ms = 5'000;
-constexpr std::int64_t missing_sign_ms = 30'000; // then its holder is taken for dead
+constexpr std::int64_t renew_ms = 5'000;
+constexpr std::int64_t holder_dead_ms = 30'000; // then its holder is taken for dead
 // In some stores several members can write one name. What came last stays, and is there after this time.
 constexpr std::int64_t settle_ms = 2'000;
 
@@ -17,7 +17,7 @@ std::string turn_name(std::uint64_t number) { return std::string(turns_prefix) +
 } // namespace
 
 backup_turn::backup_turn(const std::shared_ptr<driver>& from, std::string url, store_options how)
-    : from_(from), archive_(from, std::move(url), std::move(how)),
+    : engine_(from), archive_(from, std::move(url), std::move(how)),
       self_(from->options().name + " " + to_hex(from->doors().random.draw())) {}
 
 // ---- the objects
@@ -63,7 +63,7 @@ void backup_turn::later(driver& engine, std::int64_t ms, step what) {
     if (!timer_) {
         timer_ = engine.run().make_timer([weak = weak_from_this()] {
             auto self = weak.lock();
-            auto still = self ? self->from_.lock() : nullptr;
+            auto still = self ? self->engine_.lock() : nullptr;
             if (still && !still->closed()) ((*self).*self->next_)(*still);
         });
     }
@@ -79,7 +79,7 @@ void backup_turn::answer(const result<bool>& has_turn) {
 void backup_turn::ask(std::function<void(const result<bool>&)> done) {
     done_ = std::move(done);
     if (here_) return answer(true);
-    if (auto engine = from_.lock()) read_claim(*engine);
+    if (auto engine = engine_.lock()) read_claim(*engine);
 }
 
 void backup_turn::read_claim(driver& /*engine*/) {
@@ -89,9 +89,9 @@ void backup_turn::read_claim(driver& /*engine*/) {
 
 void backup_turn::found(driver& engine, const result<claim>& newest) {
     if (!newest) return answer(fail(newest.error()));
-    if (std::exchange(written_, false)) { // and what was written has stayed, or not
+    if (std::exchange(claim_written_, false)) { // and what was written has stayed, or not
         here_ = newest->holder == self_;
-        if (here_) later(engine, sign_ms, &backup_turn::give_sign);
+        if (here_) later(engine, renew_ms, &backup_turn::renew);
         return answer(here_);
     }
     if (!is_free(engine, *newest)) return answer(false);
@@ -106,7 +106,7 @@ void backup_turn::found(driver& engine, const result<claim>& newest) {
 
 void backup_turn::wrote(driver& engine, const result<bool>& first) {
     if (!first || !*first) return answer(first);
-    written_ = true;
+    claim_written_ = true;
     later(engine, settle_ms, &backup_turn::read_claim);
 }
 
@@ -118,12 +118,12 @@ bool backup_turn::is_free(driver& engine, const claim& newest) {
     bool gave_up = newest.holder == self_;
     bool was_here = newest.holder.substr(0, newest.holder.rfind(' ')) == engine.options().name;
     if (was_here && !gave_up) return true;
-    return engine.now().ms_since(watched_->second) >= missing_sign_ms * (gave_up ? 2 : 1);
+    return engine.now().ms_since(watched_->second) >= holder_dead_ms * (gave_up ? 2 : 1);
 }
 
 // ---- having it
 
-void backup_turn::give_sign(driver& /*engine*/) {
+void backup_turn::renew(driver& /*engine*/) {
     if (!here_) return;
     archive_.run<bool>(
         [self = self_](repository& archive) -> result<bool> {
@@ -132,13 +132,13 @@ void backup_turn::give_sign(driver& /*engine*/) {
             if (newest->holder != self) return false; // somebody took it over
             return write(archive.store(), {newest->number + 1, self});
         },
-        *this, &backup_turn::gave_sign);
+        *this, &backup_turn::renewed);
 }
 
-void backup_turn::gave_sign(driver& engine, const result<bool>& still_here) {
+void backup_turn::renewed(driver& engine, const result<bool>& still_here) {
     if (!here_) return;
     if (still_here) here_ = *still_here;
-    if (here_) later(engine, sign_ms, &backup_turn::give_sign);
+    if (here_) later(engine, renew_ms, &backup_turn::renew);
 }
 
 void backup_turn::end() {
@@ -152,7 +152,7 @@ void backup_turn::end() {
     };
     archive_.run<bool>(
         ended, *this,
-        &backup_turn::gave_sign); // one that could not be removed is free after a while
+        &backup_turn::renewed); // one that could not be removed is free after a while
 }
 
 void backup_turn::give_up() { here_ = false; }

@@ -55,18 +55,18 @@ private:
     void found(driver& engine, const result<claim>& newest);
     [[nodiscard]] bool is_free(driver& engine, const claim& newest);
     void wrote(driver& engine, const result<bool>& first);
-    void give_sign(driver& engine);
-    void gave_sign(driver& engine, const result<bool>& still_here);
+    void renew(driver& engine);
+    void renewed(driver& engine, const result<bool>& still_here);
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     archive_worker archive_;
     const std::string self_; // as a holder
     std::unique_ptr<timer> timer_;
     step next_ = nullptr; // when the timer fires
     std::function<void(const result<bool>&)> done_;
     std::optional<std::pair<claim, instant>>
-        watched_;          // another holder's, and since when it is the newest
-    bool written_ = false; // a claim, which may have been overwritten
+        watched_;                // another holder's, and since when it is the newest
+    bool claim_written_ = false; // a claim, which may have been overwritten
     bool here_ = false;
 };
 

@@ -36,7 +36,7 @@ result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
 
 void local_moment::find(callback done) {
     done_ = std::move(done);
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine) return;
     if (!engine->area().empty()) refuse_before_state(*engine);
     if (!wanted_.before.empty()) {
@@ -113,7 +113,7 @@ void local_moment::find_change(driver& engine, dot operation) {
 
 void local_moment::scan(std::function<result<bool>(const run_header&, const shared_bytes&)> take,
                         bool must_end) {
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     if (at_ < engine->log().first()) return done_(fail(not_here("that moment any more")));
     if (at_ >= engine->log().end()) {

@@ -16,7 +16,7 @@ namespace weft {
 class local_moment : public std::enable_shared_from_this<local_moment> {
 public:
     local_moment(const std::shared_ptr<driver>& from, wanted_moment wanted)
-        : from_(from), wanted_(std::move(wanted)) {}
+        : engine_(from), wanted_(std::move(wanted)) {}
 
     using callback = std::function<void(result<moment>)>;
     // `done` is called once, perhaps before this returns, unless this or the replica goes before.
@@ -30,7 +30,7 @@ private:
     void find_time(driver& engine, std::uint64_t wall_ms);
     void find_change(driver& engine, dot operation);
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     wanted_moment wanted_;
     callback done_;
     log_index at_{};

@@ -13,7 +13,7 @@ error too_old(const std::string& what) {
 
 void local_past::build(callback done) {
     done_ = std::move(done);
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine) return;
     if (auto chosen = choose_start(*engine); !chosen) return finish(fail(chosen.error()));
     auto held = engine->with_core(
@@ -48,8 +48,8 @@ result<void> local_past::choose_start(driver& engine) {
     return whole ? result<void>{} : fail(too_old("that moment"));
 }
 
-void local_past::beside(std::function<result<void>(built&)> job, std::function<void()> then) {
-    work_.run(
+void local_past::on_worker(std::function<result<void>(built&)> job, std::function<void()> then) {
+    worker_.run(
         [what = built_, job = std::move(job)] {
             if (what->failed) return;
             if (auto did = job(*what); !did) what->failed = did.error();
@@ -88,19 +88,19 @@ void local_past::read_state() {
         }
         return {};
     };
-    beside(std::move(load), [this] {
+    on_worker(std::move(load), [this] {
         if (source_) return read_state();
         auto begin = [wanted = wanted_](built& what) -> result<void> {
             what.state = std::make_shared<past>(std::move(what.start), wanted);
             return {};
         };
-        beside(begin, [this] { read_log(); });
+        on_worker(begin, [this] { read_log(); });
     });
 }
 
 // Only runs that the moment has something of.
 void local_past::read_log() {
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     std::vector<shared_bytes> wanted;
     std::size_t size = 0;
@@ -124,7 +124,7 @@ void local_past::read_log() {
         }
         return {};
     };
-    beside(std::move(take), [this, last] {
+    on_worker(std::move(take), [this, last] {
         if (!last) return read_log();
         if (built_->state->applied().covers(upto_)) return finish(std::move(built_->state));
         finish(fail(errc::not_found, "this replica does not have everything of that moment"));
@@ -132,7 +132,7 @@ void local_past::read_log() {
 }
 
 void local_past::finish(result<std::shared_ptr<past>> outcome) {
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (engine && hold_) engine->with_core([this](core& c) { c.data.snapshots.release(*hold_); });
     hold_.reset();
     source_.reset();

@@ -15,7 +15,7 @@ class local_past : public std::enable_shared_from_this<local_past> {
 public:
     local_past(const std::shared_ptr<driver>& from, worker& work, version_vector upto,
                key_filter wanted)
-        : from_(from), work_(work), upto_(std::move(upto)), wanted_(std::move(wanted)) {}
+        : engine_(from), worker_(work), upto_(std::move(upto)), wanted_(std::move(wanted)) {}
 
     using callback = std::function<void(result<std::shared_ptr<past>>)>;
     // `done` is called once, unless this or the replica goes before. not_found: they do not reach back so
@@ -34,10 +34,10 @@ private:
     void read_log();
     void finish(result<std::shared_ptr<past>> outcome);
     // Some work on what is built, then `then`, unless it failed.
-    void beside(std::function<result<void>(built&)> job, std::function<void()> then);
+    void on_worker(std::function<result<void>(built&)> job, std::function<void()> then);
 
-    std::weak_ptr<driver> from_;
-    worker& work_;
+    std::weak_ptr<driver> engine_;
+    worker& worker_;
     version_vector upto_;
     key_filter wanted_;
     callback done_;

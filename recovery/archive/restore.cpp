@@ -58,7 +58,7 @@ result<void> begin_writing(disk& files) {
     return {};
 }
 
-state_image only_some(state_image image, const std::vector<std::string>& prefixes) {
+state_image keep_prefixes(state_image image, const std::vector<std::string>& prefixes) {
     state_image out;
     out.header = std::move(image.header);
     auto wanted = [&](std::string_view key) {
@@ -192,28 +192,28 @@ class restoration {
 public:
     restoration(object_store& from, time_source& time, random_source& random,
                 const restore_options& options, const progress_function& progress)
-        : from_(from), time_(time), random_(random), options_(options), progress_(progress),
+        : store_(from), time_(time), random_(random), options_(options), progress_(progress),
           begun_(time.now()) {}
 
     result<void> prepare() {
-        auto archive = archive_reader::open(from_);
+        auto archive = archive_reader::open(store_);
         if (!archive) return fail(archive.error());
         about_ = archive->about();
         if (auto chosen = choose_areas(); !chosen) return chosen;
         name_cluster();
-        auto moments = area_moments::of(from_, *archive, options_.when, time_.wall_ms());
+        auto moments = area_moments::of(store_, *archive, options_.when, time_.wall_ms());
         if (!moments) return fail(moments.error());
         moments_ = std::move(*moments);
         take_areas_of_backup();
         auto built = with_common_ ? rebuild_common(*archive) : leave_common_empty(*archive);
         if (!built) return fail(built.error());
-        told_.from = built->from;
-        told_.upto = built->image.header.vector();
-        for (const image_origin& o : built->image.header.origins) ++told_.writers[o.who.member];
+        report_.from = built->from;
+        report_.upto = built->image.header.vector();
+        for (const image_origin& o : built->image.header.origins) ++report_.writers[o.who.member];
         auto made = take("", *archive, std::move(*built));
         if (!made) return fail(made.error());
         common_ = std::move(*made);
-        told_.readable_ms = time_.now().ms_since(begun_);
+        report_.readable_ms = time_.now().ms_since(begun_);
         return areas_.empty() ? check_replaced() : result<void>{};
     }
 
@@ -221,7 +221,7 @@ public:
         if (auto read = each_area([](const std::string&, restored&) { return result<void>{}; });
             !read)
             return fail(read.error());
-        return std::move(told_);
+        return std::move(report_);
     }
 
     // What says that the files are not whole goes last.
@@ -234,20 +234,20 @@ public:
         auto written = begin_writing(files);
         if (written) written = write_areas(doors);
         if (written && common_.replaces) // it goes on with that archive
-            written = keep_known_archive(files, from_.place(), about_.id);
+            written = keep_known_archive(files, store_.place(), about_.id);
         if (written) written = write_history(doors, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
         if (!written) return fail(written.error());
-        told_.writable_ms = time_.now().ms_since(begun_);
-        return std::move(told_);
+        report_.writable_ms = time_.now().ms_since(begun_);
+        return std::move(report_);
     }
 
 private:
     using area_function = std::function<result<void>(const std::string& area, restored&)>;
 
     result<void> choose_areas() {
-        auto all = archived_areas(from_);
+        auto all = archived_areas(store_);
         if (!all) return fail(all.error());
         with_common_ = options_.areas.empty() || !options_.replace.empty();
         if (options_.areas.empty()) areas_ = *all;
@@ -255,11 +255,11 @@ private:
             with_common_ = with_common_ || area.empty();
             if (area.empty() || std::find(areas_.begin(), areas_.end(), area) != areas_.end())
                 continue;
-            if (auto there = check_archived(from_, *all, area); !there) return there;
+            if (auto there = check_archived(store_, *all, area); !there) return there;
             areas_.push_back(area);
         }
         for (const std::string& area : options_.without_areas) {
-            if (auto there = check_archived(from_, *all, area); !there) return there;
+            if (auto there = check_archived(store_, *all, area); !there) return there;
             std::erase(areas_, area);
         }
         return {};
@@ -273,8 +273,8 @@ private:
         for (const auto& [area, part] : *moments_.backup()) {
             if (std::find(without.begin(), without.end(), area) != without.end()) continue;
             if (part.name.empty()) {
-                told_.unknown_areas.push_back(area +
-                                              ": the backup was made without it: " + part.left_out);
+                report_.unknown_areas.push_back(
+                    area + ": the backup was made without it: " + part.left_out);
             } else {
                 areas_.push_back(area);
             }
@@ -282,10 +282,11 @@ private:
     }
 
     void name_cluster() {
-        told_.cluster = options_.replace.empty() ? options_.as_cluster : about_.cluster;
-        if (!told_.cluster.empty()) return;
-        told_.cluster = std::string(whole_characters(about_.cluster, limits::name_bytes_max - 14)) +
-                        "-restored-" + to_hex(random_.draw()).substr(0, 4);
+        report_.cluster = options_.replace.empty() ? options_.as_cluster : about_.cluster;
+        if (!report_.cluster.empty()) return;
+        report_.cluster =
+            std::string(whole_characters(about_.cluster, limits::name_bytes_max - 14)) +
+            "-restored-" + to_hex(random_.draw()).substr(0, 4);
     }
 
     result<rebuilt_state> rebuild_common(archive_reader& archive) {
@@ -293,13 +294,13 @@ private:
         if (!when) return fail(when.error());
         auto built = rebuild(archive, *when, options_.when.is_latest(), {}, progress_);
         if (!built) return built;
-        if (!options_.when.is_latest()) told_.open = when->open;
+        if (!options_.when.is_latest()) report_.open = when->open;
         auto complete = archive.complete_until(built->image.header.vector());
         if (!complete) return fail(complete.error());
-        told_.complete_ms = std::min(*complete, when->wall_ms);
+        report_.complete_ms = std::min(*complete, when->wall_ms);
         if (moments_.backup() &&
             !areas_.empty()) // the areas may have changed while the common one did not
-            told_.complete_ms = std::min(told_.complete_ms, when->marks.front().wall_ms);
+            report_.complete_ms = std::min(report_.complete_ms, when->marks.front().wall_ms);
         follow(*when, *built);
         return built;
     }
@@ -308,10 +309,11 @@ private:
         std::uint64_t wall_ms = options_.when.is_latest() ? UINT64_MAX : moments_.wall_ms();
         auto members = archive.members();
         if (!members) return fail(members.error());
-        told_.complete_ms = members->empty() ? 0 : wall_ms;
+        report_.complete_ms = members->empty() ? 0 : wall_ms;
         for (const auto& [member, newest_ms] : *members)
-            told_.complete_ms = std::min(told_.complete_ms, newest_ms);
-        if (moments_.wall_ms() != 0) told_.open = archive.at_time(wall_ms).value_or(moment{}).open;
+            report_.complete_ms = std::min(report_.complete_ms, newest_ms);
+        if (moments_.wall_ms() != 0)
+            report_.open = archive.at_time(wall_ms).value_or(moment{}).open;
         return rebuilt_state{};
     }
 
@@ -322,7 +324,7 @@ private:
         std::uint64_t wall_ms = built.image.header.newest.ms();
         for (const time_mark& mark : when.marks) wall_ms = std::max(wall_ms, mark.wall_ms);
         moments_ = area_moments::at_time(wall_ms);
-        if (!areas_.empty()) told_.complete_ms = std::min(told_.complete_ms, wall_ms);
+        if (!areas_.empty()) report_.complete_ms = std::min(report_.complete_ms, wall_ms);
     }
 
     // Counts a rebuilt state, and makes it that of the member or of the new cluster.
@@ -331,18 +333,18 @@ private:
         torn_.add(area, built);
         restored out{std::move(built.image), {}, !options_.replace.empty()};
         image_header& header = out.image.header;
-        told_.changes += built.changes;
-        told_.newest_ms = std::max(told_.newest_ms, header.newest.ms());
-        told_.compared = told_.compared || built.compared;
-        told_.unchecked += built.unchecked;
+        report_.changes += built.changes;
+        report_.newest_ms = std::max(report_.newest_ms, header.newest.ms());
+        report_.compared = report_.compared || built.compared;
+        report_.unchecked += built.unchecked;
         if (options_.when.is_latest() && (with_common_ || !area.empty()))
-            told_.left_out_operations += operations_beyond(archive, header.vector());
+            report_.left_out_operations += operations_beyond(archive, header.vector());
         for (const image_origin& o : header.origins) writers_.insert(o.who.member);
 
         identity& who = out.who;
         who.base = log_index{};
         who.snapshots = {log_index{}};
-        who.cluster = area.empty() ? told_.cluster : cluster_of_area(told_.cluster, area);
+        who.cluster = area.empty() ? report_.cluster : cluster_of_area(report_.cluster, area);
         if (out.replaces) {
             who.member = options_.replace;
             who.id = newest_id(header, options_.replace);
@@ -354,13 +356,13 @@ private:
         header.at = log_index{};
         header.floor = header.vector();
         for (const auto& child : out.image.objects.root().children())
-            told_.objects += child.value.live() && !is_reserved(child.key.name()) ? 1 : 0;
+            report_.objects += child.value.live() && !is_reserved(child.key.name()) ? 1 : 0;
         return out;
     }
 
     result<void> make_new(restored& out) {
         if (!options_.prefixes.empty())
-            out.image = only_some(std::move(out.image), options_.prefixes);
+            out.image = keep_prefixes(std::move(out.image), options_.prefixes);
         identity& who = out.who;
         who.member = options_.name;
         who.id = replica_id{random_.draw() | 1U};
@@ -382,12 +384,12 @@ private:
         std::string all;
         for (const std::string& name : writers_) all += (all.empty() ? "" : ", ") + name;
         return fail(errc::not_found, "no member '" + options_.replace + "' ever wrote in cluster " +
-                                         told_.cluster + "; those that did: " + all);
+                                         report_.cluster + "; those that did: " + all);
     }
 
     // Nothing if the area had nothing at that moment.
     result<std::optional<restored>> rebuild_area(const std::string& area) {
-        auto store = open_area_objects(from_, area);
+        auto store = open_area_objects(store_, area);
         auto archive = archive_reader::open(*store);
         if (!archive) return fail(archive.error());
         auto found = moments_.in(area, *archive);
@@ -399,20 +401,20 @@ private:
                                                  : found->unknown);
             }
             if (!found->unknown.empty())
-                told_.unknown_areas.push_back(area + ": " + found->unknown);
+                report_.unknown_areas.push_back(area + ": " + found->unknown);
             return std::nullopt;
         }
         auto built = rebuild(*archive, found->when, options_.when.is_latest());
         if (!built) return fail(built.error());
         follow(found->when, *built);
         for (const std::string& unread : found->when.open)
-            told_.open.push_back(area + ": " + unread);
-        if (!with_common_ && told_.areas == 0) told_.from = built->from;
+            report_.open.push_back(area + ": " + unread);
+        if (!with_common_ && report_.areas == 0) report_.from = built->from;
         for (const auto& [member, ms] :
              archive->members().value_or(std::map<std::string, std::uint64_t>{}))
             archiving_.insert(member);
         for (const listed_backup& one : archive->backups()) archiving_.insert(one.what.member);
-        ++told_.areas;
+        ++report_.areas;
         return take(area, *archive, std::move(*built));
     }
 
@@ -432,8 +434,8 @@ private:
             if (auto used = use(areas_[i], **made); !used) return used;
         }
         if (options_.areas.empty() && options_.without_areas.empty())
-            told_.torn_changes = torn_.describe();
-        told_.readable_ms = time_.now().ms_since(begun_);
+            report_.torn_changes = torn_.describe();
+        report_.readable_ms = time_.now().ms_since(begun_);
         auto known = check_replaced();
         unreachable_ = !known;
         return known;
@@ -441,7 +443,7 @@ private:
 
     result<void> write_areas(env& doors) {
         if (areas_.empty()) return {};
-        auto volume = open_volume(doors, {.cluster = told_.cluster});
+        auto volume = open_volume(doors, {.cluster = report_.cluster});
         if (!volume) return fail(volume.error());
         auto written = each_area([&](const std::string& area, restored& what) {
             auto files = (*volume)->directory(area);
@@ -457,7 +459,7 @@ private:
         return written;
     }
 
-    object_store& from_;
+    object_store& store_;
     time_source& time_;
     random_source& random_;
     const restore_options& options_;
@@ -472,7 +474,7 @@ private:
     std::set<std::string> writers_;   // members that wrote in any area
     std::set<std::string> archiving_; // members that archived an area, or made a backup of one
     bool unreachable_ = false;        // the archive does not have what was asked for
-    restore_report told_;
+    restore_report report_;
 };
 
 } // namespace

@@ -24,8 +24,8 @@ constexpr std::size_t looked_at_once = 1'000; // keys, in one turn of the loop
 constexpr std::size_t steps_at_once = 200;    // in one change …
 constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
-constexpr std::int64_t pause_ms = 1; // between two of them
-constexpr std::int64_t room_ms = 10; // until the log may have taken what waits
+constexpr std::int64_t pause_ms = 1;          // between two of them
+constexpr std::int64_t log_room_wait_ms = 10; // until the log may have taken what waits
 
 // Keeps two reverts of one replica apart: true if no other one runs there. Holds as long as this lives.
 class running_revert {
@@ -56,12 +56,12 @@ class revert_job : public std::enable_shared_from_this<revert_job> {
 public:
     revert_job(const std::shared_ptr<driver>& from, revert_request request,
                std::function<void(result<revert_report>)> done)
-        : from_(from), request_(std::move(request)),
-          work_(from->archive().make_worker(from->run())), done_(std::move(done)),
-          began_(from->now()), is_alone_(from.get(), request_.dry_run) {}
+        : engine_(from), request_(std::move(request)),
+          worker_(from->archive().make_worker(from->run())), done_(std::move(done)),
+          started_at_(from->now()), is_alone_(from.get(), request_.dry_run) {}
 
     void begin() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         set_up(*engine);
         if (!request_.change.empty()) {
             request_.to = {.at = {}, .before = request_.change};
@@ -83,7 +83,7 @@ public:
 
     // After an interruption.
     void go_on(const revert_record& record) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         set_up(*engine);
         record_ = record;
         request_.keys = record.keys;
@@ -141,7 +141,7 @@ private:
     result<void> change(core& c, driver& engine, const std::function<result<void>()>& write) {
         core::committed made;
         auto done = c.data.changes.make(engine.wall_ms(), write, &made);
-        if (done) last_ = made;
+        if (done) last_change_ = made;
         return done;
     }
 
@@ -169,14 +169,14 @@ private:
             if (!built) return finish(fail(built.error()));
             (this->*take)((*built)->take_image().objects);
         };
-        past_ = std::make_shared<local_past>(from_.lock(), *work_, upto, filter());
+        past_ = std::make_shared<local_past>(engine_.lock(), *worker_, upto, filter());
         past_->build(found);
     }
 
     // A moment that is not known yet is looked for there.
     void build_from_archive(const error& why_not_here, const moment& known = {},
                             take_objects take = &revert_job::take_then) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         bool given = !request_.archive.empty();
         const archive_options& own = engine->options().archive;
         std::string url = given ? request_.archive : own.url;
@@ -196,7 +196,7 @@ private:
             *found = read_past(*from, area, to, known, now, wanted);
         };
         bool finds = known.upto.empty();
-        work_->run(build, [weak = weak_from_this(), found, finds, take] {
+        worker_->run(build, [weak = weak_from_this(), found, finds, take] {
             auto self = weak.lock();
             if (!self || !self->done_) return;
             if (!*found) return self->finish(fail(found->error()));
@@ -227,20 +227,20 @@ private:
 
     void take_then(keyspace objects) {
         then_ = std::move(objects);
-        if (!resumes_ && record_.since.empty()) return look_back();
+        if (!resumes_ && record_.since.empty()) return read_earlier_reverts();
         // The state in which it began says what was written since.
         build(begun_at(), &revert_job::take_begun);
     }
     void take_begun(keyspace objects) {
         begun_ = std::move(objects);
-        look_back();
+        read_earlier_reverts();
     }
     [[nodiscard]] const version_vector& begun_at() const {
         return record_.since.empty() ? record_.begun : record_.since;
     }
 
     // What an earlier revert brought back must not count twice. The log says what that was.
-    void look_back() {
+    void read_earlier_reverts() {
         if (!record_.deleted && !undoes()) return compare();
         read_log(&revert_job::note_history, &revert_job::compare);
     }
@@ -252,7 +252,7 @@ private:
 
     // Two states that stay as they are, so without the lock.
     void compare() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         rules_ = engine->with_core([](core& c) { return c.conflicts().of_same_rules(); });
         wanted_ = filter();
         compare_some("");
@@ -260,7 +260,7 @@ private:
 
     // All keys of both from `key` on, in their order, some of them in each turn of the loop.
     void compare_some(std::string key) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         const auto& then = then_.root().children();
         const auto& begun = begun_.root().children();
@@ -279,11 +279,11 @@ private:
             while (in_then != then.end() && in_then->key.name() == key) ++in_then;
             while (in_begun != begun.end() && in_begun->key.name() == key) ++in_begun;
             if (!wanted_(key)) continue;
-            known_ = true;
+            wanted_key_found_ = true;
             out.steps.clear();
-            look_at(key, begun_, out);
+            plan_key(key, begun_, out);
             if (!out.steps.empty()) note_key(key);
-            told_.operations += out.steps.size();
+            report_.operations += out.steps.size();
         }
         impossible_.insert(impossible_.end(), out.impossible.begin(), out.impossible.end());
         if (last) return compared();
@@ -296,10 +296,10 @@ private:
         way what = !is_there(then_, key)    ? way::goes
                    : !is_there(begun_, key) ? way::returns
                                             : way::changes;
-        told_.returning += what == way::returns ? 1 : 0;
-        told_.going += what == way::goes ? 1 : 0;
-        if (request_.dry_run && told_.list.size() < limits::reverted_keys_told_max)
-            told_.list.push_back({.key = key, .what = what});
+        report_.returning += what == way::returns ? 1 : 0;
+        report_.going += what == way::goes ? 1 : 0;
+        if (request_.dry_run && report_.list.size() < limits::reverted_keys_told_max)
+            report_.list.push_back({.key = key, .what = what});
     }
     static bool is_there(const keyspace& in, const std::string& key) {
         const auto& children = in.root().children();
@@ -309,8 +309,8 @@ private:
     }
 
     void compared() {
-        told_.keys = keys_.size();
-        if (!known_) {
+        report_.keys = keys_.size();
+        if (!wanted_key_found_) {
             return finish(
                 fail(errc::not_found, request_.change.empty()
                                           ? "there is no such key, neither now nor at that moment; "
@@ -318,14 +318,14 @@ private:
                                           : "that change wrote no such key"));
         }
         if (!impossible_.empty()) return refuse();
-        if (request_.dry_run) return tell_who();
+        if (request_.dry_run) return find_writers();
         if (keys_.empty()) return clean_up();
-        told_.operations = 0;
+        report_.operations = 0;
         next_ = resumes_ ? keys_.upper_bound(record_.done) : keys_.begin();
         write_some();
     }
 
-    void look_at(const std::string& key, const keyspace& now, way_back& out) const {
+    void plan_key(const std::string& key, const keyspace& now, way_back& out) const {
         if (undoes() && history_.is_undone(key)) return;
         std::set<type_id> types;
         for (const keyspace* state : {&then_, &begun_}) {
@@ -367,26 +367,26 @@ private:
 
     // ---- who changed it since
 
-    void tell_who() {
-        auto engine = from_.lock();
-        told_.to = to_string(to_.upto);
-        told_.since = to_string(begun_at());
+    void find_writers() {
+        auto engine = engine_.lock();
+        report_.to = to_string(to_.upto);
+        report_.since = to_string(begun_at());
         read_log(&revert_job::note_deeds, &revert_job::finish_plan);
     }
     void finish_plan() {
-        told_.deeds = deeds_.take();
-        finish(std::move(told_));
+        report_.deeds = deeds_.take();
+        finish(std::move(report_));
     }
 
     // Gives each change behind the moment, as far as the log has it, to `take`, and then goes on with `then`.
     using take_change_of = void (revert_job::*)(replica_id, const change_view&);
     using next_step = void (revert_job::*)();
     void read_log(take_change_of take, next_step then) {
-        log_at_ = from_.lock()->log().seek(to_.upto);
+        log_at_ = engine_.lock()->log().seek(to_.upto);
         read_some(take, then);
     }
     void read_some(take_change_of take, next_step then) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (log_at_ >= engine->log().end()) return (this->*then)();
         auto runs = engine->log().read(log_at_, log_read_bytes);
@@ -413,9 +413,9 @@ private:
                     [this](std::string_view key) { return keys_.find(key) != keys_.end(); });
         for (const operation& op : change.operations) {
             auto found = std::lower_bound(
-                told_.list.begin(), told_.list.end(), op.path.front(),
+                report_.list.begin(), report_.list.end(), op.path.front(),
                 [](const reverted_key& k, std::string_view key) { return k.key < key; });
-            if (found == told_.list.end() || found->key != op.path.front()) continue;
+            if (found == report_.list.end() || found->key != op.path.front()) continue;
             auto& all = found->members;
             if (std::find(all.begin(), all.end(), member) == all.end()) all.push_back(member);
             if (change.stamp.ms() < found->last_ms) continue;
@@ -428,9 +428,9 @@ private:
 
     // Some keys in one change, with the note how far it has come: so an interruption repeats nothing.
     void write_some() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        if (!engine->wait_for_room()) return later(room_ms, [this] { write_some(); });
+        if (!engine->wait_for_room()) return later(log_room_wait_ms, [this] { write_some(); });
         auto written = engine->with_core(
             [&](core& c) { return change(c, *engine, [&] { return write_change(c); }); });
         if (!written) return finish(fail(written.error()));
@@ -445,7 +445,7 @@ private:
             return fail(
                 errc::locked,
                 "another revert began at the same time, or somebody had this one forgotten; of " +
-                    std::to_string(told_.keys) + " keys " + std::to_string(looked_) +
+                    std::to_string(report_.keys) + " keys " + std::to_string(keys_begun_) +
                     " were reverted");
         }
         if (record_.to.empty()) {
@@ -461,9 +461,9 @@ private:
                 completed_ = record_.done;
                 if (next_ == keys_.end()) break;
                 record_.done = *next_++;
-                ++looked_;
-                look_at(record_.done, c.state(), steps_);
-                told_.kept += steps_.kept;
+                ++keys_begun_;
+                plan_key(record_.done, c.state(), steps_);
+                report_.kept += steps_.kept;
                 counts_from_ = counts_last(steps_.steps);
                 continue;
             }
@@ -475,7 +475,7 @@ private:
                 bytes += steps_.steps[step_at_].argument.content_bytes();
             }
         }
-        told_.operations += written;
+        report_.operations += written;
         if (step_at_ == steps_.steps.size()) completed_ = record_.done;
         // A key that is begun is done again after an interruption, and none before it.
         return completed_.empty() ? result<void>{} : write_revert_progress(c, completed_);
@@ -496,15 +496,15 @@ private:
     }
 
     void clean_up() {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (auto ended = forget(*engine); !ended) return finish(fail(ended.error()));
-        if (!last_) return finish(std::move(told_));
+        if (!last_change_) return finish(std::move(report_));
         engine->with_core([this, weak = weak_from_this()](core& c) {
-            c.wait(*last_, ack_level::disk(), instant::never(),
+            c.wait(*last_change_, ack_level::disk(), instant::never(),
                    [weak](const result<void>& durable) {
                        auto self = weak.lock();
                        if (!self) return;
-                       self->finish(durable ? result<revert_report>(std::move(self->told_))
+                       self->finish(durable ? result<revert_report>(std::move(self->report_))
                                             : fail(durable.error()));
                    });
         });
@@ -526,12 +526,12 @@ private:
     // ---- how it goes on
 
     void finish(result<revert_report> outcome) {
-        auto engine = from_.lock();
+        auto engine = engine_.lock();
         if (!engine || !done_) return;
         if (!outcome) (void)forget(*engine);
         if (is_alone_) engine->ties().opens_at_start = false;
         if (outcome) {
-            outcome->took_ms = engine->now().ms_since(began_);
+            outcome->took_ms = engine->now().ms_since(started_at_);
             const time_mark* mark = to_.widest();
             outcome->moment_ms = mark == nullptr ? 0 : mark->wall_ms;
         }
@@ -552,23 +552,23 @@ private:
     }
     void later(std::int64_t ms, std::function<void()> what) {
         step_ = std::move(what);
-        timer_->set(from_.lock()->now().after_ms(ms));
+        timer_->set(engine_.lock()->now().after_ms(ms));
     }
     void soon(std::function<void()> what) { // links and callers come first
-        from_.lock()->run().post([weak = weak_from_this(), what = std::move(what)] {
+        engine_.lock()->run().post([weak = weak_from_this(), what = std::move(what)] {
             if (weak.lock()) what();
         });
     }
 
-    std::weak_ptr<driver> from_;
+    std::weak_ptr<driver> engine_;
     std::shared_ptr<replica> stays_open_; // the area
     revert_request request_;
-    std::unique_ptr<worker> work_;
+    std::unique_ptr<worker> worker_;
     std::function<void(result<revert_report>)> done_;
-    instant began_;
+    instant started_at_;
     std::unique_ptr<timer> timer_;
     std::function<void()> step_; // when it fires
-    revert_report told_;
+    revert_report report_;
 
     running_revert is_alone_; // of this replica
     moment to_;
@@ -580,21 +580,21 @@ private:
     std::set<std::string, std::less<>>::iterator next_;
     deed_list deeds_; // that led to it
     revert_history history_;
-    std::string member_; // whose run is read
-    bool known_ = false; // some wanted key was there
+    std::string member_;            // whose run is read
+    bool wanted_key_found_ = false; // some wanted key was there
     std::vector<std::string> impossible_;
     key_filter wanted_;
     conflict_index rules_; // with what a reader sees
     log_index log_at_{};
 
     bool resumes_ = false;
-    revert_record record_;        // of no member before the first change
-    way_back steps_;              // of the key that was looked at last …
-    std::size_t counts_from_ = 0; // in them, increments
-    std::uint64_t looked_ = 0;    // keys that are done, or begun
-    std::size_t step_at_ = 0;     // … and how many of them are written
-    std::string completed_;       // the last key of which nothing is left
-    std::optional<core::committed> last_;
+    revert_record record_;         // of no member before the first change
+    way_back steps_;               // of the key that was looked at last …
+    std::size_t counts_from_ = 0;  // in them, increments
+    std::uint64_t keys_begun_ = 0; // keys that are done, or begun
+    std::size_t step_at_ = 0;      // … and how many of them are written
+    std::string completed_;        // the last key of which nothing is left
+    std::optional<core::committed> last_change_;
 };
 
 void begin_revert(const std::shared_ptr<driver>& engine, const revert_request& request,

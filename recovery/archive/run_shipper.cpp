@@ -23,21 +23,21 @@ std::size_t consecutive(std::span<const shared_bytes> runs) {
 } // namespace
 
 template <class Outcome>
-void run_shipper::beside(std::function<result<Outcome>(repository&)> job,
-                         std::function<void(Outcome)> then) {
+void run_shipper::on_worker(std::function<result<Outcome>(repository&)> job,
+                            std::function<void(Outcome)> then) {
     auto outcome = std::make_shared<result<Outcome>>();
-    work_.run([into = into_, job = std::move(job), outcome] { *outcome = job(*into); },
-              [weak = weak_from_this(), outcome, then = std::move(then)] {
-                  auto self = weak.lock();
-                  if (!self || self->from_.expired()) return;
-                  if (!*outcome) return self->finish(fail(outcome->error()));
-                  then(std::move(**outcome));
-              });
+    worker_.run([into = repository_, job = std::move(job), outcome] { *outcome = job(*into); },
+                [weak = weak_from_this(), outcome, then = std::move(then)] {
+                    auto self = weak.lock();
+                    if (!self || self->engine_.expired()) return;
+                    if (!*outcome) return self->finish(fail(outcome->error()));
+                    then(std::move(**outcome));
+                });
 }
 
 void run_shipper::ship(callback done) {
     done_ = std::move(done);
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     engine->with_core([this](core& c) {
         own_ = {c.identity().id};
@@ -45,30 +45,30 @@ void run_shipper::ship(callback done) {
         for (const auto& e : earlier.entries()) own_.insert(e.replica);
     });
     // What was cut from the log meanwhile may be missing there for good.
-    if (engine->log().first() > next_) looked_ = false;
-    if (looked_) {
+    if (engine->log().first() > next_) coverage_known_ = false;
+    if (coverage_known_) {
         ask_for_others();
     } else {
-        look();
+        read_coverage();
     }
 }
 
 void run_shipper::finish(result<void> outcome) {
     waiting_.clear();
     waiting_bytes_ = 0;
-    if (!outcome) looked_ = false; // what was on its way is there, or not
+    if (!outcome) coverage_known_ = false; // what was on its way is there, or not
     if (done_) std::exchange(done_, {})(std::move(outcome));
 }
 
-void run_shipper::look() {
-    auto engine = from_.lock();
+void run_shipper::read_coverage() {
+    auto engine = engine_.lock();
     version_vector floor = engine->log().floor();
     version_vector applied = engine->with_core([&](core& c) {
         floor.join(c.data.history.floor());
         return c.applied();
     });
     log_index first = engine->log().first();
-    beside<repository::coverage>(
+    on_worker<repository::coverage>(
         [floor, applied](repository& there) { return there.covered(floor, applied); },
         [this, first](repository::coverage found) {
             covered_ = std::move(found.upto);
@@ -76,7 +76,7 @@ void run_shipper::look() {
             lacking_ = std::move(found.lacking);
             next_ = first;
             foreign_.clear();
-            looked_ = true;
+            coverage_known_ = true;
             gather();
         });
 }
@@ -86,17 +86,17 @@ void run_shipper::ask_for_others() {
     std::set<replica_id> origins;
     for (const foreign_run& one : foreign_) origins.insert(one.last.replica);
     if (looks_first_) {
-        version_vector applied = from_.lock()->with_core([](core& c) { return c.applied(); });
+        version_vector applied = engine_.lock()->with_core([](core& c) { return c.applied(); });
         for (const auto& e : applied.above(covered_)) {
             if (!own_.contains(e.replica)) origins.insert(e.replica);
         }
     }
     if (origins.empty()) return gather();
-    beside<version_vector>(
+    on_worker<version_vector>(
         [covered = covered_, asked = std::vector(origins.begin(), origins.end())](
             repository& there) { return there.look_again(covered, asked); },
         [this](version_vector found) {
-            auto engine = from_.lock();
+            auto engine = engine_.lock();
             covered_ = std::move(found);
             std::erase_if(foreign_,
                           [this](const foreign_run& r) { return covered_.covers(r.last); });
@@ -113,7 +113,7 @@ void run_shipper::ask_for_others() {
 
 // A piece of the log, then what else there is to do on the loop, and so on.
 void run_shipper::gather() {
-    auto engine = from_.lock();
+    auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     if (auto read = read_some(*engine); !read) return finish(fail(read.error()));
     if (waiting_bytes_ >= pack_bytes) return send();
@@ -129,7 +129,7 @@ void run_shipper::gather() {
 result<void> run_shipper::read_some(driver& engine) {
     if (next_ >= engine.log().durable_end()) return {};
     if (next_ < engine.log().first()) {
-        looked_ = false;
+        coverage_known_ = false;
         return fail(errc::outdated, "the log was cut before all of it was archived");
     }
     if (take_newest(engine)) return {};
@@ -162,7 +162,7 @@ bool run_shipper::take_newest(driver& engine) {
 
 void run_shipper::copy_again(std::vector<missing_runs> which) {
     asked_ = std::move(which);
-    if (auto engine = from_.lock(); engine && looked_) next_ = engine->log().first();
+    if (auto engine = engine_.lock(); engine && coverage_known_) next_ = engine->log().first();
 }
 
 void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t first,
@@ -183,7 +183,7 @@ void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t
 void run_shipper::send() {
     auto all = std::make_shared<batch>(std::exchange(waiting_, {}));
     waiting_bytes_ = 0;
-    beside<version_vector>(
+    on_worker<version_vector>(
         [all](repository& there) -> result<version_vector> {
             version_vector out;
             for (const auto& [origin, runs] : *all) {

@@ -19,7 +19,7 @@ public:
     // `needless`: runs up to there are not copied.
     run_shipper(const std::shared_ptr<driver>& from, worker& work, std::shared_ptr<repository> into,
                 std::int64_t patience_ms, version_vector needless = {})
-        : from_(from), work_(work), into_(std::move(into)), patience_ms_(patience_ms),
+        : engine_(from), worker_(work), repository_(std::move(into)), patience_ms_(patience_ms),
           needless_(std::move(needless)) {}
 
     using callback = std::function<void(result<void>)>;
@@ -38,7 +38,7 @@ public:
     // Runs of other members are copied only if the repository lacks them when their turn comes.
     void look_before_copying() { looks_first_ = true; }
     // The next `ship` looks again at what the repository has.
-    void look_anew() { looked_ = false; }
+    void look_anew() { coverage_known_ = false; }
 
 private:
     struct foreign_run { // of another member, that is not known to be there
@@ -48,7 +48,7 @@ private:
     };
     using batch = std::map<replica_id, std::vector<shared_bytes>>;
 
-    void look();
+    void read_coverage();
     void gather();
     [[nodiscard]] result<void> read_some(driver& engine);
     [[nodiscard]] bool take_newest(driver& engine);
@@ -59,17 +59,18 @@ private:
     void finish(result<void> outcome);
     // Runs `job` on the worker, then `then` with its outcome on the loop.
     template <class Outcome>
-    void beside(std::function<result<Outcome>(repository&)> job, std::function<void(Outcome)> then);
+    void on_worker(std::function<result<Outcome>(repository&)> job,
+                   std::function<void(Outcome)> then);
 
-    std::weak_ptr<driver> from_;
-    worker& work_;
-    std::shared_ptr<repository> into_;
+    std::weak_ptr<driver> engine_;
+    worker& worker_;
+    std::shared_ptr<repository> repository_;
     std::int64_t patience_ms_;
     version_vector needless_;
     callback done_;
 
     bool looks_first_ = false;
-    bool looked_ = false; // what the repository has is known
+    bool coverage_known_ = false; // what the repository has is known
     version_vector covered_;
     version_vector lacking_;
     std::set<replica_id> own_;

@@ -145,9 +145,9 @@ std::optional<std::uint64_t> parse_audit_name(std::string_view name) {
 }
 
 audit_log::audit_log(env& doors, audit_log_options options) : doors_(doors), options_(options) {
-    looks_ = doors_.run.make_timer([this, alive = std::weak_ptr<const bool>(alive_)] {
+    retention_timer_ = doors_.run.make_timer([this, alive = std::weak_ptr<const bool>(alive_)] {
         if (!alive.lock()) return;
-        will_look_ = false;
+        retention_scheduled_ = false;
         retain();
     });
 }
@@ -169,7 +169,7 @@ result<void> audit_log::read_segments() {
         if (auto read = read_segment(start, start == starts.back()); !read) return read;
     }
     count_bytes();
-    look_again();
+    schedule_retention();
     return {};
 }
 
@@ -203,7 +203,7 @@ result<void> audit_log::read_segment(std::uint64_t start, bool last) {
         scan(start, *content, segment_header_bytes, [&](std::uint64_t, audit_entry&& entry) {
             here.oldest = std::min(here.oldest, entry.at);
             here.newest = std::max(here.newest, entry.at);
-            know(entry);
+            remember(entry);
             return true;
         });
     bool torn = header && last && !found.gaps.empty() && found.gaps.back().end == content->size();
@@ -232,7 +232,7 @@ result<void> audit_log::read_segment(std::uint64_t start, bool last) {
     return {};
 }
 
-void audit_log::know(const audit_entry& entry) {
+void audit_log::remember(const audit_entry& entry) {
     if (!oldest_) oldest_ = {entry.id, entry.at, entry.run};
     log_index& newest = known_[entry.id];
     newest = std::max(newest, entry.run);
@@ -269,7 +269,7 @@ result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
         bool here = known != known_.end() && known->second >= e.run;
         return here || too_old(e);
     });
-    for (const audit_entry& e : decided) know(e);
+    for (const audit_entry& e : decided) remember(e);
     std::vector<audit_entry> missing;
     for (audit_entry& e : open) {
         auto since = since_.find(conflict_of(e));
@@ -311,7 +311,7 @@ result<void> audit_log::begin_segment() {
         return written;
     }
     open_ = std::move(*made);
-    new_names_ = true;
+    directory_unsynced_ = true;
     segments_.push_back({start, header.size()});
     count_bytes();
     return {};
@@ -329,7 +329,7 @@ result<void> audit_log::write(byte_view records, hlc oldest, hlc newest) {
     here.newest = std::max(here.newest, newest);
     if (unsynced_.empty() || unsynced_.back() != open_) unsynced_.push_back(open_);
     count_bytes();
-    look_again();
+    schedule_retention();
     return {};
 }
 
@@ -344,7 +344,7 @@ result<void> audit_log::append(std::vector<audit_entry>& entries) {
 
 // As many as the open segment has room for, in one write.
 result<void> audit_log::append_some(std::span<const audit_entry> entries, std::size_t& written) {
-    if (open_ == nullptr || !takes_more()) {
+    if (open_ == nullptr || !newest_takes_more()) {
         if (auto begun = begin_segment(); !begun) return begun;
         retain();
     }
@@ -368,7 +368,7 @@ result<void> audit_log::append_some(std::span<const audit_entry> entries, std::s
     return {};
 }
 
-bool audit_log::takes_more() const {
+bool audit_log::newest_takes_more() const {
     const segment& newest = segments_.back();
     std::uint64_t span_ms = options_.age_ms_max / limits::audit_segments_an_age;
     bool spans = newest.readable() && newest.oldest.ms() + span_ms < doors_.time.wall_ms();
@@ -411,14 +411,15 @@ void audit_log::retain() {
         segments_.erase(segments_.begin());
         count_bytes();
     }
-    look_again();
+    schedule_retention();
 }
 
-void audit_log::look_again() {
-    if (will_look_ || looks_ == nullptr) return;
-    will_look_ = std::any_of(segments_.begin(), segments_.end(),
-                             [](const segment& one) { return one.readable(); });
-    if (will_look_) looks_->set(doors_.time.now().after_ms(limits::audit_look_ms));
+void audit_log::schedule_retention() {
+    if (retention_scheduled_ || retention_timer_ == nullptr) return;
+    retention_scheduled_ = std::any_of(segments_.begin(), segments_.end(),
+                                       [](const segment& one) { return one.readable(); });
+    if (retention_scheduled_)
+        retention_timer_->set(doors_.time.now().after_ms(limits::audit_look_ms));
 }
 
 void audit_log::count_bytes() {
@@ -441,10 +442,10 @@ void audit_log::begin_sync() {
 void audit_log::sync_next(std::vector<std::shared_ptr<file>> left) {
     std::weak_ptr<const bool> alive = alive_;
     if (left.empty()) {
-        if (!std::exchange(new_names_, false)) return synced({});
+        if (!std::exchange(directory_unsynced_, false)) return synced({});
         return doors_.files.sync_directory_later([this, alive](const result<void>& done) {
             if (!alive.lock()) return;
-            if (!done) new_names_ = true;
+            if (!done) directory_unsynced_ = true;
             synced(done);
         });
     }

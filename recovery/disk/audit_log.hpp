@@ -51,7 +51,7 @@ public:
     void sync_later(std::function<void(result<void>)> done) override;
     [[nodiscard]] result<audit_page> find(const audit_query& asked) override;
     [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
-    void stop() override { looks_.reset(); }
+    void stop() override { retention_timer_.reset(); }
 
 private:
     struct segment {
@@ -65,16 +65,17 @@ private:
     audit_log(env& doors, audit_log_options options);
     [[nodiscard]] result<void> read_segments();
     [[nodiscard]] result<void> read_segment(std::uint64_t start, bool last);
-    void know(const audit_entry& entry);
+    void remember(const audit_entry& entry);
     [[nodiscard]] result<void> begin_segment();
     [[nodiscard]] result<void> append_some(std::span<const audit_entry> entries,
                                            std::size_t& written);
     [[nodiscard]] result<void> write(byte_view records, hlc oldest, hlc newest);
-    [[nodiscard]] bool takes_more() const; // the newest segment, without being too old for it
+    [[nodiscard]] bool
+    newest_takes_more() const; // the newest segment, without being too old for it
     [[nodiscard]] std::uint64_t kept_since_ms() const; // what is older goes by its age
     [[nodiscard]] bool too_old(const segment& one) const;
     void retain();
-    void look_again(); // for what will be too old, in a while
+    void schedule_retention(); // for what will be too old, in a while
     void count_bytes();
     using sync_callback = std::function<void(result<void>)>;
     void begin_sync(); // unless one is under way, or nobody waits
@@ -87,11 +88,11 @@ private:
     std::atomic<std::uint64_t> size_bytes_{0};
     std::shared_ptr<file> open_; // the newest one, if it can be appended to
     std::vector<std::shared_ptr<file>> unsynced_;
-    bool new_names_ = false;                  // in the directory, not synced
+    bool directory_unsynced_ = false;         // in the directory, not synced
     std::vector<sync_callback> syncing_;      // whom the sync under way serves …
     std::vector<sync_callback> sync_waiters_; // … and the next
-    std::unique_ptr<timer> looks_;
-    bool will_look_ = false;
+    std::unique_ptr<timer> retention_timer_;
+    bool retention_scheduled_ = false;
     std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
     // Only until take_replayed. `known_`: entry -> the newest log run that made it. `since_`: conflict that
     // is not settled -> since when the trail knows it. `oldest_`: the first entry of all.

@@ -47,7 +47,7 @@ result<void> wal::recover(const run_sink& on_run) {
         auto found = replay(ordinal, content, on_run);
         if (!found) return fail(found.error());
         if (*found) {
-            if (auto torn = judge(**found, content.view); !torn) return torn;
+            if (auto torn = check_torn_tail(**found, content.view); !torn) return torn;
             report_.clean = false;
             break;
         }
@@ -89,7 +89,7 @@ result<void> wal::recover(const run_sink& on_run) {
 }
 
 // Takes in the segment's header: gives the damage if it has any, else adds the segment.
-result<std::optional<wal::damage>> wal::enter(std::size_t ordinal, byte_view content) {
+result<std::optional<wal::damage>> wal::add_found_segment(std::size_t ordinal, byte_view content) {
     const std::string& name = names_[ordinal];
     auto header = parse_segment_header(content);
     if (!header) return damage{ordinal, 0, header.error().detail};
@@ -128,7 +128,7 @@ result<std::optional<wal::damage>> wal::enter(std::size_t ordinal, byte_view con
 
 result<std::optional<wal::damage>> wal::replay(std::size_t ordinal, const shared_bytes& content,
                                                const run_sink& on_run) {
-    auto damaged = enter(ordinal, content.view);
+    auto damaged = add_found_segment(ordinal, content.view);
     if (!damaged || *damaged) return damaged;
     segment& s = segments_.back();
     s.content = content;
@@ -175,7 +175,7 @@ std::string wal::identity_proof() const {
 
 // Torn tail or damage? All that is intact ends at position(). If anything intact behind it says
 // that the log had been durable beyond, durable data is lost, and nothing is touched.
-result<void> wal::judge(const damage& found, byte_view content) {
+result<void> wal::check_torn_tail(const damage& found, byte_view content) {
     const std::string& name = names_[found.ordinal];
     auto refuse = [&](const std::string& proof) {
         return fail(errc::log_damaged, path(name) + ": damaged at byte " +
@@ -273,7 +273,7 @@ result<void> wal::cut_tail() {
         names_.pop_back();
         if (auto synced = files_.sync_directory(); !synced) return synced;
     }
-    if (!report_.cut || cut_) return {};
+    if (!report_.cut || tail_was_cut_) return {};
     if (!segments_.empty() && segments_.back().name == report_.cut->file) {
         auto opened = files_.open(segments_.back().name);
         if (!opened) return fail(opened.error());
@@ -281,7 +281,7 @@ result<void> wal::cut_tail() {
         auto cut = segments_.back().handle->truncate(segments_.back().size);
         if (!cut) return cut;
     }
-    cut_ = true;
+    tail_was_cut_ = true;
     events_.on({severity::warning, "log.tail_cut",
                 path(report_.cut->file) + ": torn tail of " + std::to_string(report_.cut->bytes) +
                     " bytes cut at byte " + std::to_string(report_.cut->offset) + ": " +
@@ -539,11 +539,11 @@ void wal::drop_next() {
     if (!started_ || dropping_ || sync_.running || broken_ || closed_) return;
     if (unsynced_ == 0 || segments_[1].first > drop_before_) return;
     if (auto removed = files_.remove(segments_.front().name); !removed) {
-        if (!std::exchange(not_dropped_, true))
+        if (!std::exchange(drop_failure_reported_, true))
             events_.on({severity::warning, "log.not_dropped", to_string(removed.error())});
         return; // tried again at the next sync
     }
-    not_dropped_ = false;
+    drop_failure_reported_ = false;
     segments_.erase(segments_.begin());
     --unsynced_;
     if (reader_of_ == 0) {

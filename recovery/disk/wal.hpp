@@ -134,8 +134,8 @@ private:
     result<void> recover(const run_sink& on_run);
     result<std::optional<damage>> replay(std::size_t ordinal, const shared_bytes& content,
                                          const run_sink& on_run);
-    result<std::optional<damage>> enter(std::size_t ordinal, byte_view content);
-    result<void> judge(const damage& found, byte_view content);
+    result<std::optional<damage>> add_found_segment(std::size_t ordinal, byte_view content);
+    result<void> check_torn_tail(const damage& found, byte_view content);
     result<void> cut_tail();
     result<void> write_again(segment& s);
     [[nodiscard]] std::uint64_t proven() const { // position up to which the log was durable
@@ -175,7 +175,7 @@ private:
     std::uint64_t end_ = 0;
     std::uint64_t durable_end_ = 0;
     std::uint64_t durable_position_ = 0;
-    bool cut_ = false; // the torn tail
+    bool tail_was_cut_ = false; // the torn tail
     bool started_ = false;
     bool closed_ = false;
     std::optional<error> broken_;
@@ -195,8 +195,8 @@ private:
     std::shared_ptr<std::atomic<log_index>> synced_end_ =
         std::make_shared<std::atomic<log_index>>();
     std::uint64_t drop_before_ = 0;
-    bool dropping_ = false;    // a removal is on its way to the disk
-    bool not_dropped_ = false; // the last one failed, and that was said
+    bool dropping_ = false;              // a removal is on its way to the disk
+    bool drop_failure_reported_ = false; // the last one failed, and that was said
 
     std::size_t reader_of_ = 0; // the segment that reader_ has open
     std::unique_ptr<file> reader_;

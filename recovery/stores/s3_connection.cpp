@@ -44,7 +44,7 @@ public:
                 return fail(connected.error());
             }
         }
-        auto answer = talk(request, body_bytes_max);
+        auto answer = send_and_receive(request, body_bytes_max);
         if (!answer) stream_.reset();
         last_used_ = steady::now();
         return answer;
@@ -124,10 +124,10 @@ private:
         if (failure) return fail(errc::unreachable, where + reason(failure));
         stream_->next_layer().socket().set_option(net::ip::tcp::no_delay(true), failure);
         buffer_.clear();
-        return to_.tls ? greet(where) : result<void>{};
+        return to_.tls ? shake_hands(where) : result<void>{};
     }
 
-    result<void> greet(const std::string& where) {
+    result<void> shake_hands(const std::string& where) {
         SSL* session = stream_->native_handle();
         if (std::string name = tls_server_name(to_.host); !name.empty()) {
             SSL_set_tlsext_host_name(session, name.c_str());
@@ -149,7 +149,7 @@ private:
                 "); name a file with the certificate that signed it, in AWS_CA_BUNDLE for example");
     }
 
-    result<s3_answer> talk(const s3_request& request, std::uint64_t body_bytes_max) {
+    result<s3_answer> send_and_receive(const s3_request& request, std::uint64_t body_bytes_max) {
         std::string target = escaped_path(request);
         if (!request.query.empty()) target += "?" + escaped_query(request);
         http::request<http::span_body<const std::byte>> out{http::string_to_verb(request.method),
@@ -186,14 +186,14 @@ private:
                                               " bytes that were expected");
         }
         if (failure) return lost(failure);
-        return taken(parser.release());
+        return take_answer(parser.release());
     }
 
     [[nodiscard]] tl::unexpected<error> lost(const error_code& failure) const {
         return fail(errc::link_lost, to_.host + ": the connection broke: " + reason(failure));
     }
 
-    s3_answer taken(answer_parser::value_type&& from) {
+    s3_answer take_answer(answer_parser::value_type&& from) {
         s3_answer out{.status = from.result_int()};
         for (const auto& field : from) {
             std::string name = field.name_string();

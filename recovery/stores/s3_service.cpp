@@ -114,7 +114,7 @@ result<s3_reply> s3_service::ask(const s3_request& request, const expected& expe
                 out.document = read_xml(as_text(out.answer.body)).value_or(xml_document{});
             out.done = fine && out.document.root == expect.document;
             if (!fine && tries < settings_.tries) {
-                auto mended = corrected(out);
+                auto mended = mend_cause(out);
                 if (!mended) return fail(mended.error());
                 if (*mended) continue;
             }
@@ -138,7 +138,7 @@ result<s3_reply> s3_service::ask(const s3_request& request, const expected& expe
 }
 
 // Whether a refused request should be sent again because of what was mended here.
-result<bool> s3_service::corrected(const s3_reply& refused) {
+result<bool> s3_service::mend_cause(const s3_reply& refused) {
     const s3_answer& answer = refused.answer;
     std::string before = settings_.endpoint.host;
     std::string region(refused.document.text_of("Region"));
@@ -168,7 +168,7 @@ result<bool> s3_service::corrected(const s3_reply& refused) {
 }
 
 void s3_service::pause(unsigned tries, const std::string& why) {
-    if (waits_) waits_(why);
+    if (on_wait_) on_wait_(why);
     std::uint64_t ms = std::min<std::uint64_t>(
         settings_.pause_ms_max, std::uint64_t{settings_.pause_ms_min} << std::min(tries - 1, 20U));
     std::this_thread::sleep_for(std::chrono::milliseconds(ms - random_.below(ms / 2 + 1)));
@@ -179,7 +179,7 @@ std::string s3_service::where(const s3_request& request) const {
 }
 
 // Text of the service on one line, without what it may repeat of our credentials.
-std::string s3_service::presented(std::string_view foreign) const {
+std::string s3_service::without_secrets(std::string_view foreign) const {
     std::string out(foreign);
     constexpr std::string_view mask = "***";
     for (const std::string& hidden :
@@ -194,7 +194,7 @@ std::string s3_service::presented(std::string_view foreign) const {
 
 // What to do about an object that cannot be read before the service has copied it back.
 std::string s3_service::how_to_bring_back(const s3_request& request, const s3_reply& reply) const {
-    std::string kind = presented(reply.document.text_of("StorageClass"));
+    std::string kind = without_secrets(reply.document.text_of("StorageClass"));
     bool by_itself =
         !reply.document.text_of("AccessTier").empty(); // it then stays where it is read
     return "a rule of the bucket moved it to deep storage" +
@@ -210,20 +210,21 @@ tl::unexpected<error> s3_service::refusal(const s3_request& request, const s3_re
     std::string text = where(request) + ": " + settings_.host + " refuses " + request.method +
                        " with HTTP " + std::to_string(reply.answer.status);
     if (!code.empty())
-        text += ", " + presented(code) + ": " + presented(reply.document.text_of("Message"));
+        text += ", " + without_secrets(code) + ": " +
+                without_secrets(reply.document.text_of("Message"));
     if (reply.answer.status < 300 && code.empty())
         text += " and an answer that is cut off or empty";
 
     if (code == "InvalidObjectState")
         return fail(errc::forbidden, text + "; " + how_to_bring_back(request, reply));
 
-    std::string region = presented(reply.document.text_of("Region"));
-    if (region.empty()) region = presented(reply.answer.header("x-amz-bucket-region"));
+    std::string region = without_secrets(reply.document.text_of("Region"));
+    if (region.empty()) region = without_secrets(reply.answer.header("x-amz-bucket-region"));
     if (!region.empty() && region != settings_.region) {
         text += "; the bucket is in the region " + region + ", and not in " + settings_.region +
                 ": set the region, in AWS_REGION for example";
     } else if (reply.answer.status < 400 && reply.answer.status >= 300) {
-        std::string target = presented(reply.answer.header("location"));
+        std::string target = without_secrets(reply.answer.header("location"));
         if (!target.empty()) text += "; it sends requests on to " + target + ": name that endpoint";
     } else if (code == "RequestTimeTooSkewed") {
         text += "; the clock of this machine is wrong: set it, by NTP for example";

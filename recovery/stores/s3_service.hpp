@@ -45,7 +45,9 @@ public:
                                                 const s3_reply& reply) const;
 
     // Called before each pause, with what went wrong.
-    void tell_waits(std::function<void(const std::string& why)> whom) { waits_ = std::move(whom); }
+    void tell_waits(std::function<void(const std::string& why)> whom) {
+        on_wait_ = std::move(whom);
+    }
 
     // The time in the last answer, in Unix milliseconds; nothing if there was none.
     [[nodiscard]] std::optional<std::uint64_t> clock_ms() const { return clock_ms_; }
@@ -55,12 +57,12 @@ private:
     s3_service(s3_settings settings, s3_credentials credentials,
                std::unique_ptr<s3_connection> connection);
     [[nodiscard]] std::string where(const s3_request& request) const;
-    [[nodiscard]] std::string presented(std::string_view foreign) const;
+    [[nodiscard]] std::string without_secrets(std::string_view foreign) const;
     [[nodiscard]] std::string how_to_bring_back(const s3_request& request,
                                                 const s3_reply& reply) const;
     [[nodiscard]] result<s3_answer> exchange(const s3_request& request,
                                              std::uint64_t body_bytes_max);
-    [[nodiscard]] result<bool> corrected(const s3_reply& refused);
+    [[nodiscard]] result<bool> mend_cause(const s3_reply& refused);
     void pause(unsigned tries, const std::string& why);
 
     s3_settings settings_;
@@ -69,7 +71,7 @@ private:
     std::int64_t clock_error_s_ = 0; // to be added to this machine's time
     std::optional<std::uint64_t> clock_ms_;
     random_generator random_;
-    std::function<void(const std::string& why)> waits_;
+    std::function<void(const std::string& why)> on_wait_;
 };
 
 } // namespace weft

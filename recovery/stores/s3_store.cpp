@@ -190,11 +190,11 @@ private:
 
     // The request that gives `content` its name. False if another object has it.
     result<bool> put_if_absent(s3_request request, std::string_view document, byte_view content) {
-        if (conditions_) request.headers["if-none-match"] = "*";
+        if (knows_conditions_) request.headers["if-none-match"] = "*";
         auto reply = service_->ask(request, {.document = document});
         if (!reply) return fail(reply.error());
-        if (conditions_ && knows_no_conditions(*reply)) {
-            conditions_ = false;
+        if (knows_conditions_ && knows_no_conditions(*reply)) {
+            knows_conditions_ = false;
             request.headers.erase("if-none-match");
             auto there = exists(request.path);
             if (!there) return there;
@@ -252,7 +252,7 @@ private:
                      in_xml(reply->answer.header("etag")) + "</ETag></Part>";
         }
         parts += "</CompleteMultipartUpload>";
-        if (!conditions_) {
+        if (!knows_conditions_) {
             auto there = exists(key); // it may have come while the parts went up
             if (!there) return there;
             if (*there) return false;
@@ -263,7 +263,7 @@ private:
     }
 
     std::unique_ptr<s3_service> service_;
-    bool conditions_ = true; // whether the service knows If-None-Match, as far as is known
+    bool knows_conditions_ = true; // whether the service knows If-None-Match, as far as is known
 };
 
 } // namespace
