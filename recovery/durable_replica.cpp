@@ -28,8 +28,9 @@
 namespace weft {
 namespace {
 
-// Most applications allocate with glibc, which keeps what is freed between blocks that are in use. So a state
-// that was removed would stay in memory, and what a peak took. This gives it back once no more comes.
+// Most applications allocate with glibc, which keeps freed memory between blocks that are in use. So the
+// memory of a removed state, or of a peak, would stay with the process. This class gives it back to the
+// system once the use has stopped growing.
 class freed_memory {
 public:
     // On the loop, like all that follows.
@@ -46,7 +47,7 @@ private:
             replica_.engine().with_core([](core& c) { return c.data.history.state_bytes(); });
         std::uint64_t resident = resident_bytes();
         std::uint64_t overhead =
-            resident - std::min(state, resident); // what the application has, too
+            resident - std::min(state, resident); // includes the application's memory
         bool grows = overhead > last_overhead_ + much / 4;
         last_overhead_ = overhead;
         if (gave_back_) {
@@ -101,7 +102,7 @@ struct durable_replica::parts {
             });
         }
 
-        // What the function uses may be gone after this.
+        // Stops calling `on_event`: what it uses may be destroyed after this.
         void end_application() { application_ended_ = true; }
 
     private:
@@ -150,9 +151,9 @@ struct durable_replica::parts {
     }
 };
 
-// In a forked child there are neither its threads nor its files: it stays as it is. In a callback on its loop
-// it cannot wait for that to end, so another thread does. Subscribers and the function for events are told
-// nothing more: the callback may free what they use.
+// In a forked child the replica has no threads or files, so nothing is destroyed. A callback of the replica
+// cannot wait for the loop to end, so another thread destroys it. Subscribers and the event function are not
+// called again, because the callback may free what they use.
 void durable_replica::end::operator()(parts* owned) const {
     if (owned->home.left()) return;
     if (owned->run.in_loop_thread() || owned->run.in_application_call()) {

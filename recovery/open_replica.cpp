@@ -45,10 +45,10 @@ void fit_disk(replica_options& options, std::uint64_t size) {
             std::min(options.snapshot_log_bytes, size / limits::disk_per_snapshot_log);
 }
 
-// Whether a tcp: URL says the name of this host, or the address that many systems give that name,
-// 127.0.1.1, and a port that is listened on. Nobody need listen at that address: so dialing would not show
-// where it leads. Where several replicas of one machine share a port, each listens at a 127.x address of its
-// own, and counts.
+// Whether a URL names this host and a port that the replica listens on. The host may be given by its name, or
+// as 127.0.1.1, which many systems map that name to. Dialing would not reveal this, because nobody need
+// listen at that address. If the replica listens at a 127.x address of its own, 127.0.1.1 may be another
+// replica on the same port, and counts as a peer.
 bool names_this_host(std::string_view url, const std::vector<std::string>& listen) {
     std::string_view rest = url_rest(url);
     std::string_view port = rest.substr(std::min(rest.rfind(':'), rest.size()));
@@ -125,7 +125,7 @@ result<void> check_stores(const archive_doors& archive, const replica_options& o
 
 // ---- the directory
 
-// A damaged snapshot that the log makes up for is kept, out of the way.
+// Puts aside damaged snapshots that the start did without.
 result<void> leave_out(env& doors, std::span<const damaged_snapshot> damaged, log_index used) {
     for (const damaged_snapshot& one : damaged) {
         auto aside = put_aside(doors.files, snapshot_name(one.at));
@@ -274,8 +274,8 @@ result<std::unique_ptr<audit_log>> open_trail(env& doors, const replica_options&
     return trail;
 }
 
-// The identity of a running replica. Where the start found no space for it, the log begins behind the first
-// that is stored.
+// Stores the identity of a running replica. If the start found no space for the identity, the log is started
+// once the first one is stored.
 class kept_identity final : public identity_store {
 public:
     // The log outlives this.
@@ -366,7 +366,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
         place.ties->all = std::move(*areas);
         start.state->basics.options.hold = options.hold;
     }
-    // Without any, the core takes the directory for one of a release that knew nothing of format levels.
+    // Without `formats`, the core assumes that a release without format levels wrote the directory.
     bool knew_levels = !*known || (*known)->spent_durably;
     if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
     auto begun = begin_log(doors, **snapshots, *log, start.at, who);

@@ -11,7 +11,7 @@
 
 namespace weft {
 
-// What is given to a replica that an application (or a simulator) opens on doors of its own.
+// What an application or a simulator supplies to open a replica on doors of its own.
 struct replica_home {
     env doors; // `doors.files` is the replica's directory
     transport_registry& transports;
@@ -19,9 +19,9 @@ struct replica_home {
     archive_doors archive = archive_doors::real();
 };
 
-// Opens the replica in a directory, making a new one if it is empty: locks it, replays the log, decides
-// who it is (a new replica id wherever a dot could be used twice), then listens and dials. Blocks; on the
-// loop, or before the loop runs.
+// Opens the replica in a directory, or makes a new one if the directory is empty. It locks the directory,
+// replays the log and chooses the replica id; the id is new whenever a dot could be used twice. Then it
+// listens and dials. Blocks. Call it on the loop, or before the loop runs.
 //
 //   errors  locked: another process has the directory. log_damaged: names file, offset and remedy.
 //           wrong_cluster: the directory belongs to another cluster. invalid_argument: a name or URL
@@ -30,12 +30,12 @@ struct replica_home {
 [[nodiscard]] result<std::unique_ptr<replica>> open_replica(replica_home home,
                                                             const replica_options& options);
 
-// A replica with real doors of its own: a loop in its own thread, a directory, TCP, Unix and in-process
-// links: all of one process find each other at `inproc:NAME`. Use it like a pointer to the replica.
+// A replica with real doors of its own: a loop in its own thread, a directory, and TCP, Unix and in-process
+// links. Replicas in one process reach each other at `inproc:NAME`. Use it like a pointer to the replica.
 //
-// It runs in the process that opened it. In a child that fork() makes, as daemon(3) does, its files and
-// sockets are closed, every call answers `closed`, and destroying it leaves the parent's alone: open
-// replicas after the fork.
+// The replica runs only in the process that opened it, so open replicas after a fork() or daemon(3). In a
+// forked child its files and sockets are closed, and every call answers `closed`. Destroying it there does
+// not affect the parent.
 class durable_replica {
 public:
     durable_replica(durable_replica&&) noexcept;
@@ -60,9 +60,9 @@ private:
     std::unique_ptr<parts, end> parts_;
 };
 
-// The same with real doors, in `directory`, which is made if it is missing. `on_event` takes what happens
-// (links, peers, warnings), as callbacks do; without it warnings go to standard error. When the disk fails
-// the process is aborted: nothing it says could be trusted any more.
+// Opens a replica with real doors in `directory`, which is made if it is missing. `on_event` gets events
+// about links, peers and warnings, and is called like other callbacks. Without it, warnings go to standard
+// error. If the disk fails, the process is aborted, because its answers could not be trusted any more.
 //
 //   auto r = weft::open_replica("/var/lib/app", {.name = "berlin", .peers = {"tcp://oslo:7411"}});
 //   if (!r) return complain(r.error());
@@ -71,9 +71,9 @@ private:
 open_replica(std::string directory, replica_options options,
              std::function<void(const log_event&)> on_event = {});
 
-// The same for a directory that must hold a replica already, as after the first start: open_replica would
-// begin a new one where the directory's disk is not mounted. not_found if none is there; then nothing is
-// written.
+// Like open_replica, for a directory that must hold a replica already. Use it after the first start: if the
+// directory's disk is not mounted, open_replica would begin a new replica. not_found if there is none; then
+// nothing is written.
 [[nodiscard]] result<durable_replica>
 open_existing_replica(std::string directory, replica_options options,
                       std::function<void(const log_event&)> on_event = {});

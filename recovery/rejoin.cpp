@@ -112,7 +112,7 @@ public:
     }
 
 private:
-    // What snapshots made superfluous may be gone from the log, though nobody else ever got it.
+    // The old log may have dropped runs that a snapshot covers, though no other member ever got them.
     void look_for_gap(driver& engine) {
         std::uint64_t missing = engine.with_core([this](core& c) {
             std::uint64_t out = 0;
@@ -172,7 +172,7 @@ private:
     std::unique_ptr<wal> log_;
     std::set<replica_id> ids_; // that the old member had
     log_index next_{};
-    version_vector seen_;              // by the old member, when it wrote what comes next
+    version_vector seen_;              // what the old member had seen before the next run
     std::optional<made_again> so_far_; // begins with what the cluster has noted
 };
 

@@ -12,13 +12,13 @@ class driver;
 // again, as new changes, what only its old directory has. Until somebody deletes them, the old files stay
 // beside the new ones, under names that begin with `rejoin-`.
 
-// Puts what an old member left out of the way of the new one, once: where such files are already, nothing
-// happens. A crash in between leaves a directory that does not open without another call.
+// Renames the old member's files, so that the new member starts empty. Does nothing if that was done before.
+// After a crash in between, the directory opens only after another call.
 [[nodiscard]] result<void> set_aside_member(disk& files);
 
-// Begins to write again what those files have, once the replica has the state of the cluster; at every start
-// until all is written. The areas follow the common one; a partial member takes its old areas again. What
-// others wrote later stays; see second_writing::write_again.
+// Begins to write the old member's changes again, once the replica has the state of the cluster. Each start
+// does so until all are written. The areas follow the common one, and a partial member holds its old areas
+// again. What others wrote later stays; see second_writing::write_again.
 //
 //   events  rejoin.done says how much was written, and what was left out. rejoin.incomplete: some of it is no
 //           longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read

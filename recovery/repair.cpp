@@ -22,8 +22,8 @@ bool is_damage(errc code) {
            code == errc::bad_run;
 }
 
-// Asked before a checksum is computed over what may be megabytes of a value. A record costs 20 bytes, so
-// few numbers can follow; and no log is a pebibyte long.
+// A cheap test before a checksum is computed over what may be megabytes. A record takes at least 20 bytes, so
+// only few run numbers can come next; and no log is a pebibyte long.
 bool may_follow(byte_view from, std::uint64_t runs_before, std::size_t offset) {
     if (from.size() < record_header_bytes) return false;
     byte_reader in(from.subspan(8));
@@ -88,7 +88,7 @@ result<void> salvage::read(const std::optional<identity>& known) {
     return {};
 }
 
-// The newest good one is what all begins with; the others are looked at to be named.
+// The repair starts from the newest good snapshot. The others are read only to report their damage.
 result<void> salvage::read_snapshots() {
     auto kept = list_snapshots(doors_.files);
     if (!kept) return fail(kept.error());
@@ -139,7 +139,7 @@ result<void> salvage::read_segment(const std::string& name) {
     } else {
         damaged(name, 0, header.error().detail);
     }
-    bool lost = !header; // the place: the next record may begin anywhere
+    bool lost = !header; // after damage, the next record may begin anywhere
     own_runs_may_be_lost_ = own_runs_may_be_lost_ || lost;
     while (offset < content.view.size()) {
         byte_view rest = content.view.subspan(offset);
@@ -223,8 +223,8 @@ void salvage::note_gaps() {
     }
 }
 
-// In an order in which a crash leaves what does not open and can be repaired again: the new snapshot stands
-// beyond the end of the old log, until the new one begins there.
+// After a crash at any step, the directory does not open and can be repaired again: the new snapshot lies
+// beyond the end of the old log until the new log begins there.
 result<void> salvage::write(const std::optional<identity>& known) {
     state_image image = state_->data.history.image();
     image.header.at = log_index{at_};

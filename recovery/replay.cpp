@@ -34,8 +34,8 @@ result<std::unique_ptr<core>> load_one(env& doors, log_index at, const replica_o
     return out;
 }
 
-// Those to fall back on are read by the running replica, a little at a time; but one of another cluster is no
-// accident of a disk.
+// Reads only the headers of older snapshots; the running replica verifies the rest bit by bit. A snapshot of
+// another cluster is no disk fault, so it stops the start.
 result<void> look_at_older(env& doors, std::span<const snapshot_info> older,
                            const replica_options& options, starting_state& out) {
     for (const snapshot_info& one : older) {
@@ -54,7 +54,7 @@ std::string what_is_missing(const std::string& path, log_index state, const wal&
            "the log from run " + number(log.first()) + " on";
 }
 
-// Before what the log lacks: what is not there at all, or is damaged, and would make up for it.
+// Puts the missing and damaged files in front of the error's text, because they may be its cause.
 error with_causes(const std::string& place, const std::vector<std::string>& missing,
                   const std::vector<damaged_snapshot>& damaged, error why) {
     if (missing.empty() && damaged.empty()) return why;
@@ -138,8 +138,8 @@ result<replayed_state> replay_directory(env& doors, std::span<const snapshot_inf
                 name = what_is_missing(doors.files.place() + "/" + name, start->at, **log);
             return replayed_state{std::move(*start), std::move(*log), std::move(missing)};
         }
-        // A peer's state that the log does not continue, joined just before the process died and not relied
-        // on yet: it goes.
+        // The snapshot may hold a peer's state that the log does not continue. If it was joined just before
+        // the process died, and nothing relies on it yet, an older state is tried instead.
         auto used = std::find_if(kept.begin(), kept.end(),
                                  [&](const snapshot_info& s) { return s.at == start->at; });
         bool goes = log.error().code == errc::dot_reused && used != kept.end() &&

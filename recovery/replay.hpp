@@ -34,12 +34,13 @@ struct starting_state {
                                                  std::optional<log_index> base,
                                                  std::optional<log_index> rules_since,
                                                  replica_id slow_clock = {});
-// The run from which on a directory of that identity has had the rules of these options, if it has.
+// The log index since which the conflict rules of `options` apply; nothing if the directory had other rules.
 [[nodiscard]] std::optional<log_index> rules_since(const std::optional<identity>& known,
                                                    const replica_options& options);
 
-// What a directory holds: that state, and the log behind it replayed. Changes nothing on the disk. What the
-// identity states to be there and is not, and is not needed, is named in `missing`.
+// What a directory holds: the starting state, with the log after it replayed. replay_directory changes
+// nothing on the disk. `missing` names the files that the identity lists, that are gone, and that were not
+// needed.
 //
 //   errors   of load_newest and of open_wal; what a run is refused for, with file and offset
 struct replayed_state {

@@ -8,12 +8,11 @@ namespace weft {
 // battery failed. So the times that stand in the data count, too: `times`, in any order, in Unix
 // milliseconds.
 //
-// The time that it is now by `clock_ms`; or the newest of `times`, if the clock is further ahead of it than
-// the pauses before would explain.
+// `clock_ms`, or the newest of `times` if the clock is further ahead of it than earlier pauses explain.
 [[nodiscard]] std::uint64_t believed_now(std::vector<std::uint64_t> times, std::uint64_t clock_ms);
 
-// What is older than the time that this gives is older than `keep_ms`. A pause that is half a year longer
-// than `keep_ms` was not lived through, and counts only where such pauses are usual.
+// The time before which data is older than `keep_ms`. A pause in `times` that exceeds `keep_ms` by half a
+// year is taken for a clock's mistake and is not counted, unless such pauses are usual.
 [[nodiscard]] std::uint64_t kept_since(std::vector<std::uint64_t> times, std::uint64_t now_ms,
                                        std::uint64_t keep_ms);
 

@@ -13,26 +13,26 @@
 
 namespace weft {
 
-// A moment in the life of a cluster, as its archive knows it.
-// One change, as somebody sees it who undoes it.
+// One change, as a revert needs it to undo it.
 struct named_change {
-    dot last = {};                           // operation of it
-    version_vector after;                    // the moment before it, and the change
+    dot last = {};                           // the change's last operation
+    version_vector after;                    // the moment before the change, plus the change
     std::set<std::string, std::less<>> keys; // that it wrote
 };
-// Nothing if the operation is not in that run.
+// The change that holds `operation`; null if the operation is not in that run.
 [[nodiscard]] std::shared_ptr<const named_change> find_change(const decoded_run& in, dot operation,
                                                               version_vector before);
 
+// A moment in the life of a cluster, as its archive knows it.
 struct moment {
-    version_vector upto; // what is in it
-    // Of each member the newest mark up to then: each is inside of `upto`, and has a digest.
+    version_vector upto; // the changes that belong to the moment
+    // The newest mark of each member up to the moment. `upto` covers each mark, and each has a digest.
     std::vector<time_mark> marks;
-    // Members that may have written before that moment and did not archive it yet, with what is known of
-    // them, for people. If there are none, the moment is final.
+    // Members that may have written before the moment and have not archived that yet, as text for people. If
+    // there are none, the moment is final.
     std::vector<std::string> open = {};
-    std::uint64_t wall_ms = UINT64_MAX;              // it has all up to then; 0: not known
-    std::shared_ptr<const named_change> change = {}; // if it is the moment just before one
+    std::uint64_t wall_ms = UINT64_MAX; // all changes up to this time belong; 0: unknown
+    std::shared_ptr<const named_change> change = {}; // set if the moment is just before that change
 
     // Adds the changes of a run that are stamped up to `wall_ms` and whose causes belong to the moment.
     [[nodiscard]] result<void> add_late(const run_header& header, const shared_bytes& run);
@@ -49,11 +49,11 @@ struct time_range {
     bool operator==(const time_range&) const = default;
 };
 
-// What a repository holds, for whoever goes back in time: read from its listings when it is opened, marks and
-// runs when they are needed. Blocks, as the store does.
+// Reads a repository in order to go back in time. `open` reads its listings; marks and runs are read when
+// they are needed. Calls block, as the store's do.
 class archive_reader {
 public:
-    // not_found: there is no repository. `store` outlives it.
+    // not_found: there is no repository. `store` must outlive the reader.
     [[nodiscard]] static result<archive_reader> open(object_store& store);
 
     [[nodiscard]] const repository_about& about() const { return about_; }
@@ -61,35 +61,36 @@ public:
         return backups_;
     } // oldest first
     [[nodiscard]] const run_index& runs() const { return runs_; }
-    // What stands among the backups and cannot be read, and why.
+    // One error for each backup that cannot be read.
     [[nodiscard]] const std::vector<error>& damaged() const { return damaged_; }
-    // The first part of its state that is not there; empty if all are.
+    // The name of the first missing part of the backup's state; empty if none is missing.
     [[nodiscard]] std::string missing_part(const listed_backup& of) const;
-    // not_found names the others.
+    // The backup of that name. not_found lists the backups that exist.
     [[nodiscard]] result<const listed_backup*> find(std::string_view name) const;
 
-    // What the newest mark of each member up to that time has. There is a mark a second.
+    // The moment made of each member's newest mark up to that time. Members write one mark a second.
     [[nodiscard]] result<moment> at_time(std::uint64_t wall_ms);
-    // With the changes behind those marks, too, that are stamped up to that time.
+    // Like at_time, plus the changes after those marks that are stamped up to that time.
     [[nodiscard]] result<moment> at_exactly(std::uint64_t wall_ms);
-    // Adds those changes to a moment.
+    // Adds to `marked` the later changes that are stamped up to `wall_ms`.
     [[nodiscard]] result<moment> with_late_changes(moment marked, std::uint64_t wall_ms);
     // The latest moment: runs that continue some state without a gap. A change in it may lack a cause.
     [[nodiscard]] result<moment> latest();
-    // Just before the change that holds this operation came to any member. not_found: it is not there.
+    // The moment just before any member had the change with this operation. not_found if the archive lacks
+    // it.
     [[nodiscard]] result<moment> before(dot operation);
     [[nodiscard]] static moment at_backup(const listed_backup& which);
 
-    // When backups were made and marks written, by clocks that nobody doubts.
+    // The times at which backups and marks were made. Those of doubted clocks are left out.
     [[nodiscard]] std::vector<std::uint64_t> times() const;
-    // What the newest marks of all members up to that time have; empty if there are none.
+    // The join of each member's newest mark up to that time; empty if there are no such marks.
     [[nodiscard]] result<version_vector> marked(std::uint64_t wall_ms);
 
     [[nodiscard]] result<std::vector<time_range>> ranges();
-    // Of each member of the cluster the time of its newest mark; 0 if it has none.
+    // The time of each member's newest mark; 0 for a member without marks.
     [[nodiscard]] result<std::map<std::string, std::uint64_t>> members();
-    // `upto` has everything that members did up to this time, also what they archive later; 0 if no such time
-    // is known.
+    // The time up to which `upto` covers everything that members did, including what they may archive later.
+    // 0 if no such time is known.
     [[nodiscard]] result<std::uint64_t> complete_until(const version_vector& upto);
 
     // The runs that the repository should have, as its marks tell: all behind `after`, up to `upto`.
@@ -101,8 +102,8 @@ public:
 
     // Runs of this repository, for class past.
     [[nodiscard]] past::run_source run_source();
-    // The backup whose state comes closest before that vector, and from which runs lead there; null for the
-    // empty state. not_found says what is missing.
+    // The backup to start from for `upto`: the closest earlier state from which runs lead there. Null means
+    // the empty state. not_found says what is missing.
     [[nodiscard]] result<const listed_backup*> base_for(const version_vector& upto) const;
     [[nodiscard]] result<state_image>
     load_state(const backup_manifest& full, const key_filter& wanted,
@@ -119,7 +120,7 @@ private:
     result<std::optional<time_mark>> newest_mark(std::vector<batch_place>& of,
                                                  std::uint64_t wall_ms);
     result<std::vector<std::string>> still_open(std::uint64_t wall_ms);
-    // The first time at which `fulfils` is true of the vector; behind the newest mark if it never is.
+    // The first time whose vector satisfies `fulfils`; a time after the newest mark if there is none.
     result<std::uint64_t> first_time(const std::function<bool(const version_vector&)>& fulfils);
     result<void> add_causes(version_vector& upto, version_vector closed);
     result<bytes> whole(const std::string& name, std::uint64_t size_bytes);

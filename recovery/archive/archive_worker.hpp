@@ -18,8 +18,8 @@ public:
         : engine_(from), url_(std::move(url)), how_(std::move(how)),
           worker_(from->archive().make_worker(from->run())) {}
 
-    // Calls `job` with the repository, then `then` of `whose` with the outcome on the loop, unless `whose` or
-    // the replica goes before.
+    // Calls `job` with the repository on the worker. Then calls the member function `then` of `whose` with
+    // the outcome, on the loop, unless `whose` or the replica is gone.
     template <class Outcome, class Job, class Owner>
     void run(Job job, Owner& whose, void (Owner::*then)(driver&, const result<Outcome>&)) {
         auto engine = engine_.lock();

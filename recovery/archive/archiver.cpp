@@ -16,14 +16,13 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t idle_mark_ms = 60'000; // so often a moment is archived if nothing changes
+constexpr std::int64_t idle_mark_ms = 60'000; // between marks while nothing changes
 constexpr std::int64_t round_look_ms = 200;
 // Between rounds while the replica closes, and its disk is slow.
 constexpr std::int64_t last_round_ms = 10;
 constexpr std::uint64_t early_round_bytes = 8U << 20U;
 constexpr std::size_t marks_at_once = 10'000;
-constexpr std::int64_t patience_intervals =
-    3; // intervals, in which others may bring their runs themselves
+constexpr std::int64_t patience_intervals = 3; // for others to archive their own runs
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t first_state_ms =
     10'000; // so long a new member waits for what its peers have
@@ -175,7 +174,7 @@ private:
 
     void open(driver& engine) {
         repository_user who = user_of(engine, archived_.status.place);
-        // By the state the replica knows whose archive it is.
+        // An empty replica waits for its peers' state, which shows whether the archive is its cluster's.
         if (!first_open_at_) first_open_at_ = engine.now();
         if (who.awaits_state && engine.now() < first_open_at_->after_ms(first_state_ms))
             return timer_->set(engine.now().after_ms(round_look_ms));
@@ -367,15 +366,15 @@ private:
     bool round_running_ = false;           // a round
     std::optional<instant> first_open_at_; // when it first tried to open the archive
     archived_part archived_;
-    log_index last_mark_{}; // where the newest archived one stands
+    log_index last_mark_{}; // the log index of the newest archived mark
     instant last_marks_sent_at_;
     std::vector<missing_runs> last_requests_; // the requests that were there last
     bool limit_warned_ = false;               // of the log's limit
     bool closing_gap_ = false;
     std::optional<instant> gap_since_;
-    std::shared_ptr<backup_turn> turn_;  // to make it
-    bool turn_failure_reported_ = false; // to ask for it, and that was told
-    // At the end: who waits for it, and what is to be in the archive by then.
+    std::shared_ptr<backup_turn> turn_;  // the turn to make the backup for a gap
+    bool turn_failure_reported_ = false; // asking for that turn failed
+    // While the replica closes: whom to call at the end, and what the archive must have by then.
     std::function<void()> on_finished_;
     std::optional<version_vector> last_vector_;
 };

@@ -12,23 +12,23 @@ namespace weft {
 class area_rounds;
 class driver;
 
-// What reaches the places outside of a cluster; tests and simulators have others.
+// How a replica opens object stores and makes workers for them. Tests and simulators pass their own.
 struct archive_doors {
     std::function<result<std::unique_ptr<object_store>>(const std::string& url,
                                                         const store_options&)>
         open;
     std::function<std::unique_ptr<worker>(loop&)> make_worker;
-    // Set by open_replica for a member that archives: where its areas meet its archiver.
+    // Connects the areas of a member with its archiver. open_replica sets it if the member archives.
     std::shared_ptr<area_rounds> areas = {};
 
     [[nodiscard]] static archive_doors real();
 };
 
-// Copies what a replica has to the archive of its cluster, every `archive.interval_ms` of its options, for
-// as long as it runs: its runs, and marks of where it stood when.
-// A mark is copied after all runs that it covers. So a time stands for a version vector: the join of each
-// member's newest mark up to then (archive_reader). `past` builds the state of that vector. A restore writes
-// that state as a snapshot, and a revert writes its difference to the present as new changes.
+// Copies a replica's runs and marks to the archive of its cluster, every `archive.interval_ms`, for as long
+// as the replica runs. A mark says what the replica had at some time, and is copied after all runs that it
+// covers. So a time stands for a version vector: the join of each member's newest mark up to then
+// (archive_reader). `past` builds the state of that vector. A restore writes that state as a snapshot. A
+// revert writes its difference from the present as new changes.
 //
 // `engine` is the driver of the common area. Each of its rounds also copies the other areas:
 // area_archiver.hpp.

@@ -60,7 +60,7 @@ struct packed_part {    // of a state, on its way
     std::optional<error> failed;
 };
 
-// Tells of each call that begins (1) or ends (-1), whoever makes it. `by` may outlive it.
+// Reports each job that begins (1) or ends (-1), whoever runs it. `by` may outlive this worker.
 class counted_worker final : public worker {
 public:
     counted_worker(std::shared_ptr<worker> by, std::function<void(int)> changed)
@@ -310,7 +310,7 @@ private:
         return out;
     }
 
-    // A piece of the snapshot, then what else there is to do on the loop, and so on.
+    // Reads one piece of the snapshot in each turn of the loop.
     void read_some() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
@@ -498,8 +498,8 @@ private:
 
     // ---- how work is done
 
-    // Runs `job` on a worker, then `then` with its outcome on the loop. If the store does not answer, it is
-    // asked again later. Not so without `patient`: at the first call the URL may be wrong.
+    // Runs `job` on a worker, then `then` with its outcome on the loop. If the store fails, the job is tried
+    // again later, but only if `patient` is set: at the first call the URL may be wrong.
     template <class Outcome>
     void on_worker(const std::function<result<Outcome>(repository&)>& job,
                    const std::function<void(Outcome)>& then, bool patient = true) {
@@ -529,7 +529,7 @@ private:
         if (calls_running_ > 0) watchdog_->set(engine->now().after_ms(look_after_ms));
     }
 
-    // While a call lasts. It may hang for as long as a disk of another machine is away.
+    // Runs while a call of the store lasts. A call may hang for as long as a remote disk is away.
     void watch_store() {
         auto engine = engine_.lock();
         if (!engine || !done_) return;
@@ -588,21 +588,21 @@ private:
     std::unique_ptr<timer> timer_;
     std::vector<std::function<void()>> delayed_steps_; // when the timer fires
     std::optional<instant> first_failure_;             // in a row
-    struct trouble { // that a call of the store has, told from its thread
+    struct trouble {                                   // why the store waits; written by the worker
         std::mutex lock;
         std::string why;
     };
     std::shared_ptr<trouble> trouble_ = std::make_shared<trouble>();
-    int calls_running_ = 0;  // calls that last …
-    instant last_answer_at_; // … since when none ended
+    int calls_running_ = 0;  // calls of the store under way
+    instant last_answer_at_; // when a call last began or ended
     std::unique_ptr<timer> watchdog_;
     backup_status status_;
     backup_manifest manifest_;
     std::shared_ptr<const existing_parts> parts_there_;
-    bool is_named_;               // by who asked for it
+    bool is_named_;               // the caller chose the name
     std::set<std::string> names_; // of the backups that are there
     bool ending_ = false;
-    std::uint64_t asked_ms_ = 0; // for the state that it has, perhaps before an interruption
+    std::uint64_t asked_ms_ = 0; // when the state was asked for, perhaps before an interruption
     bool clock_doubted_ = false; // when the snapshot was taken
 
     version_vector base_; // of the backup that this one builds on
@@ -618,8 +618,8 @@ private:
     std::vector<snapshot_source::stored_chunk> chunks_;
     std::vector<std::unique_ptr<chunk_packer>> packers_; // that are free
     std::size_t chunk_bytes_ = 0;
-    std::size_t parts_ = 0;        // that were sent …
-    std::size_t on_their_way_ = 0; // … and have not arrived
+    std::size_t parts_ = 0;        // parts that were sent
+    std::size_t on_their_way_ = 0; // sent parts that are not stored yet
 };
 
 } // namespace

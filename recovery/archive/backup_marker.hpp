@@ -7,10 +7,10 @@
 
 namespace weft {
 
-// What a replica's directory says of a full backup that is being made, so that the next one can go on with
-// it. It may be missing or out of date: then the next one begins anew.
+// A note in the replica's directory about a full backup under way, so that the next backup can continue it.
+// If the note is missing or out of date, the next backup starts over.
 struct backup_marker {
-    static constexpr std::uint64_t use_ms = 3'600'000; // then what it would go on with is too old
+    static constexpr std::uint64_t use_ms = 3'600'000; // an older backup is not continued
 
     std::string place;
     std::string name;

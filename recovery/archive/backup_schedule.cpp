@@ -94,7 +94,8 @@ private:
         return out;
     }
 
-    // Of the newest one. The clock of its member does not count if it appeared while this process looked.
+    // The age of the newest backup. If it appeared while this process was watching, its maker's clock is
+    // ignored.
     [[nodiscard]] std::int64_t age_ms(driver& engine, bool with_state) const {
         auto now_ms = static_cast<std::int64_t>(engine.wall_ms());
         std::int64_t out = now_ms;
@@ -216,8 +217,8 @@ private:
     step next_ = nullptr; // when the timer fires
     known_backups known_;
     bool looked_ = false;
-    std::optional<instant> due_since_; // since when one is
-    bool failure_reported_ = false;    // and that was told
+    std::optional<instant> due_since_; // since when a backup is due
+    bool failure_reported_ = false;    // since no backup was last due
 };
 
 } // namespace

@@ -150,9 +150,8 @@ void backup_turn::end() {
         auto removed = remove_before(archive.store(), newest->number + 1);
         return removed ? result<bool>(true) : fail(removed.error());
     };
-    archive_.run<bool>(
-        ended, *this,
-        &backup_turn::renewed); // one that could not be removed is free after a while
+    // A claim that could not be removed is free after a while.
+    archive_.run<bool>(ended, *this, &backup_turn::renewed);
 }
 
 void backup_turn::give_up() { here_ = false; }

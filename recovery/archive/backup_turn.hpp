@@ -21,22 +21,22 @@ struct turn_claim {
     bool operator==(const turn_claim&) const = default;
 };
 
-// The turn to make a backup that every member finds due. The members agree on it in the archive, which each
-// of them reaches even while they do not reach each other. No clock says that a turn has ended: its holder
-// gives a sign now and then, and when none comes for a while, another member takes the turn over. Loop thread
-// only.
+// Decides which member makes a backup that all of them find due. They agree through the archive, which each
+// of them reaches even when they do not reach each other. No wall clock ends a turn: the holder renews its
+// claim regularly, and another member takes over if that stops for a while. Loop thread only.
 class backup_turn : public std::enable_shared_from_this<backup_turn> {
 public:
     backup_turn(const std::shared_ptr<driver>& from, std::string url, store_options how);
 
-    // `done` gets whether this member has the turn, once, unless this or the replica goes before. Who has got
-    // it looks again whether a backup is due: the last holder may just have made it. One call at a time.
+    // Calls `done` once with whether this member has the turn, unless this object or the replica is gone.
+    // With the turn, check again that a backup is due: the last holder may just have made it. One call at a
+    // time.
     //
     //   errors   of the store, and of repository::open: nothing is written where the archive is gone
     void ask(std::function<void(const result<bool>&)> done);
     // The backup is there, or is not due any more.
     void end();
-    // This member could not make it. Others may try after a while, and this one later than they.
+    // This member could not make the backup. Others may try after a while, and this member after them.
     void give_up();
     [[nodiscard]] bool is_here() const { return here_; }
 

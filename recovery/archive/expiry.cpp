@@ -37,8 +37,8 @@ result<std::map<std::string, expiry_mark>> marks_in(object_store& store) {
 // What the backups that stay need, and the moments between them.
 struct needed {
     std::set<std::string> names;
-    version_vector runs_from; // runs behind it stay …
-    bool all_runs = true;     // … or all
+    version_vector runs_from; // runs after this vector stay
+    bool all_runs = true;     // all runs stay, whatever `runs_from` is
     std::uint64_t marks_from = 0;
 
     [[nodiscard]] bool covers(const std::string& name) const {
@@ -214,8 +214,8 @@ result<expiry_report> delete_one(object_store& store, const std::string& name,
     return out;
 }
 
-// Whether the moments since then build on that state. Not so if it is newer than one of them: then a wrong
-// clock dated it.
+// Whether all moments since `keep_from_ms` build on that state. A state that is newer than one of them was
+// dated by a wrong clock.
 result<bool> begins_window(const listed_backup& state, archive_reader& archive,
                            const std::vector<listed_backup>& all, std::uint64_t keep_from_ms) {
     if (!state.what.state || state.what.moment.wall_ms > keep_from_ms) return false;

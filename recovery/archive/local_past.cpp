@@ -23,7 +23,8 @@ void local_past::build(callback done) {
     read_state();
 }
 
-// The newest snapshot that lies before the moment, or the log's begin if that is the cluster's.
+// Starts from the newest snapshot before the moment. Without one, the log must hold the cluster's whole
+// history.
 result<void> local_past::choose_start(driver& engine) {
     const auto& kept = engine.snapshots().kept();
     for (auto one = kept.rbegin(); one != kept.rend(); ++one) {
@@ -62,7 +63,7 @@ void local_past::on_worker(std::function<result<void>(built&)> job, std::functio
         });
 }
 
-// A piece of the snapshot, then what else there is to do on the loop, and so on.
+// Reads one piece of the snapshot in each turn of the loop.
 void local_past::read_state() {
     std::vector<snapshot_source::stored_chunk> chunks;
     for (std::size_t read = 0; source_ && read < loop_read_bytes;) {
@@ -98,7 +99,7 @@ void local_past::read_state() {
     });
 }
 
-// Only runs that the moment has something of.
+// Applies the runs that hold changes of the moment, and skips the others.
 void local_past::read_log() {
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;

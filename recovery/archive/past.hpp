@@ -18,24 +18,24 @@ public:
     // Gives the run that holds the operation; nothing if there is none.
     using run_source = std::function<result<std::optional<shared_bytes>>(dot operation)>;
 
-    // Only `wanted` keys are built, where not all are; then the digest says nothing.
+    // If `wanted` is given, only those keys are built, and the digest is meaningless.
     explicit past(state_image from, key_filter wanted = {});
 
-    // Applies what `runs` has up to that vector: all of it, or not_found with what is missing, and
-    // invalid_argument if the vector ends inside a change or lacks a cause.
+    // Applies all changes up to that vector. not_found names an operation that `runs` lacks. invalid_argument
+    // if the vector ends inside a change, or lacks a cause.
     [[nodiscard]] result<void> go_to(const version_vector& upto, const run_source& runs);
-    // The same, as far as it goes: what lacks a cause is left out.
+    // Like go_to, but stops without an error at what is missing or lacks a cause.
     [[nodiscard]] result<void> go_towards(const version_vector& upto, const run_source& runs);
-    // Applies what one run has up to that vector. Its causes are there: runs come in the order of a log.
+    // Applies the changes of one run up to that vector. Their causes must be applied: pass runs in log order.
     [[nodiscard]] result<void> take(const shared_bytes& run, const version_vector& upto);
 
     [[nodiscard]] const version_vector& applied() const { return applied_; }
     [[nodiscard]] const state_digest& digest() const { return image_.objects.digest(); }
     [[nodiscard]] const keyspace& objects() const { return image_.objects; }
     [[nodiscard]] std::uint64_t changes() const { return changes_; } // that were applied
-    [[nodiscard]] hlc newest() const { return newest_; }             // stamp of all that is in it
+    [[nodiscard]] hlc newest() const { return newest_; } // the newest stamp in the state
 
-    // The state with a header that fits it. Nothing else may follow.
+    // Takes the state, with a header that fits it. This must be the last call.
     [[nodiscard]] state_image take_image();
 
 private:

@@ -10,7 +10,7 @@
 
 namespace weft {
 
-// Where in time somebody wants to go, as it was typed.
+// The moment that a user asks for, as it was typed.
 struct wanted_moment {
     // "latest"; a time (clock/time_text.hpp); the name of a backup; or a version vector, as text.
     std::string at = "latest";
@@ -20,30 +20,30 @@ struct wanted_moment {
     [[nodiscard]] bool is_latest() const { return before.empty() && at == "latest"; }
 };
 
-// Nothing if it is none. "{}" and braces around the entries may be left out.
+// Nothing if the text is no version vector. The braces around the entries may be left out.
 [[nodiscard]] std::optional<version_vector> parse_vector(std::string_view text);
 [[nodiscard]] std::optional<dot> parse_dot(std::string_view text);
 [[nodiscard]] error not_a_change(const std::string& text);
 
-// The time itself, or the first moment within its second. not_found if nothing was archived then, or no run
-// leads there; it names the times that can be restored.
+// `wall_ms` if it can be restored, or else the first time within its second that can. not_found if nothing
+// was archived then, or no run leads there; the error lists the times that can be restored.
 [[nodiscard]] result<std::uint64_t> listed_time(archive_reader& in, std::uint64_t wall_ms);
 
 //   not_found   names what is missing       invalid_argument   says how a moment is written
 [[nodiscard]] result<moment> find_moment(archive_reader& in, const wanted_moment& wanted,
                                          std::uint64_t now_ms);
 
-// `what` is counted, in so many units; `done` of `all` are done.
+// Reports progress: `done` of `all` units are finished, and `what` names the unit.
 using progress_function =
     std::function<void(std::string_view what, std::uint64_t done, std::uint64_t all)>;
 
 struct rebuilt_state {
     state_image image;
-    std::string from; // the backup that it began with; empty if it began with nothing
+    std::string from; // the backup that was loaded first; empty if none was
     std::uint64_t state_bytes = 0;
-    std::uint64_t changes = 0; // that were applied to it
-    bool compared = false;     // a member had the same digest at a vector on the way, or at the end
-    std::uint64_t unchecked = 0; // changes behind the last such vector
+    std::uint64_t changes = 0;   // that were applied to it
+    bool compared = false;       // a member had the same digest, on the way or at the end
+    std::uint64_t unchecked = 0; // changes applied after the last comparison
     std::uint64_t state_ms = 0;  // the newest stamp in the state that it began with
     // Applied runs that are parts of changes in several areas, by their first operations.
     struct part {

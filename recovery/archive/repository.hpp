@@ -16,11 +16,11 @@ struct listed_backup {
     std::string name;
     backup_manifest what;
 };
-// Those that can be read, oldest moment first. The others are told in `damaged`.
+// The readable backups, oldest moment first. `damaged` gets an error for each of the others.
 [[nodiscard]] result<std::vector<listed_backup>>
 list_backups(object_store& store, std::vector<error>* damaged = nullptr);
 
-// Who opens a repository to write there.
+// The member that opens a repository for writing.
 struct repository_user {
     std::string cluster;
     std::string member;
@@ -28,15 +28,15 @@ struct repository_user {
     std::uint64_t fresh_id = 0;          // for a repository that does not exist yet
     std::uint64_t now_ms = 0;
     replica_id self{};
-    std::set<std::uint64_t> cluster_ids; // that its list of members ever had; the lowest counts
-    std::set<replica_id> known;          // whose changes it has, its own ids, and its peers
-    bool awaits_state = false;           // it started empty, and has not yet what its peers have
-    std::uint64_t expected = 0;          // id of the repository that it had there; 0: it had none
-    bool begins_anew = false;            // another repository may take the place of that one
+    std::set<std::uint64_t> cluster_ids; // all ids its member list ever had; the lowest counts
+    std::set<replica_id> known;          // origins of its changes, its own ids, and its peers
+    bool awaits_state = false;           // it started empty, and still lacks its peers' state
+    std::uint64_t expected = 0;          // id of the repository it last used there; 0: none
+    bool begins_anew = false;            // a new repository may replace the expected one
 };
 
 class driver;
-// The member of that driver, for a repository whose common area is at `place`. On the loop.
+// Describes the member that `any_area` belongs to. `place` is that of the common repository. On the loop.
 [[nodiscard]] repository_user user_of(driver& any_area, const std::string& place);
 
 // Notes in the replica's directory which repository it uses. On the loop.
@@ -46,30 +46,30 @@ void keep_place(driver& engine, repository& used);
 // not_found if no repository is in that store.
 [[nodiscard]] result<repository_about> read_about(object_store& store);
 
-// Writes to a repository. All members do, at the same time: an object that is there already is as good.
-// Blocks, as the store does; one thread at a time.
+// Writes to a repository. All members write at the same time, so an object that exists already counts as
+// written. Calls block, as the store's do. One thread at a time.
 class repository {
 public:
     // The repository of the common area in that store, or that of another area below it.
     explicit repository(std::shared_ptr<object_store> whole, std::string area = {});
 
-    // Begins the repository, or checks whose it is. That of an area opens the common one first, and belongs
-    // to whom that belongs.
+    // Creates the repository, or checks whose it is. An area's repository opens the common one first, and has
+    // the same owner.
     //
     //   wrong_cluster   it belongs to another cluster, also one of the same name, or to the one that this
     //                   cluster was restored from
     //   not_found       the one that this replica had there is gone: a disk may not be mounted
     [[nodiscard]] result<void> open(const repository_user& who);
 
-    // That it is still the one that was opened, or the one that took its place by the will of an operator or
-    // of another member: two may have begun one at the same time.
+    // Checks that the store still holds the repository that was opened, or its rightful replacement. An
+    // operator may replace a repository, and so may another member if two began one at the same time.
     [[nodiscard]] result<void> check_there();
     [[nodiscard]] std::uint64_t id() const { return id_; } // of the common one
     [[nodiscard]] std::string whole_place() const {
         return (common_ ? *common_ : *this).store_->place();
     }
-    // False after `open` or `check_there` has found something that another member may be writing at the same
-    // time. Who goes on for long opens it once more then: not every store lets only the first one write.
+    // False if `open` or `check_there` found something that another member may be writing at the same time. A
+    // long-running user should then open the repository again: in some stores the later writer wins.
     [[nodiscard]] bool settled() const { return settled_; }
 
     // How far the repository has the runs of the origins in `upto`. `from` is where a replica's log begins:
@@ -104,7 +104,7 @@ private:
     [[nodiscard]] result<bool> was_replaced(std::uint64_t earlier);
     [[nodiscard]] tl::unexpected<error> of_another(const std::string& cluster) const;
     [[nodiscard]] result<void> check_owner(const repository_user& who);
-    // Whether it is empty, or holds changes that `who` knows.
+    // Whether the repository is empty, or holds changes that `who` knows.
     [[nodiscard]] result<bool> fits_history(const repository_user& who);
     [[nodiscard]] tl::unexpected<error> gone() const;
     [[nodiscard]] result<run_index> packs_of(replica_id origin, std::uint64_t after,
@@ -116,7 +116,7 @@ private:
     std::uint64_t id_ = 0;
     std::string cluster_;
     bool settled_ = true;
-    bytes buffer_; // for packs, one after the other: fresh memory costs more than the copy
+    bytes buffer_; // reused for each pack: fresh memory costs more than the copy
 };
 
 } // namespace weft

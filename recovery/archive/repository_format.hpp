@@ -11,8 +11,9 @@
 #include <string_view>
 #include <vector>
 
-// The objects of a repository, in which a cluster keeps its archive and its backups: their names and their
-// bytes. docs/formats.md, "Repository". Objects never change. Who reads one checks all of it: log_damaged.
+// The names and bytes of the objects in a repository, where a cluster keeps its archive and its backups:
+// docs/formats.md, "Repository". Objects never change. Each decoder checks the whole object, and answers
+// log_damaged if it is not intact.
 namespace weft {
 
 inline constexpr std::string_view repository_object = "repository.weft";
@@ -23,7 +24,7 @@ inline constexpr std::string_view marks_prefix = "marks/";
 inline constexpr std::string_view states_prefix = "states/";
 inline constexpr std::string_view backups_prefix = "backups/";
 
-// Whose repository it is. Written by the first member that comes.
+// Names the cluster that a repository belongs to. The first member that opens the repository writes it.
 struct repository_about {
     std::uint64_t id = 0; // random
     std::string cluster;
@@ -34,8 +35,8 @@ struct repository_about {
 [[nodiscard]] bytes encode(const repository_about& about);
 [[nodiscard]] result<repository_about> decode_about(byte_view content);
 
-// Which of several clusters of that name it belongs to. Written by the first member that shows its cluster's
-// changes there. Release 0.1.0 writes none.
+// Tells clusters of the same name apart. It is written by the first member that finds the repository empty,
+// or finds changes there that it knows. Release 0.1.0 writes none.
 struct repository_owner {
     std::uint64_t cluster_id = 0; // of the cluster's list of members; 0 if it had none then
     replica_id writer{};          // the member that wrote this
@@ -56,12 +57,12 @@ struct pack_name {
 };
 [[nodiscard]] std::string to_string(const pack_name& name);
 [[nodiscard]] std::optional<pack_name> parse_pack_name(std::string_view name);
-// Packs of that origin that come after this name in a listing hold an operation from `counter` on.
+// A name to list from: the origin's packs after it hold an operation from `counter` on.
 [[nodiscard]] std::string packs_after(replica_id origin, std::uint64_t counter);
 
-// Writes the pack of these runs, which follow one another, into `into`, in the memory that it has already.
+// Writes the pack of these consecutive runs into `into`, reusing its memory.
 [[nodiscard]] pack_name pack(std::span<const shared_bytes> runs, bytes& into);
-// Checks them against the name and each other.
+// The runs of a pack. Checks that they follow one another and match the name.
 [[nodiscard]] result<std::vector<shared_bytes>> unpack(const pack_name& name, bytes content);
 
 // Marks of one member, oldest first.
@@ -86,7 +87,7 @@ struct mark_batch_name {
 [[nodiscard]] mark_batch_name name_of(const mark_batch& batch, byte_view content);
 [[nodiscard]] result<mark_batch> decode_mark_batch(byte_view content);
 
-// Some chunks of a state image, compressed together. Equal ones have one name.
+// Some chunks of a state image, compressed together. Parts with equal content have the same name.
 struct state_part {
     std::array<std::uint64_t, 2> hash{}; // XXH3-128 of the content
     std::uint64_t stored_bytes = 0;
@@ -95,8 +96,8 @@ struct state_part {
     bool operator==(const state_part&) const = default;
 };
 [[nodiscard]] std::string name_of(const state_part& part);
-// Packs chunks together, one part after the other, and keeps its buffers: fresh memory for each part would
-// cost more than all else.
+// Packs chunks into parts. It reuses its buffers, because fresh memory for each part would cost more than all
+// other work.
 class chunk_packer {
 public:
     void add(byte_view chunk); // to the next part
@@ -109,7 +110,7 @@ private:
     byte_writer raw_;
     bytes content_;
 };
-// Whether it has the bytes that its name says.
+// Checks that the content of a part has the hash that its name states.
 [[nodiscard]] result<void> check_part(std::string_view name, byte_view content);
 [[nodiscard]] result<void>
 unpack_chunks(const state_part& part, byte_view content,
@@ -122,19 +123,19 @@ enum class backup_kind : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(backup_kind kind);
 
-// A backup: what must be there to restore one moment. It is written after all that it names.
+// Lists the objects that are needed to restore one moment. It is written after all of them.
 struct backup_manifest {
     backup_kind kind{};
     std::string cluster;
     std::string member; // that made it
     std::uint64_t made_ms = 0;
-    time_mark moment; // that it stands for
+    time_mark moment; // the moment that the backup restores
     std::string base; // the backup that it builds on; empty for a full one
-    // Of a full one.
+    // Only in a full backup.
     std::optional<image_header> state;
     codec packed{};
     std::vector<state_part> parts;
-    // Of the others: from the moment of `base` to its own.
+    // Only in the other kinds: the runs from the moment of `base` to this backup's moment.
     std::vector<pack_name> packs;
     std::uint64_t pack_bytes = 0;
 
@@ -142,7 +143,7 @@ struct backup_manifest {
 };
 [[nodiscard]] bytes encode(const backup_manifest& manifest);
 [[nodiscard]] result<backup_manifest> decode_manifest(byte_view content);
-// A name that a person gives to a backup, or invalid_argument.
+// invalid_argument unless a backup may have that name.
 [[nodiscard]] result<void> check_backup_name(std::string_view name);
 
 // Any text as one part of an object's name: bytes other than letters, digits, `-` and `_` become %XX.

@@ -75,8 +75,8 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
     return out;
 }
 
-// One change by a fresh replica id takes the old members and their primary out of the state, and writes down
-// where it came from: whoever archives there again would mix two histories.
+// One change by a fresh replica id removes the old members and their primary from the state. It also records
+// which archive the state came from, because archiving there again would mix two histories.
 result<void> begin_new_cluster(state_image& image, replica_id by, const std::string& member,
                                const repository_about& from, std::uint64_t now_ms) {
     run_encoder run;
@@ -224,7 +224,7 @@ public:
         return std::move(report_);
     }
 
-    // What says that the files are not whole goes last.
+    // The file that marks the directory as half restored is removed last.
     result<restore_report> write(env doors) {
         disk& files = doors.files;
         auto lock = files.lock();
@@ -371,8 +371,8 @@ private:
             who.earlier.add(o.id, true);
             members.insert(o.who.member);
         }
-        // The members of the old cluster are none here, so nothing has to be written for them to read. One
-        // of an older release that comes says so itself.
+        // The old cluster's members do not belong to the new one, so no format has to be kept readable for
+        // them. A member of an older release that joins later announces its level itself.
         for (const std::string& member : members) who.formats.push_back({member, format_level, 1});
         return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms());
     }

@@ -13,19 +13,20 @@ namespace weft {
 struct restore_options {
     wanted_moment when = {};
     std::vector<std::string> prefixes = {}; // only keys that begin so; empty: all
-    // Only these areas; empty: all. The common area is the empty name. A member that is replaced always gets
-    // it.
+    // The areas to restore; empty: all. The empty name means the common area. With `replace`, the common area
+    // is always restored.
     std::vector<std::string> areas = {};
     std::vector<std::string> without_areas = {}; // these are left out
-    // The data becomes a cluster of its own, so that it never mixes with that which may still run: of this
-    // name, by default of the old one's with "-restored-" and some digits.
+    // The restored data becomes a new cluster, so that it never mixes with the old one, which may still run.
+    // This is the new cluster's name. The default is the old name with "-restored-" and some digits.
     std::string as_cluster = {};
-    // Instead: the latest state becomes this lost member of the same cluster again.
+    // Instead of a new cluster: the name of a lost member. The directory gets the latest state, and becomes
+    // that member of the same cluster again.
     std::string replace = {};
     std::string name = {}; // of the member that will run in the directory, if it is known
     store_options store = {};
-    bool dry_run = false; // all but writing
-    // Called while the store does not answer as it should, with the reason, before it is asked again.
+    bool dry_run = false; // does everything except writing
+    // Called with the reason each time a call of the store failed and will be tried again.
     std::function<void(const std::string& why)> waits = {};
 };
 
@@ -34,31 +35,31 @@ struct restore_report {
     std::string from; // as in rebuilt_state
     std::uint64_t objects = 0;
     std::uint64_t changes = 0;     // that were replayed
-    std::uint64_t newest_ms = 0;   // the stamp of the newest change in it
-    std::uint64_t complete_ms = 0; // it has all that members had then; 0 if that is not known
-    bool compared = false;         // its digest, with that of a member …
-    std::uint64_t unchecked = 0;   // … so many changes before the end
+    std::uint64_t newest_ms = 0;   // the stamp of the newest restored change
+    std::uint64_t complete_ms = 0; // all that members had at this time is restored; 0: unknown
+    bool compared = false;         // the digest was compared with a member's
+    std::uint64_t unchecked = 0;   // changes replayed after the last comparison
     version_vector upto;
     std::vector<std::string> open; // as in moment
-    // Of the latest state: operations that are in the archive, behind a gap in it.
+    // When the latest state is restored: operations that the archive has, but only behind a gap.
     std::uint64_t left_out_operations = 0;
     std::map<std::string, std::size_t> writers; // member -> replica ids under which it wrote
-    std::int64_t readable_ms = 0; // since the begin: the state stood in memory, checked …
-    std::int64_t writable_ms = 0; // … and the directory was durable
+    std::int64_t readable_ms = 0;               // time until the checked state was in memory
+    std::int64_t writable_ms = 0;               // time until the directory was durable
 
-    // `objects`, `changes`, `newest_ms`, `unchecked` and `left_out_operations` count the areas, too. The
-    // other fields above are of the common area.
+    // The number of restored areas. `objects`, `changes`, `newest_ms`, `compared`, `unchecked`, `open` and
+    // `left_out_operations` include the areas. The other fields above describe the common area.
     std::uint64_t areas = 0;
-    std::vector<std::string> unknown_areas =
-        {}; // left out, because the archive lacks their past: which, and why
-    std::vector<std::string> torn_changes =
-        {}; // of several areas, of which only some parts are in it
+    // Areas that were left out because the archive lacks their past, each with the reason.
+    std::vector<std::string> unknown_areas = {};
+    // Changes in several areas of which only some parts were restored.
+    std::vector<std::string> torn_changes = {};
 };
 
-// Makes a replica's directory of a moment in the archive at `url`. If the moment cannot be reached, nothing
-// is written; a directory that was only half written does not open, and restoring into it begins again.
-// A version vector or a change names a moment of one area: of the common one, or else of the first of
-// `areas`. The other areas are restored to the time of that moment.
+// Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing
+// is written. A half-written directory does not open, and restoring into it starts over. A version vector or
+// a change names a moment in one area: the common area, or else the first of `areas`. The other areas are
+// restored to the time of that moment.
 //
 //   invalid_argument   the directory holds something else, or options that exclude each other
 //   errors             as of find_moment and rebuild
@@ -74,7 +75,7 @@ struct restore_report {
 // locked if the directory was restored only half.
 [[nodiscard]] result<void> check_restored(disk& files);
 
-// The cluster of a replica's directory; empty if it is none.
+// The name of the cluster that a replica's directory belongs to; empty if no replica is there.
 [[nodiscard]] std::string cluster_of(const std::string& directory);
 
 } // namespace weft

@@ -21,13 +21,13 @@ namespace weft {
 namespace {
 
 constexpr std::size_t looked_at_once = 1'000; // keys, in one turn of the loop
-constexpr std::size_t steps_at_once = 200;    // in one change …
+constexpr std::size_t steps_at_once = 200;    // in one change
 constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
-constexpr std::int64_t pause_ms = 1;          // between two of them
-constexpr std::int64_t log_room_wait_ms = 10; // until the log may have taken what waits
+constexpr std::int64_t pause_ms = 1;          // between two changes
+constexpr std::int64_t log_room_wait_ms = 10; // before looking for room in the log again
 
-// Keeps two reverts of one replica apart: true if no other one runs there. Holds as long as this lives.
+// Keeps two reverts of one replica apart. True if no other revert ran there when this object was made.
 class running_revert {
 public:
     running_revert(const driver* of, bool only_looks) : of_(of) {
@@ -94,8 +94,8 @@ public:
     }
 
 private:
-    // Writes down that this revert begins, so that no other one does, and keeps the state: what is written
-    // from here on stays.
+    // Records that this revert begins, so that no other one does. Keeps the present state, to tell later
+    // writes apart: those stay.
     result<void> claim(driver& engine) {
         const std::string& self = engine.options().name;
         auto before = engine.with_core([](core& c) { return read_revert_record(c.state()); });
@@ -467,7 +467,7 @@ private:
                 counts_from_ = counts_last(steps_.steps);
                 continue;
             }
-            // What counts is written with the note that the key is done: it must not be done twice.
+            // Steps that must not run twice are written in the same change as the note that the key is done.
             bool counts = step_at_ >= counts_from_;
             std::size_t end = counts ? steps_.steps.size() : step_at_ + 1;
             for (; step_at_ < end; ++step_at_, ++written) {
@@ -588,11 +588,11 @@ private:
     log_index log_at_{};
 
     bool resumes_ = false;
-    revert_record record_;         // of no member before the first change
-    way_back steps_;               // of the key that was looked at last …
-    std::size_t counts_from_ = 0;  // in them, increments
+    revert_record record_;         // `member` is empty before the first change
+    way_back steps_;               // for the key that was planned last
+    std::size_t counts_from_ = 0;  // the first step that must not run twice
     std::uint64_t keys_begun_ = 0; // keys that are done, or begun
-    std::size_t step_at_ = 0;      // … and how many of them are written
+    std::size_t step_at_ = 0;      // how many of `steps_` are written
     std::string completed_;        // the last key of which nothing is left
     std::optional<core::committed> last_change_;
 };

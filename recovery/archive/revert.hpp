@@ -14,75 +14,76 @@ namespace weft {
 class replica;
 
 struct revert_request {
-    std::vector<std::string> keys = {};     // these …
-    std::vector<std::string> prefixes = {}; // … and those that begin so …
-    bool all = false;                       // … or all
+    std::vector<std::string> keys = {};     // the keys to revert
+    std::vector<std::string> prefixes = {}; // keys that begin with one of these, too
+    bool all = false;                       // instead of both: every key
     wanted_moment to = {};
-    // Where the past is, if the replica's own log and snapshots do not reach back so far; by default where it
-    // archives.
+    // The archive to read if the replica's own log and snapshots do not reach back far enough. By default it
+    // is the replica's own archive.
     std::string archive = {};
     store_options store = {};
     bool dry_run = false;
-    // Instead of a moment: undo that one change, named by one of its operations. What was written since
-    // stays. Without keys, all that it wrote.
+    // Instead of a moment: the one change to undo, named by one of its operations. What was written since
+    // stays. If no keys are given, all keys that the change wrote are reverted.
     std::string change = {};
     // Only objects that were deleted since then come back; all else stays as it is.
     bool deleted = false;
-    // What was written behind this version vector stays; by default what is written since the revert began. A
-    // dry run gives it, so that nothing is undone that its reader did not see.
+    // Changes after this version vector stay. By default, changes made after the revert began stay. Pass the
+    // `since` of a dry run, so that nothing is undone that the dry run did not show.
     std::string since = {};
 };
 
-// A key that looked otherwise then, and who changed it since, as far as the log tells.
+// A key that was different at the moment, and the members that changed it since, as far as the log tells.
 struct reverted_key {
     enum class way : std::uint8_t { changes, returns, goes };
     std::string key;
     std::vector<std::string> members = {};
-    dot last = {};             // the newest of these changes …
-    std::uint64_t last_ms = 0; // … and when it was made
+    dot last = {};             // the newest change of the key
+    std::uint64_t last_ms = 0; // when that change was made
     way what = way::changes;
 };
 
-// What a member did since to these keys, in changes with no more than some seconds between them.
+// A series of changes that one member made to the reverted keys after the moment. No more than some seconds
+// lie between two of them.
 struct revert_deed {
     std::string member;
     bool deleted = false; // else it wrote
     std::uint64_t keys = 0;
     std::uint64_t changes = 0;
-    dot first = {}; // of these changes …
+    dot first = {}; // the first of these changes
     std::uint64_t first_ms = 0;
-    std::uint64_t last_ms = 0; // … and when the last one was made
+    std::uint64_t last_ms = 0; // when the last change was made
 };
 
 struct revert_report {
-    std::uint64_t moment_ms = 0;    // that was gone back to; 0 if it is none of a clock
-    std::uint64_t keys = 0;         // that looked otherwise then
+    std::uint64_t moment_ms = 0;    // the time of the moment; 0 if the moment has none
+    std::uint64_t keys = 0;         // keys that were different at the moment
     std::vector<reverted_key> list; // of a dry run, the first limits::reverted_keys_told_max
     std::uint64_t operations = 0;   // that were written, or would be
-    std::uint64_t kept = 0;         // parts that somebody wrote while it ran, and that stay
+    std::uint64_t kept = 0;         // parts that stay, because they were written meanwhile
     std::int64_t took_ms = 0;
-    std::uint64_t returning = 0; // of the keys: those that are there again …
-    std::uint64_t going = 0;     // … and those that were not there
-    // Of a dry run: what led to it, oldest first, at most 1,000; the moment; and what it saw. The request
-    // that does it names both.
+    std::uint64_t returning = 0; // deleted keys that come back
+    std::uint64_t going = 0;     // keys that go, because they did not exist then
+    // Only a dry run fills these. `deeds`: what members did since the moment, oldest first, at most 1,000.
+    // `to`: the moment. `since`: the changes that the dry run saw. Pass both in the real request.
     std::vector<revert_deed> deeds = {};
     std::string to = {};
     std::string since = {};
 };
 
-// Makes keys look as they did at a moment, by new changes, while everybody writes. Conflicts return as the
-// value that readers saw. What was written since the revert began stays. One runs at a time in a cluster;
-// one that was interrupted goes on when its replica starts again.
+// Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they
+// write stays. A conflict comes back as the value that readers saw. Only one revert runs at a time in a
+// cluster. An interrupted revert goes on when its replica starts again.
 //
 //   wrong_type   nothing was written: names bounded counters and types that only grow, which cannot go back
 //   not_found    the moment cannot be reached     locked   another one is under way
 [[nodiscard]] result<revert_report> revert(replica& node, const revert_request& request);
-// The same without waiting; `done` is called once, on the loop. Not at all if the replica closes before.
+// The same without waiting. `done` is called once, on the loop, unless the replica closes first.
 void revert(replica& node, const revert_request& request,
             std::function<void(result<revert_report>)> done);
 
-// Forgets a revert that a lost member left unfinished, so that others can begin. One that still runs ends
-// with an error.
+// Forgets a revert that a lost member left unfinished, so that another revert can begin. If the forgotten
+// revert still runs, it ends with an error.
 [[nodiscard]] result<void> forget_revert(replica& node);
 
 // Goes on with a revert that this replica began and did not end. On the loop, after the start.

@@ -8,7 +8,8 @@
 
 namespace weft {
 
-// Whether it deletes a whole object. That of a counter is a reset; a rule may keep the remove of a register.
+// Whether the operation deletes a whole object. A counter is deleted by a reset, and a rule may keep the
+// remove of a register.
 [[nodiscard]] inline bool deletes_object(const operation& op) {
     return op.path.size() == 1 &&
            (op.what == action::remove || op.what == action::reset || op.what == action::retract);
@@ -22,11 +23,11 @@ public:
     // gone back to.
     void note(const change_view& change, dot undone);
 
-    // Whether that whole object was deleted, and no revert has brought it back …
+    // Whether that whole object was deleted, and no revert has brought it back.
     [[nodiscard]] bool is_deleted(std::string_view key, type_id type) const {
         return deleted_.contains({std::string(key), type});
     }
-    // … or one has.
+    // Whether a revert has brought that deleted object back.
     [[nodiscard]] bool came_back(std::string_view key, type_id type) const {
         return returned_.contains({std::string(key), type});
     }

@@ -10,9 +10,10 @@
 
 namespace weft {
 
-// What the cluster knows of a revert that is under way: replicated under a reserved key, so that only one
-// runs at a time, and changed with each of its changes, so that it goes on where it stopped. A node of
-// release 0.1.0 does not know the last fields. It finds no `to` where they are given, and so does not go on.
+// What the cluster knows of a revert under way. The record is replicated under a reserved key, so only one
+// revert runs at a time. Each change of the revert updates it, so an interrupted revert goes on where it
+// stopped. Release 0.1.0 does not know `deleted`, `since` and `undone`. If they are set, it reads an empty
+// `to`, and so does not resume the revert.
 struct revert_record {
     std::string member; // that does it
     version_vector to;
@@ -27,12 +28,12 @@ struct revert_record {
 };
 
 [[nodiscard]] std::optional<revert_record> read_revert_record(const keyspace& state);
-// Their fields below archive_key, for who takes them out of a state.
+// The fields below archive_key that hold the record and its progress.
 inline constexpr std::array<std::string_view, 2> revert_fields = {"revert", "reverted"};
-// What the first of them holds.
+// Decodes the content of the first of these fields.
 [[nodiscard]] std::optional<revert_record> decode_revert_record(byte_view content);
 
-// In the open change.
+// These three write into the open change.
 [[nodiscard]] result<void> write_revert_record(core& c, const revert_record& what);
 [[nodiscard]] result<void> write_revert_progress(core& c, const std::string& done);
 [[nodiscard]] result<void> remove_revert_record(core& c);

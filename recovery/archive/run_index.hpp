@@ -13,13 +13,13 @@ class run_index {
 public:
     void add(const pack_name& pack) { packs_[pack.origin].push_back(pack); }
 
-    // Up to where the runs of each origin go on without a gap behind `from`.
+    // For each origin, how far its runs continue `from` without a gap.
     [[nodiscard]] version_vector reach(const version_vector& from) const;
     // The packs to read for the operations of `origin` after `after`, up to `last`, in their order. Where
     // there is a gap, they end before it.
     [[nodiscard]] std::vector<pack_name> cover(replica_id origin, std::uint64_t after,
                                                std::uint64_t last) const;
-    // The same of all origins. Nothing if some are missing.
+    // The same for all origins. Nothing if there is a gap.
     [[nodiscard]] std::optional<std::vector<pack_name>> cover(const version_vector& after,
                                                               const version_vector& upto) const;
     // Where the runs of that origin begin again behind a gap after `counter`; 0 if nowhere.

@@ -9,7 +9,7 @@ constexpr std::size_t shipped_read_bytes = 1U << 20U; // at once, on the loop
 constexpr std::size_t taken_at_once = 1'000;          // of those in memory
 constexpr std::size_t pack_bytes = 8U << 20U;         // of runs, in one object
 
-// How many of them follow one another.
+// How many runs at the front follow one another without a gap.
 std::size_t consecutive(std::span<const shared_bytes> runs) {
     std::uint64_t end = 0;
     for (std::size_t i = 0; i < runs.size(); ++i) {
@@ -81,7 +81,7 @@ void run_shipper::read_coverage() {
         });
 }
 
-// Whether others brought their runs; those for which it took too long go from here.
+// Looks whether other members have archived their runs. Runs that are overdue are copied from here.
 void run_shipper::ask_for_others() {
     std::set<replica_id> origins;
     for (const foreign_run& one : foreign_) origins.insert(one.last.replica);
@@ -111,7 +111,7 @@ void run_shipper::ask_for_others() {
         });
 }
 
-// A piece of the log, then what else there is to do on the loop, and so on.
+// Reads one piece of the log in each turn of the loop.
 void run_shipper::gather() {
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;

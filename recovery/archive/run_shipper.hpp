@@ -11,8 +11,9 @@
 
 namespace weft {
 
-// Copies the runs of a replica's log to a repository, as they are. Its own it copies as soon as they are
-// durable; those of others only if their members did not bring them within some time. Loop thread only.
+// Copies the runs of a replica's log to a repository, unchanged. The replica's own runs are copied as soon as
+// they are durable. Runs of other members are copied only if those have not archived them in time. Loop
+// thread only.
 class run_shipper : public std::enable_shared_from_this<run_shipper> {
 public:
     // `patience_ms`: how long to wait for other members to bring their runs; 0: all are copied at once.

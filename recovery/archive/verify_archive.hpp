@@ -9,20 +9,21 @@
 
 namespace weft {
 
-// What came of restoring a backup, or the newest moment, in memory.
+// The outcome of restoring a backup, or the newest moment, in memory.
 struct verified_moment {
     std::string name; // of the backup; "latest" for the newest moment
     std::optional<error> problem;
-    bool compared = false;        // a member had the same digest at the same moment …
-    std::uint64_t unchecked = 0;  // … so many changes before it
+    bool compared = false;        // the digest was compared with a member's
+    std::uint64_t unchecked = 0;  // changes replayed after the last comparison
     std::uint64_t changes = 0;    // that were replayed
     std::uint64_t newest_ms = 0;  // when the newest change in it was made
     std::int64_t readable_ms = 0; // how long it took until the state could be read and written
     std::string area = {};
 };
 
-// Restores the backup of that name in memory, or all and the newest moment. One that fails is in the answer.
-// The areas follow the common one, each with its own backups.
+// Restores the backup of that name in memory. With an empty name, restores all backups and the newest moment.
+// A restore that fails is listed with its `problem`. The areas follow the common one, each with its own
+// backups.
 [[nodiscard]] result<std::vector<verified_moment>>
 verify_archive(object_store& store, time_source& time, const std::string& name,
                const progress_function& progress = {});

@@ -6,10 +6,10 @@
 
 namespace weft {
 
-// Does what waits for others, such as calls of an object store, beside the loop: one job after the other.
+// Runs blocking jobs, such as calls of an object store, outside of the loop, one after the other.
 class worker {
 public:
-    // Drops the jobs that wait, and all answers. The job under way goes on to its end.
+    // Drops the waiting jobs, and calls no `done` any more. The job under way runs to its end.
     virtual ~worker() = default;
     // Calls `job` somewhere else, then `done` on the loop. Loop thread only.
     virtual void run(std::function<void()> job, std::function<void()> done) = 0;

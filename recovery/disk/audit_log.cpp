@@ -115,8 +115,8 @@ hlc newest_write(const audit_entry& entry) {
     return out;
 }
 
-// Names the conflict that an entry is about: equal for all entries about it, whichever rules decided. A
-// crossed bound is one conflict as long as it is crossed, whatever its siblings.
+// Identifies the conflict that an entry is about, whichever rules decided it. A crossed bound stays one
+// conflict while it is crossed, even if its siblings change.
 std::array<std::uint64_t, 2> conflict_of(const audit_entry& entry) {
     byte_writer out;
     out.reserve(256);
@@ -242,7 +242,7 @@ void audit_log::remember(const audit_entry& entry) {
     }
     auto [known, fresh] = since_.try_emplace(conflict_of(entry), entry.at, entry.rules_version);
     bool others = entry.kind == conflict_kind::bound && known->second.rules != entry.rules_version;
-    if (others) known->second = {entry.at, entry.rules_version}; // whose bound it is
+    if (others) known->second = {entry.at, entry.rules_version}; // other rules set another bound
 }
 
 result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
@@ -320,7 +320,7 @@ result<void> audit_log::begin_segment() {
 result<void> audit_log::write(byte_view records, hlc oldest, hlc newest) {
     segment& here = segments_.back();
     if (auto done = open_->append(records); !done) {
-        // Of the end of the file nothing is known: cut, or another segment.
+        // The file may end in a partial record. Cut that off, or go on in another segment.
         if (auto cut = open_->truncate(here.size); !cut) open_.reset();
         return done;
     }
@@ -456,7 +456,7 @@ void audit_log::sync_next(std::vector<std::shared_ptr<file>> left) {
         [this, alive, one, left = std::move(left)](const result<void>& done) mutable {
             if (!alive.lock()) return;
             if (done) return sync_next(std::move(left));
-            if (open_ == one) open_.reset(); // what it holds is not known any more
+            if (open_ == one) open_.reset(); // its content is unknown now
             unsynced_.insert(unsynced_.end(), left.begin(), left.end());
             synced(done);
         });

@@ -22,28 +22,27 @@ struct audit_log_options {
 
 // The audit trail on a disk: segments of entries, `audit-<position>.weft`; docs/formats.md, "Audit trail".
 //
-//   damage     never stops a start, and never gives a wrong entry: what is behind it is still found, also
-//              behind a damaged header, and it is reported by name and offset. A torn tail is cut, with a
-//              warning; nothing else is, and what cannot be read at all stays until there is too much, or
-//              until something behind it is too old
-//   retention  the oldest segments go, whole, when they are too old or too much. A segment takes entries of
-//              an eighth of the age (limits::audit_segments_an_age), and what is too old is looked for every
-//              limits::audit_look_ms while there are entries: so no entry stays longer than the age, an
-//              eighth of it and that. Of what is too much the newest segment stays
+//   damage     never stops a start, and never gives a wrong entry. It is reported by file and offset. Entries
+//              behind it are still found, also behind a damaged header. Only a torn tail is cut, with a
+//              warning. An unreadable segment stays until the trail is too large, or a later one is too old
+//   retention  the oldest segments go, whole, when they are too old or the trail is too large. For size, the
+//              newest segment never goes. A segment spans an eighth of the age limit
+//              (limits::audit_segments_an_age). While there are entries, ages are checked every
+//              limits::audit_look_ms. So an entry outlives the limit by at most an eighth plus that interval
 //   restart    a replay makes the same decisions again, in the same order. The id and the log run of an entry
 //              tell whether the trail has it. Entries before the oldest one here were removed by retention,
 //              and do not come back. For a conflict that came with a snapshot the run is not known: its
 //              decision is added if the trail lacks it, and if its writes are newer than what was removed
 class audit_log final : public audit_trail {
 public:
-    // Nothing is on the disk before the first entry is.
+    // Makes no file before the first entry is appended.
     [[nodiscard]] static result<std::unique_ptr<audit_log>> open(env& doors,
                                                                  audit_log_options options);
 
-    // Adds the decisions of a replay that the trail never had, and those about conflicts that are `open` now.
-    // The latter are left out if the core decides them `anew`, by other rules, and appends that later. Gives
-    // the entries in `open` the times since when the trail knows these conflicts. Once, before anything is
-    // appended.
+    // Call it once, before any append. It adds the decisions of a replay that the trail never had. It also
+    // adds missing entries for the conflicts that are `open`, unless `anew` is set: then the core decides
+    // them by other rules, and appends that later. Each entry in `open` gets the time since which the trail
+    // knows its conflict.
     [[nodiscard]] result<void> take_replayed(std::vector<audit_entry>& decided,
                                              std::span<audit_entry> open, bool anew = false);
 
@@ -60,7 +59,7 @@ private:
         hlc oldest{UINT64_MAX};
         hlc newest{};
 
-        [[nodiscard]] bool readable() const { return newest != hlc{}; } // some entry of it is
+        [[nodiscard]] bool readable() const { return newest != hlc{}; } // has an intact entry
     };
     audit_log(env& doors, audit_log_options options);
     [[nodiscard]] result<void> read_segments();
@@ -70,27 +69,26 @@ private:
     [[nodiscard]] result<void> append_some(std::span<const audit_entry> entries,
                                            std::size_t& written);
     [[nodiscard]] result<void> write(byte_view records, hlc oldest, hlc newest);
-    [[nodiscard]] bool
-    newest_takes_more() const; // the newest segment, without being too old for it
-    [[nodiscard]] std::uint64_t kept_since_ms() const; // what is older goes by its age
+    [[nodiscard]] bool newest_takes_more() const;      // false if the segment is full or too old
+    [[nodiscard]] std::uint64_t kept_since_ms() const; // older entries have expired
     [[nodiscard]] bool too_old(const segment& one) const;
     void retain();
-    void schedule_retention(); // for what will be too old, in a while
+    void schedule_retention(); // sets the timer, if there are entries
     void count_bytes();
     using sync_callback = std::function<void(result<void>)>;
     void begin_sync(); // unless one is under way, or nobody waits
     void sync_next(std::vector<std::shared_ptr<file>> left);
     void synced(const result<void>& outcome);
 
-    env doors_; // they outlive it
+    env doors_; // they outlive the trail
     audit_log_options options_;
     std::vector<segment> segments_; // oldest first
     std::atomic<std::uint64_t> size_bytes_{0};
     std::shared_ptr<file> open_; // the newest one, if it can be appended to
     std::vector<std::shared_ptr<file>> unsynced_;
-    bool directory_unsynced_ = false;         // in the directory, not synced
-    std::vector<sync_callback> syncing_;      // whom the sync under way serves …
-    std::vector<sync_callback> sync_waiters_; // … and the next
+    bool directory_unsynced_ = false;         // a segment was made since the last sync
+    std::vector<sync_callback> syncing_;      // wait for the sync under way
+    std::vector<sync_callback> sync_waiters_; // wait for the next sync
     std::unique_ptr<timer> retention_timer_;
     bool retention_scheduled_ = false;
     std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);

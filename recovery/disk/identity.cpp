@@ -96,7 +96,7 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_facts&
         out.rules_version = in.u64();
         out.rules_since = log_index{in.u64()};
     }
-    if (version == 4 && in.u8() == 1) { // a lost end: of which id, two fields that went, if forked
+    if (version == 4 && in.u8() == 1) { // an id whose tail was lost, two unused fields, forked
         replica_id which{in.u64()};
         (void)in.u64();
         (void)in.u64();
@@ -128,8 +128,8 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_facts&
     return out;
 }
 
-// The new contents under another name, written but not synced. The file states the time of its making, and
-// keeps that as the time of its last write: so the same contents written over it later show as a copy.
+// Writes the new identity under a temporary name, without a sync. The file records its creation time, and its
+// modification time is set to that. So if the same bytes are written over it later, it shows as a copy.
 result<std::unique_ptr<file>> write_fresh(disk& files, const identity& who) {
     auto gone = files.remove(fresh_name); // left by a crash
     if (!gone && gone.error().code != errc::not_found) return fail(gone.error());
@@ -165,7 +165,7 @@ identity_decision decide_identity(const std::optional<identity>& stored, const i
                          : "the member moved from region '" + stored->region + "'";
     }
     out.keep = false;
-    // Else it may be a copy of a whole machine, made to become another member.
+    // After a reboot this may be a copy of the whole machine, made to become another member.
     out.inherits = out.inherits && !now.where.boot.empty() && stored->where.boot == now.where.boot;
     return out;
 }

@@ -30,8 +30,7 @@ struct identity {
     std::optional<log_index> base = {};      // as in replica_identity, and so are:
     std::optional<log_index> log_first = {}; // nothing: there is no segment yet
     std::vector<log_index> snapshots = {};
-    // Of the rules of conflicts that the replica had when it was last opened: their version, and from which
-    // run of the log on it has had them.
+    // The version of the conflict rules at the last start, and the log index since which they apply.
     std::uint64_t rules_version = 0;
     log_index rules_since{};
     replica_id forked{}; // as in replica_identity
@@ -50,21 +49,21 @@ struct identity {
 struct identity_decision {
     bool keep = false;  // else a fresh random id
     std::string reason; // for people
-    // The fresh id may spend the rights on bounded counters that the stored one could: nobody else does, and
-    // all that was spent is known here.
+    // The fresh id may spend the stored id's rights on bounded counters. That is safe if nobody else spends
+    // them, and all that was spent is known here.
     bool inherits = false;
 
     bool operator==(const identity_decision&) const = default;
 };
 
-// Whether both tell of one directory. A device number counts only within one boot, where it tells a file
-// system from a copy of it, and where a file system has no id.
+// Whether both describe the same directory. Device numbers are compared in two cases: within one boot, where
+// they tell a file system from its copy, and when a file system has no id.
 [[nodiscard]] bool same_directory(const directory_facts& stored, const directory_facts& here);
 
-// May the replica go on under its id? Only if no dot of that id can have left the replica without
-// being in its log, and nobody else can have the id. `stored` is what load_identity found; pass
-// nothing if it was damaged. Every doubt gives a new id, which is always safe and costs 16 bytes:
-// so does a lost identity beside a log, where refusing would only make an operator delete more.
+// Decides whether the replica may keep its id. It may only if every dot of that id that left the replica is
+// in its log, and nobody else can have the id. `stored` is what load_identity found; pass nothing if it was
+// damaged. Any doubt gives a new id, which is always safe and costs 16 bytes. A log without an identity gives
+// a new id too, because a refusal would only make an operator delete more.
 [[nodiscard]] identity_decision decide_identity(const std::optional<identity>& stored,
                                                 const directory_facts& here, const log_report& log);
 // The same for a replica that is opened as `now`, whose name or region may be new.
@@ -77,20 +76,20 @@ struct identity_decision {
                                        const identity_decision& decision, identity now,
                                        replica_id fresh);
 
-// Nothing if there is no identity file; log_damaged if it is unreadable, with the remedy. If the file is
-// not the one that was written, but a copy of it (a backup put back), `where` is nowhere.
+// Nothing if there is no identity file. log_damaged, with the remedy, if it is unreadable. If the file is a
+// copy of the one that was written (a backup was put back), `where` is empty.
 [[nodiscard]] result<std::optional<identity>> load_identity(disk& files);
 
-// The files that it states to be beside it, by name, that are not.
+// The names of the files that the identity lists, but the directory lacks.
 [[nodiscard]] result<std::vector<std::string>> missing_files(disk& files, const identity& who);
 
 // Replaces the identity file at once and durably: written beside it, synced, renamed, directory
 // synced. Do this before wal::start.
 [[nodiscard]] result<void> store_identity(disk& files, const identity& who);
 
-// The same without waiting; `done` is called once, on the loop. One at a time. After an error either is
-// there, the old identity or this one. What it gives is to be kept until then: without it nothing more
-// happens, and `done` is not called.
+// The same without waiting. `done` is called once, on the loop. One call at a time. After an error the file
+// holds either the old identity or this one. Keep the returned handle until `done` is called: dropping it
+// stops the work, and `done` is then not called.
 [[nodiscard]] std::shared_ptr<void> store_identity_later(disk& files, loop& run,
                                                          const identity& who,
                                                          std::function<void(result<void>)> done);

@@ -50,9 +50,9 @@ struct record {
 // All of a record but its payload, which comes directly behind: record_header_bytes.
 void append_record_header(byte_writer& out, std::uint64_t segment_first, std::uint64_t offset,
                           const record& what);
-// The intact record that `from` starts with, `offset` bytes into the segment whose first run is
-// `segment_first`. Both are under its checksum, so that an intact record that stands elsewhere
-// (left over, copied, or inside a run) is not taken for one that belongs here.
+// The intact record that `from` starts with. `from` lies `offset` bytes into the segment whose first run is
+// `segment_first`. The checksum covers both numbers, so a record that was left over, copied, or stands inside
+// a run is not taken for valid.
 [[nodiscard]] std::optional<record> parse_record(std::uint64_t segment_first, std::uint64_t offset,
                                                  byte_view from);
 // How long a record with that header claims to be.
@@ -60,8 +60,8 @@ void append_record_header(byte_writer& out, std::uint64_t segment_first, std::ui
 // Why parse_record found nothing, for people.
 [[nodiscard]] std::string problem_of(byte_view from);
 
-// The log position up to which some intact record at or after `offset` of a segment says that the
-// log was durable, if that is beyond `position`.
+// Looks for an intact record at or after `offset` whose durable mark lies beyond `position`. Returns that
+// mark.
 [[nodiscard]] std::optional<std::uint64_t> mark_beyond(std::uint64_t position,
                                                        std::uint64_t segment_first,
                                                        byte_view content, std::size_t offset);

@@ -8,7 +8,7 @@ namespace weft {
 namespace {
 
 constexpr std::uint8_t doubted_bit = 1;
-constexpr std::uint8_t whole_bit = 2; // it states all origins, for some of the mark before are gone
+constexpr std::uint8_t whole_bit = 2; // the mark lists all origins, because some have gone
 
 bool by_origin(const origin_state& a, const origin_state& b) { return a.origin < b.origin; }
 

@@ -8,15 +8,16 @@
 #include <string>
 #include <string_view>
 
-// What every user of the system's files needs.
+// Helpers around the system calls for files.
 namespace weft {
 
-// Names the path, the call, what the system said and, where owners and modes are the reason, the remedy:
-// disk_full for ENOSPC and EDQUOT, not_found for ENOENT, else io_failed. `whole` as in remedy_of_denied.
+// The error for a failed system call: disk_full for ENOSPC and EDQUOT, not_found for ENOENT, else io_failed.
+// Its text names the path, the call and the system's reason. If owners or modes are the cause, it adds the
+// remedy; `whole` is as in remedy_of_denied.
 [[nodiscard]] tl::unexpected<error> refused(std::string_view call, const std::string& path,
                                             int code = errno, const std::string& whole = {});
 
-// Calls until it was not a signal that ended the call.
+// Repeats the call while a signal interrupts it.
 template <class Call>
 auto uninterrupted(Call call) {
     auto outcome = call();

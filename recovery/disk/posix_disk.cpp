@@ -42,8 +42,8 @@ struct descriptor : owned_descriptor {
 };
 using shared_descriptor = std::shared_ptr<descriptor>;
 
-// Descriptors that are held for the time when the application has used up all others: then a file takes the
-// place of one.
+// Holds descriptors in reserve. If the application has used up all others, a spare is closed so that a file
+// can be opened.
 class spare_descriptors {
 public:
     // As open_descriptor.
@@ -84,15 +84,16 @@ result<void> sync_now(descriptor& open, const std::string& path) {
 
 // The one thread of a disk. It owns what it works on, so files may go while a sync is under way.
 //
-// A thread that waits for the disk may be lent to it. That thread does the sync that it waits for, and goes
-// on at once. Otherwise two more threads would have to wake up before.
+// A thread that waits for a sync may be lent to the worker. It then does that sync itself, and goes on at
+// once. Otherwise two more threads would have to wake up first.
 class sync_worker {
 public:
     explicit sync_worker(loop& run) : answers_(std::make_shared<answers>()) {
         answers_->run = &run;
     }
     ~sync_worker() { end(); }
-    // Answers all syncs under way. The loop may go then, also while files live on, and this with them.
+    // Finishes and answers all queued syncs. After that the loop may be destroyed, even if open files keep
+    // this object alive.
     void end() {
         {
             std::lock_guard hold(mutex_);
@@ -133,7 +134,7 @@ public:
     }
 
 private:
-    // The way to the loop, also for a lent thread that is still busy when this object goes.
+    // Where answers are posted. It is shared, because a lent thread may outlive this object.
     struct answers {
         std::mutex mutex;
         loop* run = nullptr; // null once it is gone
@@ -151,7 +152,8 @@ private:
             hold.lock();
         }
     }
-    // Leaves nothing open. Without an answer the replica would wait for ever, so no exception may leave it.
+    // Syncs, releases the descriptor and posts the answer. It must not throw: without an answer the replica
+    // would wait for ever.
     static void perform(job& what, answers& to) noexcept {
         result<void> outcome = sync_now(*what.open, what.path);
         if (outcome && what.synced) what.synced();
@@ -160,7 +162,7 @@ private:
         if (to.run == nullptr) return;
         to.run->post([done = std::move(what.done), outcome] { done(outcome); });
     }
-    // The job stays here if that thread has its answer already.
+    // Hands the first job to the lent thread. The job stays queued if that thread no longer waits.
     void give_first(idle_thread& waiting) {
         auto first = std::make_shared<job>(std::move(jobs_.front()));
         std::function<void()> work = [first, to = answers_] { perform(*first, *to); };

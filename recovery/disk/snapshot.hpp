@@ -13,10 +13,10 @@ namespace weft {
 // Snapshots on a disk: files `snapshot-<log index>.weft`, docs/formats.md, "Snapshot". A file has that name
 // only when it is whole and durable; what is being written, or was left over by a crash, ends in `.new`.
 
-// Those that are there, by name only; oldest first.
+// Lists the snapshots by their file names, without reading them; oldest first.
 [[nodiscard]] result<std::vector<snapshot_info>> list_snapshots(disk& files);
 
-// The same, to be written and read. Removes what was left over.
+// Opens the snapshots for writing and reading. Removes unfinished files.
 [[nodiscard]] result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& run);
 
 // Writes a snapshot and waits until it is durable. Before anything else uses the directory.
@@ -35,8 +35,8 @@ public:
     ~snapshot_source();
 
     [[nodiscard]] result<image_header> header(std::string_view cluster); // first, once
-    // Gives the parts of the next chunk; without a function it checks the checksums, and decodes nothing.
-    // False if there was none left, and then all of it is whole.
+    // Gives the parts of the next chunk to `on_part`. Without a function it only checks the checksums.
+    // Returns false if no chunk was left; the whole file has then been verified.
     [[nodiscard]] result<bool> next(const std::function<result<void>(image_part&&)>& on_part);
     // The same, as the file has it: a chunk of the state image, compressed.
     struct stored_chunk {
@@ -51,7 +51,7 @@ private:
     std::unique_ptr<position> at_;
 };
 
-// Only what it says of itself.
+// Reads only the header of a snapshot.
 [[nodiscard]] result<image_header> read_snapshot_header(disk& files, log_index at,
                                                         std::string_view cluster);
 

@@ -10,7 +10,7 @@ namespace weft {
 // A peer's snapshot on its way here: one file `transfer-<its id>-<log index>-<size>.new`, byte for byte what
 // the peer has. It is no part of the replica until it was joined: a damaged one is thrown away.
 
-// What an earlier life left is gone on with, if it is the only one and not whole.
+// Resumes the first usable transfer file that an earlier process left, and removes the others.
 [[nodiscard]] result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& run,
                                                                      std::string cluster);
 

@@ -31,7 +31,7 @@ public:
                                     std::uint64_t size, bytes& out);
     void release(volume_file& file); // one of its handles
 
-    // Has all present segments cleaned. They are gone once dropped_before(the result) holds.
+    // Schedules all present segments for cleaning. They are gone once dropped_before(the result) is true.
     [[nodiscard]] std::uint64_t scrub();
     [[nodiscard]] bool dropped_before(std::uint64_t segment) const;
     [[nodiscard]] bool should_clean() const;
@@ -52,7 +52,8 @@ public:
 
 private:
     void change(const volume_entry& entry, std::span<const byte_view> data = {});
-    // Copies what `file` has before position `end`, and lowers `budget`. Returns whether it is done.
+    // Copies the bytes of `file` that lie before position `end`, and lowers `budget`. Returns whether all are
+    // copied.
     bool copy(const volume_file& file, std::uint64_t end, std::int64_t& budget);
 
     volume_index index_;

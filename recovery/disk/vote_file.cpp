@@ -82,7 +82,7 @@ public:
             if (synced) {
                 ++number_;
             } else {
-                file_.reset(); // through the same one nothing would ever be durable again
+                file_.reset(); // after a failed sync, this handle never syncs again
             }
             done(synced);
         });

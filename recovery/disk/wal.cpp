@@ -242,8 +242,8 @@ result<void> wal::settle() {
     return sync_all();
 }
 
-// What was read may be in the page cache only; and where a sync failed before this process began, the system
-// holds it for written, so that another sync would not write it. Bytes that are written again, it does write.
+// What was read may be only in the page cache. After a failed sync of an earlier process, the system counts
+// such pages as written, and another sync skips them. So they are written again.
 result<void> wal::write_again(segment& s) {
     std::uint64_t from = proven() > s.start ? proven() - s.start : 0;
     shared_bytes content = std::exchange(s.content, {});
@@ -534,7 +534,7 @@ void wal::drop_later(log_index before) {
     drop_next();
 }
 
-// One at a time, and each durable before the next. A sync counts segments, so it is let finish first.
+// Removes one segment at a time, each durably. Waits for a running sync, which holds indexes of segments.
 void wal::drop_next() {
     if (!started_ || dropping_ || sync_.running || broken_ || closed_) return;
     if (unsynced_ == 0 || segments_[1].first > drop_before_) return;
@@ -601,7 +601,7 @@ result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::s
                                            std::to_string(*at) +
                                            ". Fetch the state from a peer or restore a backup");
     };
-    // Sees to it that `size` bytes from `offset` are in the buffer, and more if more is wanted.
+    // Reads `size` bytes from `offset` into the buffer, and more if the caller will need them.
     auto fill = [&, at = &offset](std::size_t size) -> result<void> {
         if (*at + size <= buffer_at + buffer.view.size()) return {};
         std::uint64_t wanted = std::min<std::uint64_t>(bytes_max, s.size) + place_bytes;

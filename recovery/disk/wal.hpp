@@ -22,8 +22,8 @@ struct segment_header;
 struct wal_options {
     std::string cluster; // id; the log of another cluster is refused
     std::uint64_t segment_bytes_target = limits::segment_bytes_target;
-    // Of the state that the log is for: the runs before it are checked, but not given to the sink. The
-    // log was durable up to here: it is damaged if it starts later or ends earlier.
+    // The log index of the loaded snapshot. Runs before it are checked, but not given to the sink. The log
+    // was durable up to here, so it is damaged if it starts later or ends earlier.
     log_index from{};
     // Log position up to which the log is known from elsewhere to have been durable; the identity says so.
     std::uint64_t durable = 0;
@@ -54,9 +54,9 @@ struct log_report {
 // Takes the runs in log order; the view stays valid while its owner is held. An error ends opening.
 using run_sink = std::function<result<void>(log_index, const shared_bytes& run)>;
 
-// The log on a disk: segment files of checksummed records, docs/formats.md. Each record states up
-// to where the log was durable when it was written. Such a mark behind a damaged place proves that
-// what was lost there had been durable, and the log is refused; without one it is a torn tail.
+// The log on a disk: segment files of checksummed records, docs/formats.md. Each record has a mark: the
+// position up to which the log was durable when the record was written. If a mark behind a damaged place
+// proves that the lost bytes were durable, the log is refused. Otherwise the damage is a torn tail.
 //
 //   append     one write; survives the process. After disk_full the log is as before and works
 //              again once there is space; after io_failed it refuses everything: stop the process
@@ -73,13 +73,13 @@ public:
     // Log position up to which it is durable.
     [[nodiscard]] std::uint64_t durable_position() const { return durable_position_; }
 
-    // Cuts a torn tail, and makes all that is left durable: what nothing proves to be durable is written
-    // again. Needs no space. Blocks for a sync.
+    // Cuts a torn tail, and makes the rest durable. Bytes that no mark proves durable are written again.
+    // Needs no free space. Blocks for a sync.
     [[nodiscard]] result<void> settle();
-    // Cuts the torn tail (and says so), settles what is left and writes the start mark. Blocks for two syncs.
-    // Call it once the identity for what follows is durable: until then the disk is as it was found, so that
-    // a crash in between finds the same reasons for a new id. Reading works before; appending does not.
-    // After disk_full it may be called again.
+    // Does what `settle` does, and writes the start mark. Blocks for two syncs. Call it only after the new
+    // identity is durable. Until then the disk is unchanged, so a start after a crash finds the same reasons
+    // for a new id. Reading works before this call; appending does not. After disk_full it may be called
+    // again.
     [[nodiscard]] result<void> start();
     [[nodiscard]] bool started() const { return started_; }
     // For a start on a full disk: removes the segments before that run, which a snapshot holds, and blocks
@@ -141,7 +141,7 @@ private:
     [[nodiscard]] std::uint64_t proven() const { // position up to which the log was durable
         return std::max(durable_position_, options_.durable);
     }
-    [[nodiscard]] std::string identity_proof() const; // that what is durable is missing
+    [[nodiscard]] std::string identity_proof() const; // says that durable bytes are missing
 
     [[nodiscard]] segment_header header() const;
     result<void> roll();
@@ -182,7 +182,7 @@ private:
 
     std::size_t unsynced_ = 0;            // the first segment that may not be durable
     std::uint64_t directory_changes_ = 0; // how often it was changed
-    std::uint64_t directory_synced_ = 0;  // and how many of those are durable
+    std::uint64_t directory_synced_ = 0;  // how many of those changes are durable
     struct {
         bool running = false;
         bool for_waiter = false;
@@ -196,7 +196,7 @@ private:
         std::make_shared<std::atomic<log_index>>();
     std::uint64_t drop_before_ = 0;
     bool dropping_ = false;              // a removal is on its way to the disk
-    bool drop_failure_reported_ = false; // the last one failed, and that was said
+    bool drop_failure_reported_ = false; // since the last removal that succeeded
 
     std::size_t reader_of_ = 0; // the segment that reader_ has open
     std::unique_ptr<file> reader_;

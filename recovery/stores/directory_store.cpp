@@ -40,7 +40,8 @@ void share(int made, const shared_rights& how, mode_t mode) {
     [[maybe_unused]] int opened = ::fchmod(made, mode);
 }
 
-// By descriptors: another user may own the folder around it, and put another file under its name meanwhile.
+// Gives a new file to the owner of its folder. Uses descriptors, because that owner could put another file
+// under the same name meanwhile.
 void give_to_owner_above(const std::string& path, int made) {
     owned_descriptor folder(path.substr(0, path.rfind('/')), O_RDONLY | O_DIRECTORY);
     if (folder.number >= 0) give_to_owner_of(folder.number, made);
@@ -153,7 +154,8 @@ private:
         return make_directories(folder, root_);
     }
 
-    // Of several writers one gives the name. Where a file system knows no such renaming, a link does it.
+    // Renames without replacing, so only one of several writers wins. Falls back to a hard link if the file
+    // system cannot do that.
     result<bool> give_name(const std::string& fresh, const std::string& path,
                            const std::string& folder) const {
         int moved = ::renameat2(AT_FDCWD, fresh.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE);

@@ -8,16 +8,16 @@
 #include <optional>
 #include <string_view>
 
-// Encrypted objects, as docs/formats.md has them: a header with a random salt, then blocks that are encrypted
-// with AES-256-GCM, so that a part can be read alone. A block opens only under the name of its object, at its
-// own place, and as the last one only if it was that.
+// Encrypted objects (docs/formats.md): a header with a random salt, then blocks encrypted with AES-256-GCM,
+// so that a part can be read alone. A block decrypts only under its object's name and at its own position.
+// Whether it is the last block is authenticated too.
 namespace weft {
 
 using store_key = std::array<std::byte, 32>;
 
 inline constexpr std::size_t encrypted_header_bytes = 48;
-inline constexpr std::size_t encrypted_block_bytes =
-    64U << 10U;                                        // before encryption; the last may have fewer
+// Before encryption. The last block may be shorter.
+inline constexpr std::size_t encrypted_block_bytes = 64U << 10U;
 inline constexpr std::size_t encrypted_tag_bytes = 16; // after each block
 
 [[nodiscard]] bytes encrypt_object(const store_key& key, std::string_view name, byte_view content);

@@ -29,21 +29,21 @@ class object_store {
 public:
     virtual ~object_store() = default;
 
-    // Writes an object, whole and durable, unless one of that name is there: then it gives false. After an
-    // error it may be there or not.
+    // Writes an object, whole and durable. Returns false and writes nothing if the name exists. After an
+    // error the object may or may not exist.
     [[nodiscard]] virtual result<bool> put(std::string_view name, byte_view content) = 0;
-    // Up to `size` bytes from `offset`; fewer only at the end. not_found; forbidden: it is in deep storage,
-    // and must be brought back first
+    // Up to `size` bytes from `offset`; fewer only at the end. not_found if there is no such object.
+    // forbidden if it is in deep storage, and must be brought back first.
     [[nodiscard]] virtual result<bytes> get(std::string_view name, std::uint64_t offset,
                                             std::uint64_t size) = 0;
-    // Those that begin with `prefix` and come after the name `after`, in the order of their bytes.
+    // The objects whose names begin with `prefix` and sort after `after`, in byte order.
     [[nodiscard]] virtual result<std::vector<stored_object>> list(std::string_view prefix,
                                                                   std::string_view after = {}) = 0;
-    // Also if it is not there.
+    // Succeeds also if the object does not exist.
     [[nodiscard]] virtual result<void> remove(std::string_view name) = 0;
     // Its URL, for messages; without secrets.
     [[nodiscard]] virtual std::string place() const = 0;
-    // `whom` is told what went wrong when a call waits before it asks again, in the thread of that call.
+    // When a call waits before another try, it first calls `whom` with the reason, in its own thread.
     virtual void tell_waits(std::function<void(const std::string& why)> whom) { (void)whom; }
     // The time by the store's own clock, in Unix milliseconds. Nothing if it has none, or was not asked yet.
     [[nodiscard]] virtual std::optional<std::uint64_t> clock_ms() const { return std::nullopt; }

@@ -137,7 +137,7 @@ result<s3_reply> s3_service::ask(const s3_request& request, const expected& expe
     }
 }
 
-// Whether a refused request should be sent again because of what was mended here.
+// Tries to mend the cause of a refusal. Returns whether the request should be sent again.
 result<bool> s3_service::mend_cause(const s3_reply& refused) {
     const s3_answer& answer = refused.answer;
     std::string before = settings_.endpoint.host;

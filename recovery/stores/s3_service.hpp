@@ -22,10 +22,10 @@ struct s3_reply {
     [[nodiscard]] std::string_view code() const { return document.text_of("Code"); } // of a refusal
 };
 
-// Asks an S3 service: signs, tries again while that may help, and explains what it refuses. It corrects a
-// wrong clock of this machine by the service's, and reads credentials again that are refused. Where nobody
-// named a region, it takes the one that the service names. Where a service wants the bucket in the host's
-// name, it gets it there.
+// Sends requests to an S3 service. It signs them, tries again while that may help, and explains refusals. It
+// also mends some causes of a refusal. It corrects a wrong local clock by the service's time, and reads
+// refused credentials again. If no region was given, it takes the one that the service names. It moves the
+// bucket into the host name if the service asks for that.
 class s3_service {
 public:
     // invalid_argument   no credentials, or certificates that cannot be read

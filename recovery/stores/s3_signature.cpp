@@ -27,7 +27,7 @@ sha256_digest hmac_sha256(byte_view key, std::string_view text) {
     return out;
 }
 
-// All but letters, digits and "-._~" as %XX; '/' only where `also` does not name it.
+// Writes each byte as %XX, except letters, digits, "-._~" and the characters in `also`.
 std::string escaped(std::string_view text, std::string_view also) {
     constexpr std::string_view digits = "0123456789ABCDEF";
     std::string out;

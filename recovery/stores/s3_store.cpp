@@ -136,8 +136,8 @@ private:
         return service_->settings().prefix + std::string(name);
     }
 
-    // HEAD is refused without a reason, and to those who may not list the bucket also where nothing is there.
-    // So a refusal counts as absent: the `put` that follows learns the reason.
+    // A refused HEAD gives no reason. Without the right to list the bucket, it is refused even if the object
+    // is absent. So a refusal counts as absent, and the `put` that follows learns the reason.
     result<bool> exists(const std::string& key) {
         auto reply = service_->ask({.method = "HEAD", .path = key}, {});
         if (!reply) return fail(reply.error());
@@ -148,7 +148,7 @@ private:
         constexpr auto highest =
             static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
         if (offset >= highest) offset = highest - 1;
-        // No range has no bytes: for none, one is asked for.
+        // A range cannot be empty, so at least one byte is asked for.
         std::uint64_t last =
             offset + std::min(std::max<std::uint64_t>(size, 1), highest - offset) - 1;
         s3_request request{.method = "GET", .path = key};
@@ -188,7 +188,7 @@ private:
         }
     }
 
-    // The request that gives `content` its name. False if another object has it.
+    // Sends the request that creates the object. False if an object of that name exists.
     result<bool> put_if_absent(s3_request request, std::string_view document, byte_view content) {
         if (knows_conditions_) request.headers["if-none-match"] = "*";
         auto reply = service_->ask(request, {.document = document});
