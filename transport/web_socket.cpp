@@ -11,6 +11,7 @@
 #include <boost/beast/websocket/stream.hpp>
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 #include <utility>
 
@@ -40,6 +41,53 @@ std::string refusal(http::status status, std::string_view why, bool with_body) {
     if (with_body) out += std::string(why) + "\n";
     return out;
 }
+
+// The stream below a WebSocket that we dialed. A read fails with upgrade_declined as soon as the answer has
+// another status than 101, the one that has no body. Beast's handshake would read the body of such an answer.
+// In 1.81 it asserts that the end of a chunked body comes in one piece, and throws at a long trailer.
+class status_checked_stream final : public byte_stream {
+public:
+    explicit status_checked_stream(std::unique_ptr<byte_stream> below) : below_(std::move(below)) {}
+
+    std::size_t read(net::mutable_buffer into, error_code& failure) override {
+        std::size_t size = below_->read(into, failure);
+        if (first_.size() == status_end) return size;
+        first_.append(static_cast<const char*>(into.data()),
+                      std::min(size, status_end - first_.size()));
+        if (first_.size() < status_end || !first_.starts_with("HTTP/")) return size;
+        const char* end = first_.data() + status_end;
+        bool is_status = std::from_chars(end - 3, end, status_).ptr == end; // else Beast refuses it
+        if (!is_status || status_ == 101) return size;
+        failure = websocket::error::upgrade_declined;
+        return 0;
+    }
+    std::string explain(const error_code& failure) const override {
+        if (failure != websocket::error::upgrade_declined) return below_->explain(failure);
+        return "HTTP status " + std::to_string(status_) +
+               " instead of a WebSocket: a node has to listen there at ws: or wss:, and a "
+               "proxy before it has to let WebSockets through";
+    }
+
+    socket_type& socket() override { return below_->socket(); }
+    std::size_t write(const buffers& parts, error_code& failure) override {
+        return below_->write(parts, failure);
+    }
+    net::awaitable<std::tuple<error_code>> readable() override { return below_->readable(); }
+    net::awaitable<std::tuple<error_code, std::size_t>> write_some(const buffers& parts) override {
+        return below_->write_some(parts);
+    }
+    net::awaitable<void> end_writing() override { return below_->end_writing(); }
+    std::optional<std::vector<std::string>> certified() const override {
+        return below_->certified();
+    }
+
+private:
+    static constexpr std::size_t status_end = std::string_view("HTTP/1.1 101").size();
+
+    std::unique_ptr<byte_stream> below_;
+    std::string first_; // the first bytes of the answer, up to status_end
+    unsigned status_ = 0;
+};
 
 class web_socket final : public byte_stream {
 public:
@@ -91,16 +139,12 @@ public:
         ws_.set_option(websocket::stream_base::decorator(asks));
         host_and_port to = *parse_host_and_port(dialed);
         std::string host = host_header(to.host, to.port, dialed.starts_with("ws:") ? 80 : 443);
-        auto [failure] = co_await ws_.async_handshake(answer_, host, to.path, no_throw);
+        auto [failure] = co_await ws_.async_handshake(host, to.path, no_throw);
         co_return failure;
     }
     [[nodiscard]] std::string why_not_begun(const error_code& failure, bool dialed) const {
         if (!why_refused_.empty()) return why_refused_;
-        if (failure == websocket::error::upgrade_declined) {
-            return "HTTP status " + std::to_string(answer_.result_int()) +
-                   " instead of a WebSocket: a node has to listen there at ws: or wss:, and a "
-                   "proxy before it has to let WebSockets through";
-        }
+        if (failure == websocket::error::upgrade_declined) return explain(failure);
         bool spoke =
             failure.category() == make_error_code(http::error::end_of_stream).category() ||
             failure.category() == make_error_code(websocket::error::no_connection).category();
@@ -178,7 +222,6 @@ private:
     }
 
     websocket::stream<beast_stream, false> ws_;
-    websocket::response_type answer_;
     std::string why_refused_; // who asked; else empty
     std::vector<std::byte> held_;
     std::size_t came_ = 0; // how many bytes held_ has …
@@ -190,6 +233,7 @@ private:
 
 net::awaitable<result<std::unique_ptr<byte_stream>>>
 begin_web_socket(std::unique_ptr<byte_stream> below, std::string dialed) {
+    if (!dialed.empty()) below = std::make_unique<status_checked_stream>(std::move(below));
     auto made = std::make_unique<web_socket>(std::move(below));
     error_code failure = co_await made->begin(dialed);
     if (failure) co_return fail(errc::unreachable, made->why_not_begun(failure, !dialed.empty()));

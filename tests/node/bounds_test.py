@@ -189,6 +189,22 @@ class Listener(Case):
         node.do("incr", "n")
         self.converged(node, friend)
 
+    def test_a_server_that_gives_no_web_socket_ends_nothing(self):
+        listening = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(listening.close)
+        listening.settimeout(PATIENCE_S)
+        node = Node(self, "a", "--peer", f"ws://127.0.0.1:{listening.getsockname()[1]}", listen=None)
+        with listening.accept()[0] as one:
+            one.recv(65536)
+            for part in (b"HTTP/1.1 50", b"2 Bad Gateway\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n", b"\r", b"\n"):
+                try:
+                    one.sendall(part)
+                except ConnectionError:
+                    break  # it is refused already
+                node.status()  # what was sent has been read
+        eventually("it says why", lambda: "HTTP status 502" in node.events())
+        node.do("incr", "n")
+
 
 class Stalled(Case):
     def test_a_peer_that_does_not_read_is_dropped_and_comes_back(self):
