@@ -278,8 +278,8 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
     } else {
         routes_.answer(request, reply);
     }
-    reply = {};        // whoever else has it owes the answer
-    request.body = {}; // whatever is waited for now, the body is not needed for it
+    reply = {};                       // the holders of its copies owe the answer
+    std::string().swap(request.body); // frees the body, which the wait does not need
     done_with_body();
     while (!box->arrived) co_await box->woken();
     co_return std::move(box->response);

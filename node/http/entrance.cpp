@@ -26,7 +26,7 @@ result<net::ip::tcp::endpoint> endpoint_of(const entrance& at, std::string_view 
     unsigned port = 0;
     std::string_view digits = text.substr(colon + 1);
     auto read = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-    if (digits.empty() || read.ptr != digits.data() + digits.size() || port > 65'535) {
+    if (read.ec != std::errc() || read.ptr != digits.data() + digits.size() || port > 65'535) {
         return wrong("not a port");
     }
     error_code failure;
