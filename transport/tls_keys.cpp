@@ -1,6 +1,7 @@
 #include "transport/tls_keys.hpp"
 
 #include "base/bytes.hpp"
+#include "base/check.hpp"
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
@@ -498,7 +499,8 @@ std::string pin_of(const X509* certificate) {
 
 std::string new_tls_secret() {
     std::array<unsigned char, secret_bytes> random{};
-    RAND_bytes(random.data(), random.size());
+    bool is_drawn = RAND_bytes(random.data(), random.size()) == 1;
+    WEFT_CHECK(is_drawn); // else the secret would be all zeros
     return secret_mark + to_hex(std::as_bytes(std::span(random))) + "\n";
 }
 
