@@ -45,6 +45,14 @@ std::optional<char> next_byte(int descriptor) {
     return next;
 }
 
+boost::asio::ip::tcp::endpoint
+tcp_endpoint(const boost::asio::generic::stream_protocol::endpoint& generic) {
+    boost::asio::ip::tcp::endpoint out;
+    out.resize(generic.size());
+    std::memcpy(out.data(), generic.data(), generic.size());
+    return out;
+}
+
 bool listens_itself(std::uint16_t port, const std::string& path) {
     constexpr long descriptors_max = 65'536; // more are not looked at
     long end = std::min(::sysconf(_SC_OPEN_MAX), descriptors_max);

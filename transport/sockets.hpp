@@ -6,6 +6,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/ip/address.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/socket_base.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -41,6 +42,10 @@ void await_socket(int descriptor, bool to_write);
 [[nodiscard]] std::optional<char> next_byte(int descriptor);
 // How many bytes were written to the socket and not sent yet; 0 if the system does not tell.
 [[nodiscard]] std::uint64_t unsent_bytes(int descriptor);
+
+// The endpoint of a TCP socket, from the form that all kinds of sockets share.
+[[nodiscard]] boost::asio::ip::tcp::endpoint
+tcp_endpoint(const boost::asio::generic::stream_protocol::endpoint& generic);
 
 // Gives `closed`, a socket or an acceptor of Asio, a descriptor that was just opened.
 template <class Socket>

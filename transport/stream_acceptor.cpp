@@ -11,7 +11,6 @@
 
 #include <array>
 #include <chrono>
-#include <cstring>
 #include <utility>
 
 namespace weft {
@@ -23,13 +22,6 @@ using stream = net::generic::stream_protocol;
 using boost::system::error_code;
 
 constexpr milliseconds accept_retry{100};
-
-net::ip::tcp::endpoint tcp_endpoint(const stream::endpoint& generic) {
-    net::ip::tcp::endpoint out;
-    out.resize(generic.size());
-    std::memcpy(out.data(), generic.data(), generic.size());
-    return out;
-}
 
 std::string peer_of(const stream::socket& socket, std::string_view scheme) {
     error_code gone;

@@ -7,11 +7,6 @@
 #include <charconv>
 
 namespace weft {
-namespace {
-
-constexpr std::size_t unix_path_bytes_max = 107; // of sockaddr_un
-
-} // namespace
 
 std::string url_of(std::string_view scheme, const std::string& host, std::uint16_t port) {
     bool is_v6 = host.find(':') != std::string::npos;

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/result.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -28,7 +29,8 @@ struct host_and_port {
 // address, which is no name.
 [[nodiscard]] std::string tls_server_name(std::string_view host);
 
-// unix:path, of at most 107 bytes.
+inline constexpr std::size_t unix_path_bytes_max = 107; // of sockaddr_un
+// Gives the path of unix:path.
 [[nodiscard]] result<std::string> parse_unix(std::string_view url);
 
 } // namespace weft

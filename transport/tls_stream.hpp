@@ -12,6 +12,9 @@ struct ssl_st; // of OpenSSL
 
 namespace weft {
 
+// The first byte that a client of TLS sends: the type of a handshake record (RFC 8446, 5.1).
+inline constexpr char tls_first_byte = 22;
+
 // TLS 1.3 over another stream. Asio has a stream for TLS, too, but that keeps 34 KiB of buffers for each
 // connection. An idle connection keeps none here.
 class tls_stream final : public byte_stream {

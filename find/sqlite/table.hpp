@@ -34,9 +34,8 @@ struct table_access {
 // The keys with one prefix as a table; or the function weft(PREFIX).
 struct sql_table {
     static constexpr int key_column = 0;
-    static constexpr int json_column = 1; // of a table; its fields follow
-    static constexpr int first_field = 2;
-    static constexpr int type_column = 1; // of the function; `json` follows
+    static constexpr int first_field = 2; // a table has `key`, `json`, and then its fields
+    static constexpr int type_column = 1; // the function has `key`, `type`, `json` and `prefix`
     static constexpr int prefix_column = 3;
 
     std::string name;   // as the query spells it

@@ -147,6 +147,20 @@ std::optional<ack_level> parse_ack(std::string_view text) {
     return ack_level::replicated(members);
 }
 
+result<std::size_t> page_limit(const http_request& request, std::size_t most) {
+    auto given = number(request, "limit", most);
+    if (!given) return given;
+    return std::clamp<std::size_t>(*given, 1, most);
+}
+
+result<std::int64_t> wait_given(const http_request& request, std::string_view name,
+                                std::int64_t absent_ms) {
+    constexpr std::int64_t wait_ms_max = 1'000'000'000'000; // some clocks count in nanoseconds
+    auto given = number(request, name, absent_ms);
+    if (!given) return given;
+    return std::min(*given, wait_ms_max);
+}
+
 result<bool> flag(const http_request& request, std::string_view name) {
     auto given = request.given(name);
     if (!given) return false;
@@ -171,10 +185,9 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
     }
     // Before the change is made, not after.
     if (auto possible = area_of(request).check(out.level); !possible) return fail(possible.error());
-    auto timeout = number(request, "timeout_ms", out.timeout_ms);
+    auto timeout = wait_given(request, "timeout_ms", out.timeout_ms);
     if (!timeout) return fail(timeout.error());
-    constexpr std::int64_t for_ever_ms = 1'000'000'000'000; // some clocks count in nanoseconds
-    out.timeout_ms = std::min(*timeout, for_ever_ms);
+    out.timeout_ms = *timeout;
     return out;
 }
 
@@ -287,9 +300,8 @@ http_response api::status(const http_request& request) const {
 }
 
 http_response api::keys(const http_request& request) const {
-    auto wanted = number(request, "limit", limits::http_keys_max);
-    if (!wanted) return refusal(wanted.error());
-    std::size_t most = std::clamp<std::size_t>(*wanted, 1, limits::http_keys_max);
+    auto most = page_limit(request, limits::http_keys_max);
+    if (!most) return refusal(most.error());
     auto count_only = flag(request, "count");
     if (!count_only) return refusal(count_only.error());
     std::string_view prefix = request.parameter("prefix");
@@ -304,7 +316,7 @@ http_response api::keys(const http_request& request) const {
     bool more = false;
     auto read = area_of(request).read([&](const keyspace& state) {
         each_key(state, prefix, after, [&](std::string_view key) {
-            more = found.size() == most || found_bytes >= limits::http_keys_bytes_max;
+            more = found.size() == *most || found_bytes >= limits::http_keys_bytes_max;
             if (more) return false;
             found_bytes += key.size();
             found.push_back(json::string(key));
@@ -362,7 +374,7 @@ result<std::uint64_t> api::count_keys(const replica& area, std::string_view pref
 }
 
 void api::objects(const http_request& request, const reply_function& reply) const {
-    auto most = number(request, "limit", limits::http_keys_max);
+    auto most = page_limit(request, limits::http_keys_max);
     if (!most) return reply(refusal(most.error()));
     std::string_view as = request.parameter("as");
     if (!as.empty() && as != "read" && as != "exported") {
@@ -377,10 +389,9 @@ void api::objects(const http_request& request, const reply_function& reply) cons
     object_page page;
     std::vector<std::vector<kept_write>> writes;
     auto read = area_of(request).read([&](const state_view& state) {
-        page = list_objects(
-            state, request.parameter("prefix"), request.parameter("after"),
-            std::clamp<std::size_t>(*most, 1, *written ? written_max : limits::http_keys_max),
-            as == "exported" ? listed_as::exported : listed_as::read);
+        page = list_objects(state, request.parameter("prefix"), request.parameter("after"),
+                            *written ? std::min(*most, written_max) : *most,
+                            as == "exported" ? listed_as::exported : listed_as::read);
         if (*written) writes = newest_writes(state.objects, page.objects);
     });
     if (!read) return reply(refusal(read.error()));

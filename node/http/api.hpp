@@ -52,6 +52,13 @@ template <class Number>
                 std::string(name) + " must be a whole number, not '" + std::string(*text) + "'");
 }
 
+// The parameter `limit`, brought into the range from 1 to `most`; `most` if it is not there.
+[[nodiscard]] result<std::size_t> page_limit(const http_request& request, std::size_t most);
+
+// A parameter that says how many milliseconds to wait, cut to what the clocks can count.
+[[nodiscard]] result<std::int64_t> wait_given(const http_request& request, std::string_view name,
+                                              std::int64_t absent_ms);
+
 // A parameter that says yes or no: false if it is not there, true if it has no value.
 [[nodiscard]] result<bool> flag(const http_request& request, std::string_view name);
 

@@ -2,6 +2,7 @@
 
 #include "clock/time_text.hpp"
 #include "json/fields.hpp"
+#include "node/http/or_null.hpp"
 
 #include <array>
 
@@ -28,7 +29,7 @@ json::object json_of(const archive_status& now) {
     return {{"url", now.place},
             {"complete_until", time_or_null(now.complete_ms)},
             {"waiting", json_of(now.waiting)},
-            {"error", now.error.empty() ? json::value() : json::value(now.error)},
+            {"error", text_or_null(now.error)},
             {"failing_since", time_or_null(now.failing_since_ms)}};
 }
 
@@ -47,7 +48,7 @@ json::object json_of(const backup_status& now) {
             {"moment", time_or_null(now.moment_ms)},
             {"areas", now.areas},
             {"note", now.note},
-            {"error", now.error.empty() ? json::value() : json::value(now.error)}};
+            {"error", text_or_null(now.error)}};
 }
 
 json::object json_of(const store_options& store) {

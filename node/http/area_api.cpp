@@ -9,15 +9,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr std::size_t areas_listed_max = 10'000;             // in one answer
-constexpr std::int64_t area_wait_ms_max = 1'000'000'000'000; // some clocks count in nanoseconds
-
-result<std::int64_t> wait_given(const http_request& request, std::string_view name,
-                                std::int64_t absent) {
-    auto given = number(request, name, absent);
-    if (!given) return given;
-    return std::min(*given, area_wait_ms_max);
-}
+constexpr std::size_t areas_listed_max = 10'000; // in one answer
 
 http_response one_area(const replica& node, const std::string& name) {
     auto all = node.areas();
@@ -55,9 +47,8 @@ result<subscription_id> api::on_end_of(std::string area, std::function<void(erro
 }
 
 http_response api::areas(const http_request& request) const {
-    auto wanted = number(request, "limit", areas_listed_max);
-    if (!wanted) return refusal(wanted.error());
-    std::size_t most = std::clamp<std::size_t>(*wanted, 1, areas_listed_max);
+    auto most = page_limit(request, areas_listed_max);
+    if (!most) return refusal(most.error());
     auto all = node_.areas();
     if (!all) return refusal(all.error());
     std::string_view prefix = request.parameter("prefix");
@@ -66,7 +57,7 @@ http_response api::areas(const http_request& request) const {
     json::value next;
     for (const area_status& one : *all) {
         if (!one.name.starts_with(prefix) || one.name <= after) continue;
-        if (page.size() == most) {
+        if (page.size() == *most) {
             next = page.back().at("name");
             break;
         }

@@ -4,8 +4,6 @@
 #include "node/http/api.hpp"
 #include "node/http/conflict_json.hpp"
 
-#include <algorithm>
-
 // The routes about conflicts and about what was decided.
 namespace weft {
 namespace json = boost::json;
@@ -50,9 +48,8 @@ result<resolution> resolution_of(const json::object& asked, const open_conflict&
 http_response
 api::page_of_conflicts(const http_request& request, const conflict_index::place& first,
                        const std::function<bool(const conflict_index::place&)>& within) const {
-    auto wanted = number(request, "limit", conflicts_max);
-    if (!wanted) return refusal(wanted.error());
-    std::size_t most = std::clamp<std::size_t>(*wanted, 1, conflicts_max);
+    auto most = page_limit(request, conflicts_max);
+    if (!most) return refusal(most.error());
     std::optional<conflict_index::place> after;
     if (auto given = request.parameter("after"); !given.empty()) {
         auto parsed = parse_place(given);
@@ -72,7 +69,7 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
         auto at = after && first < *after ? open.upper_bound(*after) : open.lower_bound(first);
         for (; at != open.end() && within(at->first); ++at) {
             if (is_reserved(at->first.path.front()) || (!all && !at->second.waits())) continue;
-            if (out.size() == most || page_bytes >= limits::http_keys_bytes_max) {
+            if (out.size() == *most || page_bytes >= limits::http_keys_bytes_max) {
                 next = last;
                 return;
             }
@@ -159,7 +156,7 @@ void api::audit(const http_request& request, const reply_function& reply) {
     if (!until) return reply(refusal(until.error()));
     auto from = edge("from", 0);
     if (!from) return reply(refusal(from.error()));
-    auto limit = number(request, "limit", limits::audit_page_entries);
+    auto limit = page_limit(request, limits::audit_page_entries);
     if (!limit) return reply(refusal(limit.error()));
     for (std::uint64_t ms : {*since, *until}) {
         if (ms > UINT64_MAX >> 16U)
@@ -168,7 +165,7 @@ void api::audit(const http_request& request, const reply_function& reply) {
     asked.since = hlc::at_ms(*since);
     asked.until = {hlc::at_ms(*until).raw | 0xFFFFU};
     asked.from = *from;
-    asked.entries_max = std::clamp<std::size_t>(*limit, 1, limits::audit_page_entries);
+    asked.entries_max = *limit;
     asked.key = request.parameter("key");
     asked.prefix = request.parameter("prefix");
     asked.strategy = request.parameter("strategy");

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "json/values.hpp"
+#include "node/http/or_null.hpp"
 
 #include <algorithm>
 #include <span>
@@ -9,10 +10,6 @@
 namespace weft {
 namespace json = boost::json;
 namespace {
-
-json::value text_or_null(const std::string& text) {
-    return text.empty() ? json::value() : json::value(text);
-}
 
 // "field", only below a map.
 void add_place(json::object& out, const std::vector<std::string>& path, type_id type) {
@@ -25,10 +22,6 @@ json::value json_of(const audited_value& v) {
     if (v.hashed_bytes == 0) return weft::json_of(v.content);
     return json::object{{"xxh3_128", to_hex(v.content.as_binary().value_or(byte_view()))},
                         {"bytes", v.hashed_bytes}};
-}
-
-json::value stamp_or_null(hlc stamp) {
-    return stamp == hlc{} ? json::value() : json::value(to_string(stamp));
 }
 
 json::object shown_sibling(const sibling& one, json::value content) {

@@ -47,16 +47,15 @@ net::awaitable<bool> http_connection::greet() {
     stream_->expires_after(silence);
     auto& plain = stream_->below();
     co_await plain.readable();
-    constexpr char client_hello = 22; // RFC 8446, 5.1
     auto first = next_byte(plain.socket().native_handle());
-    if (first && *first != client_hello) {
+    if (first && *first != tls_first_byte) {
         std::string answer = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n";
         bool only_header = *first == 'H'; // HEAD
         if (!only_header) answer += "this port speaks HTTPS: begin the URL with https://\n";
         error_code ignored;
         (void)plain.write({net::buffer(answer)}, ignored);
     }
-    if (!first || *first != client_hello) co_return false;
+    if (!first || *first != tls_first_byte) co_return false;
     auto secured =
         std::make_unique<tls_stream>(stream_->release(), server_.keys->for_clients(), false);
     tls_stream& own = *secured;

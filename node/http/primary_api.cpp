@@ -2,6 +2,7 @@
 #include "json/text.hpp"
 #include "node/http/api.hpp"
 #include "node/http/archive_json.hpp"
+#include "node/http/or_null.hpp"
 #include "node/http/primary_json.hpp"
 #include "replica/named_job.hpp"
 
@@ -158,10 +159,8 @@ void api::run_named_job(const http_request& request, const reply_function& reply
                 (job->member != node_.name() ? job->token >= now.token
                                              : (job->token == 0 || job->token >= now.token) &&
                                                    job_runs_->may_run(job->run, stop));
-    json::object answer{{"begins", false},
-                        {"primary", now.name.empty() ? json::value() : json::value(now.name)},
-                        {"why", now.why},
-                        {"job", nullptr}};
+    json::object answer{
+        {"begins", false}, {"primary", text_or_null(now.name)}, {"why", now.why}, {"job", nullptr}};
     if (job) {
         std::uint64_t wall_ms = node_.wall_ms();
         answer["job"] = {{"by", job->member},

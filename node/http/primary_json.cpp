@@ -2,6 +2,7 @@
 
 #include "json/fields.hpp"
 #include "node/http/archive_json.hpp"
+#include "node/http/or_null.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -61,7 +62,7 @@ json::object json_of(const primary_status& now) {
     json::array past;
     for (const failover& one : now.past) past.push_back(json_of(one));
     return {{"enabled", now.enabled},
-            {"primary", now.name.empty() ? json::value() : json::value(now.name)},
+            {"primary", text_or_null(now.name)},
             {"here", now.here},
             {"heard", now.heard},
             {"token", now.token},

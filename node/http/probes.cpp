@@ -104,11 +104,8 @@ http_response api::probe(const http_request& request) const {
     }
     const std::string but = ready ? "\n" : ", but is not ready: see /readyz\n";
     primary_status primary = node_.primary();
-    if (path == "primary")
-        return probe_answer(ready && primary.here,
-                            (primary.here ? "it is the primary" : "it is not the primary") + but);
-    if (path == "replica")
-        return probe_answer(ready && !primary.here,
+    if (path == "primary" || path == "replica")
+        return probe_answer(ready && primary.here == (path == "primary"),
                             (primary.here ? "it is the primary" : "it is not the primary") + but);
     bool writes = ready && !node_.read_only();
     return probe_answer(writes,

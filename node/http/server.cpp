@@ -6,6 +6,7 @@
 #include "node/http/connection.hpp"
 #include "transport/own_listener.hpp"
 #include "transport/sockets.hpp"
+#include "transport/stream_url.hpp"
 
 #include <boost/asio.hpp>
 #include <boost/beast/http/write.hpp>
@@ -38,10 +39,10 @@ std::string url_of(const std::unique_ptr<net::ip::tcp::acceptor>& at, bool secur
 } // namespace
 
 result<void> check_socket_path(const std::string& path) {
-    if (path.size() <= socket_path_bytes_max) return {};
+    if (path.size() <= unix_path_bytes_max) return {};
     return fail(errc::invalid_argument,
                 "the control socket's path " + path + " has " + std::to_string(path.size()) +
-                    " bytes, and the system allows " + std::to_string(socket_path_bytes_max) +
+                    " bytes, and the system allows " + std::to_string(unix_path_bytes_max) +
                     "; give a shorter --dir, for example a symbolic link to it");
 }
 

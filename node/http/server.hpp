@@ -57,8 +57,7 @@ private:
     std::unique_ptr<state> state_;
 };
 
-// The bytes that a path of a Unix socket may have.
-inline constexpr std::size_t socket_path_bytes_max = 107;
+// invalid_argument if the path is too long for a Unix socket.
 [[nodiscard]] result<void> check_socket_path(const std::string& path);
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
 #include "node/http/archive_json.hpp"
+#include "node/http/or_null.hpp"
 #include "node/http/presence_api.hpp"
 #include "node/http/sql_api.hpp"
 
@@ -31,7 +32,7 @@ json::object json_of(const peer_status& peer) {
         {"url", peer.url},
         {"configured", peer.configured},
         {"state", to_string(peer.state)},
-        {"error", peer.error.empty() ? json::value() : json::value(peer.error)},
+        {"error", text_or_null(peer.error)},
         {"lag_ms", peer.lag_ms},
         {"lag_ops", peer.lag_ops},
         {"lag_changes", peer.lag_changes},
@@ -135,7 +136,7 @@ json::object json_of(const transfer_status& transfer) {
 json::object json_of(const area_status& area) {
     return {{"name", area.name},
             {"state", to_string(area.state)},
-            {"error", area.error.empty() ? json::value() : json::value(area.error)},
+            {"error", text_or_null(area.error)},
             {"objects", area.objects},
             {"state_bytes", area.state_bytes},
             {"disk_bytes", area.disk_bytes},

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/limits.hpp"
 #include "node/http/api.hpp"
+#include "transport/sockets.hpp"
 
 #include <boost/asio.hpp>
 
@@ -99,10 +100,10 @@ public:
         });
     }
     // The rest is the coroutine's.
-    net::awaitable<void> woken() { co_await alarm_->async_wait(net::as_tuple(net::use_awaitable)); }
+    net::awaitable<void> woken() { co_await alarm_->async_wait(no_throw); }
     net::awaitable<void> woken_by(net::steady_timer::time_point when) {
         alarm_->expires_at(when);
-        co_await alarm_->async_wait(net::as_tuple(net::use_awaitable));
+        co_await alarm_->async_wait(no_throw);
         alarm_->expires_at(net::steady_timer::time_point::max());
     }
     void leave() {

@@ -102,17 +102,16 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     constexpr std::size_t keys_max = 1'000;
     auto wanted = awaited_by(request);
     if (!wanted) return reply(refusal(wanted.error()));
-    auto limit = number(request, "limit", keys_max);
+    auto limit = page_limit(request, keys_max);
     if (!limit) return reply(refusal(limit.error()));
     std::string_view prefix = request.parameter("prefix");
     if (prefix.empty())
         return reply(refusal({errc::invalid_argument, "prefix is needed: which keys go"}));
-    std::size_t most = std::clamp<std::size_t>(*limit, 1, keys_max);
     std::vector<std::string> keys;
     bool more = false;
     auto read = area_of(request).read([&](const keyspace& state) {
         each_key(state, prefix, request.parameter("after"), [&](std::string_view key) {
-            more = keys.size() == most;
+            more = keys.size() == *limit;
             if (!more) keys.emplace_back(key);
             return !more;
         });

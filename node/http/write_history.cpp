@@ -1,5 +1,6 @@
 #include "node/http/write_history.hpp"
 
+#include "node/http/or_null.hpp"
 #include "replica/driver.hpp"
 #include "replica/state/change_codec.hpp"
 
@@ -58,8 +59,7 @@ std::vector<std::vector<kept_write>> newest_writes(const keyspace& state, const 
 }
 
 json::object json_of(const known_write& one) {
-    return {{"member", one.member.empty() ? json::value() : json::value(one.member)},
-            {"hlc", one.stamp == hlc{} ? json::value() : json::value(to_string(one.stamp))}};
+    return {{"member", text_or_null(one.member)}, {"hlc", stamp_or_null(one.stamp)}};
 }
 
 write_history::write_history(replica& node) : engine_(node.engine().weak_from_this()) {}

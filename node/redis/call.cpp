@@ -52,9 +52,7 @@ const redis_command* find_redis_command(std::string_view name) {
     }();
     std::array<char, command_name_bytes_max> lower{};
     if (name.size() > lower.size()) return nullptr;
-    std::ranges::transform(name, lower.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    std::ranges::transform(name, lower.begin(), [](char c) { return small_letter(c); });
     auto found = by_name.find({lower.data(), name.size()});
     return found == by_name.end() ? nullptr : found->second;
 }

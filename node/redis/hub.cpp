@@ -103,8 +103,7 @@ void redis_hub::set_event_letters(std::string letters) {
 void redis_hub::note_subscription(std::string_view name) {
     if (!name.starts_with("__key")) return;
     std::string_view behind = name.substr(name.find('@') + 1);
-    auto number = integer_in(behind.substr(0, behind.find('_')));
-    if (number && *number >= 0 && *number < redis_bounds::databases)
+    if (auto number = database_in(behind.substr(0, behind.find('_'))))
         databases_.at(static_cast<std::size_t>(*number)).is_asked_for = true;
     follows_changed_ = true;
 }

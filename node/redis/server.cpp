@@ -58,11 +58,10 @@ public:
 
     // The first byte says whether TLS begins.
     net::awaitable<void> greet() {
-        constexpr char client_hello = 22; // RFC 8446, 5.1
         if (server_.where.keys) {
             co_await stream_->readable();
             if (is_closed_) co_return;
-            if (next_byte(stream_->socket().native_handle()) == client_hello) {
+            if (next_byte(stream_->socket().native_handle()) == tls_first_byte) {
                 auto secured = std::make_unique<tls_stream>(
                     std::move(stream_), server_.where.keys->for_clients(), false);
                 tls_stream& own = *secured;
@@ -237,11 +236,9 @@ private:
 std::string address_of(const byte_stream::socket_type& socket) {
     error_code failure;
     auto general = socket.remote_endpoint(failure);
-    net::ip::tcp::endpoint far;
-    if (failure || general.size() > far.capacity()) return {};
-    std::memcpy(far.data(), general.data(), general.size());
+    if (failure) return {};
     std::ostringstream out;
-    out << far;
+    out << tcp_endpoint(general);
     return out.str();
 }
 

@@ -5,7 +5,6 @@
 #include "node/redis/key_events.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <unistd.h>
 
 namespace weft {
@@ -72,7 +71,7 @@ void info(redis_call& c) {
     std::string text;
     for (const auto& [name, lines] : sections) {
         std::string lower = name;
-        lower[0] = static_cast<char>(lower[0] - 'A' + 'a');
+        lower[0] = small_letter(lower[0]);
         auto names_it = [&](std::string_view word) {
             return is_word(word, lower) || is_word(word, "all") || is_word(word, "default") ||
                    is_word(word, "everything");
@@ -104,8 +103,7 @@ void get_config(redis_call& c) {
     std::erase_if(all, [&](const auto& one) {
         return std::ranges::none_of(c.words.subspan(2), [&](std::string_view pattern) {
             std::string lower(pattern.substr(0, redis_bounds::pattern_bytes_max));
-            for (char& sign : lower)
-                sign = static_cast<char>(std::tolower(static_cast<unsigned char>(sign)));
+            for (char& sign : lower) sign = small_letter(sign);
             return matches_pattern(lower, one.first);
         });
     });

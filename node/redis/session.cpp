@@ -21,12 +21,6 @@ std::string unknown_command(std::span<const std::string_view> words) {
            "', with args beginning with: " + others;
 }
 
-std::optional<int> database_in(std::string_view word) {
-    auto number = integer_in(word);
-    if (!number || *number < 0 || *number >= redis_bounds::databases) return std::nullopt;
-    return static_cast<int>(*number);
-}
-
 } // namespace
 
 redis_session::redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_token)

@@ -128,9 +128,7 @@ void redis_session::exec() {
         if (what.is(redis_command::reads | redis_command::writes))
             which |= databases_of({&what, words}, selected);
         writes = writes || what.is(redis_command::writes);
-        auto number = what.name == "select" ? integer_in(words[1]) : std::nullopt;
-        if (number && *number >= 0 && *number < redis_bounds::databases)
-            selected = static_cast<int>(*number);
+        if (what.name == "select") selected = database_in(words[1]).value_or(selected);
     }
     for (const auto& [place, held] : watched) which.set(static_cast<std::size_t>(place.first));
 

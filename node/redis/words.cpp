@@ -2,6 +2,7 @@
 
 #include "base/one_line.hpp"
 #include "base/reserved_key.hpp"
+#include "node/redis/bounds.hpp"
 
 #include <algorithm>
 #include <array>
@@ -142,10 +143,14 @@ std::optional<double> real_in(std::string_view word) {
     return real_by(word, std::strtod);
 }
 
+std::optional<int> database_in(std::string_view word) {
+    auto number = integer_in(word);
+    if (!number || *number < 0 || *number >= redis_bounds::databases) return std::nullopt;
+    return static_cast<int>(*number);
+}
+
 bool is_word(std::string_view word, std::string_view lower) {
-    return std::ranges::equal(word, lower, [](char a, char b) {
-        return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b;
-    });
+    return std::ranges::equal(word, lower, [](char a, char b) { return small_letter(a) == b; });
 }
 
 // After a mismatch the newest star takes one more byte.

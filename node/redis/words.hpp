@@ -28,7 +28,13 @@ namespace weft {
 [[nodiscard]] std::optional<long double> long_real_in(std::string_view word);
 [[nodiscard]] std::optional<double> real_in(std::string_view word);
 
-// `lower` is in small letters.
+// The number of a database; nothing if the word is no such number.
+[[nodiscard]] std::optional<int> database_in(std::string_view word);
+
+[[nodiscard]] constexpr char small_letter(char c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+// Compares without regard to capitals. `lower` must be in small letters.
 [[nodiscard]] bool is_word(std::string_view word, std::string_view lower);
 
 // Patterns of KEYS and PSUBSCRIBE: * ? [a-c] [^a], and \ in front of a sign.
