@@ -60,8 +60,9 @@ public:
         // A frozen state costs writers, so the keys are looked at first: mostly none is of interest.
         auto taken = engine.with_open_core([&](core& c) { return take_keys(c); });
         if (!taken) return fail(taken.error());
-        sift(*taken);
-        if (!reads_all_ && unread_.empty() && known == found_.shown().get()) return std::nullopt;
+        note_touched(*taken);
+        if (!reads_all_ && keys_to_read_.empty() && known == found_.shown().get())
+            return std::nullopt;
 
         std::optional<frozen_state> objects;
         taken = engine.with_open_core([&](core& c) -> result<touched_keys> {
@@ -71,7 +72,7 @@ public:
             return take_keys(c);
         });
         if (!objects) return fail(taken.error());
-        sift(*taken);
+        note_touched(*taken);
         read(*objects);
         return moment{found_.shown(), *objects};
     }
@@ -85,18 +86,18 @@ private:
         }
         return std::exchange(*touched_, {});
     }
-    void sift(const touched_keys& keys) {
+    void note_touched(const touched_keys& keys) {
         reads_all_ = reads_all_ || keys.is_all();
         if (reads_all_) return;
         keys.for_each([this](std::string_view key, bool matters) {
-            if (!unread_.empty() && unread_.back() == key) return;
-            if (matters || found_.shows(key)) unread_.emplace_back(key);
+            if (!keys_to_read_.empty() && keys_to_read_.back() == key) return;
+            if (matters || found_.shows(key)) keys_to_read_.emplace_back(key);
         });
     }
     void read(const frozen_state& objects) {
         // If a value_traits of the application throws, the next call begins anew.
         bool all = std::exchange(reads_all_, true);
-        std::vector<std::string> keys = std::exchange(unread_, {});
+        std::vector<std::string> keys = std::exchange(keys_to_read_, {});
         if (all) {
             found_.read_all(objects);
         } else {
@@ -110,7 +111,7 @@ private:
     std::mutex mutex_; // of the rest; taken before the replica's lock
     matches found_;
     std::shared_ptr<touched_keys> touched_;
-    std::vector<std::string> unread_;
+    std::vector<std::string> keys_to_read_;
     bool reads_all_ = true;
 };
 

@@ -17,18 +17,18 @@ namespace weft {
 
 // The handler of one read or write, whatever its type. Beast has another type for each of its steps. Behind
 // this one the waiting for a socket is compiled once, not for every step.
-class moved_bytes {
+class io_completion {
 public:
-    virtual ~moved_bytes() = default;
-    static void tell(std::unique_ptr<moved_bytes> whom, boost::system::error_code failure,
-                     std::size_t size) {
-        moved_bytes& it = *whom;
-        it.tell_and_free(std::move(whom), failure, size);
+    virtual ~io_completion() = default;
+    static void complete(std::unique_ptr<io_completion> completion,
+                         boost::system::error_code failure, std::size_t size) {
+        io_completion& it = *completion;
+        it.complete_and_free(std::move(completion), failure, size);
     }
 
 private:
-    virtual void tell_and_free(std::unique_ptr<moved_bytes> self, boost::system::error_code failure,
-                               std::size_t size) = 0;
+    virtual void complete_and_free(std::unique_ptr<io_completion> self,
+                                   boost::system::error_code failure, std::size_t size) = 0;
 };
 
 // A byte_stream with the functions that Beast wants of a stream. Handlers run in the socket's loop, whatever
@@ -48,7 +48,7 @@ public:
     auto async_read_some(const Buffers& into, Token&& token) {
         return boost::asio::async_initiate<Token, void(error_code, std::size_t)>(
             [](auto&& handler, byte_stream* from, boost::asio::mutable_buffer first) {
-                read_later(*from, first, whom(std::forward<decltype(handler)>(handler)));
+                read_later(*from, first, completion_of(std::forward<decltype(handler)>(handler)));
             },
             token, below_.get(), first_of(into));
     }
@@ -56,7 +56,8 @@ public:
     auto async_write_some(const Buffers& parts, Token&& token) {
         return boost::asio::async_initiate<Token, void(error_code, std::size_t)>(
             [](auto&& handler, byte_stream* to, byte_stream::buffers all) {
-                write_later(*to, std::move(all), whom(std::forward<decltype(handler)>(handler)));
+                write_later(*to, std::move(all),
+                            completion_of(std::forward<decltype(handler)>(handler)));
             },
             token, below_.get(), list_of(parts));
     }
@@ -123,10 +124,10 @@ private:
     }
 
     template <class Handler>
-    struct handler_type final : moved_bytes {
+    struct handler_type final : io_completion {
         explicit handler_type(Handler&& its) : handler(std::move(its)) {}
-        void tell_and_free(std::unique_ptr<moved_bytes> self, error_code failure,
-                           std::size_t size) override {
+        void complete_and_free(std::unique_ptr<io_completion> self, error_code failure,
+                               std::size_t size) override {
             Handler last = std::move(handler);
             self.reset(); // the handler may begin the next step, in the same memory
             std::move(last)(failure, size);
@@ -134,15 +135,15 @@ private:
         Handler handler;
     };
     template <class Handler>
-    static std::unique_ptr<moved_bytes> whom(Handler&& handler) {
+    static std::unique_ptr<io_completion> completion_of(Handler&& handler) {
         return std::make_unique<handler_type<std::decay_t<Handler>>>(
             std::forward<Handler>(handler));
     }
     // Both call the handler later, never from inside of the call.
     static void read_later(byte_stream& from, boost::asio::mutable_buffer into,
-                           std::unique_ptr<moved_bytes> whom);
+                           std::unique_ptr<io_completion> completion);
     static void write_later(byte_stream& to, byte_stream::buffers parts,
-                            std::unique_ptr<moved_bytes> whom);
+                            std::unique_ptr<io_completion> completion);
 
     std::unique_ptr<byte_stream> below_;
 };

@@ -18,9 +18,9 @@ namespace {
 
 // The way to another loop, which may end before this side notices. The lock matters only at the moment of
 // closing, because two replicas of one process may live on two threads.
-class door {
+class loop_gate {
 public:
-    explicit door(loop& run) : run_(&run) {}
+    explicit loop_gate(loop& run) : run_(&run) {}
 
     // False if it is closed; a task that was posted before still runs.
     bool post(std::function<void()> task) {
@@ -45,7 +45,7 @@ std::size_t frame_bytes(const bytes& body) { return limits::frame_header_bytes +
 // receiver's handler has taken it: there is no socket whose buffer could fill up.
 class inproc_end : public std::enable_shared_from_this<inproc_end> {
 public:
-    inproc_end(loop& run, std::string url) : url_(std::move(url)), door_(run) {}
+    inproc_end(loop& run, std::string url) : url_(std::move(url)), gate_(run) {}
 
     static std::pair<std::shared_ptr<inproc_end>, std::shared_ptr<inproc_end>>
     make_pair(loop& near, loop& far, const std::string& url) {
@@ -63,7 +63,7 @@ public:
         if (!open_) return;
         started_ = true;
         handlers_ = std::make_shared<const link_handlers>(std::move(handlers));
-        door_.post([self = shared_from_this()] { self->deliver(); });
+        gate_.post([self = shared_from_this()] { self->deliver(); });
     }
 
     void send(bytes body) {
@@ -75,13 +75,13 @@ public:
                               url_ + ": the peer does not read; send queue above " +
                                   std::to_string(limits::link_queue_bytes_max) + " bytes"};
             hang_up();
-            door_.post([self = shared_from_this(), over] { self->lost(over); });
+            gate_.post([self = shared_from_this(), over] { self->lost(over); });
             return;
         }
         queued_bytes_ += frame_bytes(body);
         peak_bytes_ = std::max(peak_bytes_, queued_bytes_);
         auto parcel = std::make_shared<bytes>(std::move(body));
-        other->door_.post([other, parcel] { other->arrived(std::move(*parcel)); });
+        other->gate_.post([other, parcel] { other->arrived(std::move(*parcel)); });
     }
 
     [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
@@ -98,7 +98,7 @@ public:
     void close() {
         if (!open_) return;
         open_ = false;
-        door_.close();
+        gate_.close();
         hang_up();
         handlers_.reset();
         inbox_.clear();
@@ -112,7 +112,7 @@ private:
         other_.reset();
         queued_bytes_ = 0;
         if (!other) return;
-        other->door_.post(
+        other->gate_.post(
             [other] { other->lost({errc::link_lost, other->url_ + ": closed by the peer"}); });
     }
 
@@ -139,7 +139,7 @@ private:
             handlers->on_frame(std::move(body));
         }
         if (auto other = other_.lock(); other && taken > 0) {
-            other->door_.post([other, taken] { other->was_taken(taken); });
+            other->gate_.post([other, taken] { other->was_taken(taken); });
         }
         if (!handlers_ || !lost_) return;
         auto handlers = std::exchange(handlers_, nullptr);
@@ -156,7 +156,7 @@ private:
     }
 
     std::string url_;
-    door door_;
+    loop_gate gate_;
     std::weak_ptr<inproc_end> other_; // until one of both closes
     std::shared_ptr<void> slot_;      // of the listener that accepted it
     std::shared_ptr<const link_handlers> handlers_;
@@ -171,10 +171,10 @@ private:
 
 using inproc_link = link_over<inproc_end>;
 
-// What a listener shares with the dialers; all but `run` and `way` belongs to its own loop.
+// What a listener shares with the dialers; all but `run` and `gate` belongs to its own loop.
 struct inproc_port {
     inproc_port(loop& where, std::function<void(std::unique_ptr<link>)> what)
-        : run(where), way(where), on_link(std::move(what)) {}
+        : run(where), gate(where), on_link(std::move(what)) {}
 
     void accept(const std::shared_ptr<inproc_end>& end) {
         if (!on_link || slots.full()) {
@@ -187,7 +187,7 @@ struct inproc_port {
     }
 
     loop& run;
-    door way;
+    loop_gate gate;
     std::function<void(std::unique_ptr<link>)> on_link; // empty once the listener is destroyed
     link_slots slots;
 };
@@ -257,7 +257,7 @@ public:
             if (found != hub_->ports.end()) {
                 std::shared_ptr<inproc_port> port = found->second;
                 auto [near, far] = inproc_end::make_pair(run_, port->run, "inproc:" + name);
-                port->way.post([port, theirs = std::move(far)] { port->accept(theirs); });
+                port->gate.post([port, theirs = std::move(far)] { port->accept(theirs); });
                 end = std::move(near);
             }
         }
@@ -284,7 +284,7 @@ private:
                 std::lock_guard lock(hub_->mutex);
                 hub_->ports.erase(name_);
             }
-            port_->way.close();
+            port_->gate.close();
             port_->on_link = nullptr;
         }
         std::string url() const override { return "inproc:" + name_; }

@@ -29,10 +29,10 @@ void loop_threads::work(duty first) {
             make_calls(hold);
             continue;
         }
-        loop_ = std::this_thread::get_id();
+        loop_owner_ = std::this_thread::get_id();
         try {
             run_();
-            loop_ = nobody;
+            loop_owner_ = nobody;
             return;
         } catch (const replaced&) {
             continue; // in a slow call: another thread has the loop
@@ -44,7 +44,7 @@ void loop_threads::call(std::function<void()> what) {
     std::unique_lock hold(mutex_);
     waiting_.push_back(std::move(what));
     if (caller_.load() != nobody || posted_) return;
-    posted_ = !apart_;
+    posted_ = !calls_off_loop_;
     bool posts = posted_;
     hold.unlock();
     if (posts) {
@@ -67,18 +67,18 @@ void loop_threads::call_between_tasks() {
         }
     }
     ++rounds_;
-    loop_ = nobody;
-    if (sleeps_) {
+    loop_owner_ = nobody;
+    if (watcher_sleeps_) {
         hold.unlock();
         changed_.notify_one();
         hold.lock();
     }
     make_calls(hold);
-    if (loop_.load() != nobody) {
+    if (loop_owner_.load() != nobody) {
         hold.unlock();
         throw replaced();
     }
-    loop_ = std::this_thread::get_id();
+    loop_owner_ = std::this_thread::get_id();
 }
 
 void loop_threads::make_calls(std::unique_lock<std::mutex>& hold) {
@@ -88,16 +88,16 @@ void loop_threads::make_calls(std::unique_lock<std::mutex>& hold) {
     while (!waiting_.empty() && !stopped_) {
         auto next = std::move(waiting_.front());
         waiting_.pop_front();
-        bool measured = apart_;
+        bool measured = calls_off_loop_;
         hold.unlock();
         clock::time_point begun = measured ? clock::now() : clock::time_point();
         next();
         next = nullptr; // what it holds is freed without the lock
         bool quick = measured && clock::now() - begun < quick_call;
         hold.lock();
-        ++made_;
-        quick_ = quick ? quick_ + 1 : 0;
-        if (quick_ >= quick_calls) apart_ = false;
+        ++calls_made_;
+        quick_in_a_row_ = quick ? quick_in_a_row_ + 1 : 0;
+        if (quick_in_a_row_ >= quick_calls) calls_off_loop_ = false;
     }
     caller_ = nobody;
 }
@@ -105,9 +105,9 @@ void loop_threads::make_calls(std::unique_lock<std::mutex>& hold) {
 loop_threads::duty loop_threads::wait_for_duty() {
     std::unique_lock hold(mutex_);
     for (;;) {
-        sleeps_ = true;
-        changed_.wait(hold, [this] { return has_duty() || loop_.load() == nobody; });
-        sleeps_ = false;
+        watcher_sleeps_ = true;
+        changed_.wait(hold, [this] { return has_duty() || loop_owner_.load() == nobody; });
+        watcher_sleeps_ = false;
         duty next = watch(hold);
         if (next != duty::none || stopped_) return next;
     }
@@ -115,7 +115,7 @@ loop_threads::duty loop_threads::wait_for_duty() {
 
 // Whether this thread, which does not have the loop, is to make calls or to end.
 bool loop_threads::has_duty() const {
-    return stopped_ || (apart_ && caller_.load() == nobody && !waiting_.empty());
+    return stopped_ || (calls_off_loop_ && caller_.load() == nobody && !waiting_.empty());
 }
 
 // Looks at the thread that has the loop as long as it makes calls now and then.
@@ -128,18 +128,18 @@ loop_threads::duty loop_threads::watch(std::unique_lock<std::mutex>& hold) {
         if (changed_.wait_for(hold, look_every, [this] { return has_duty(); }))
             return stopped_ ? duty::none : duty::calls;
         if (std::exchange(newest, rounds_) != rounds_) idle = 0;
-        bool calls = loop_.load() == nobody;
+        bool calls = loop_owner_.load() == nobody;
         bool still = calls && round == rounds_;
         looks = still ? looks + 1 : 0;
-        bool slow = still && made == made_;
+        bool slow = still && made == calls_made_;
         if (slow || looks == looks_max) {
-            apart_ = apart_ || slow;
-            quick_ = 0;
-            loop_ = std::this_thread::get_id();
+            calls_off_loop_ = calls_off_loop_ || slow;
+            quick_in_a_row_ = 0;
+            loop_owner_ = std::this_thread::get_id();
             return duty::loop;
         }
         round = calls ? rounds_ : 0;
-        made = made_;
+        made = calls_made_;
     }
     return duty::none;
 }

@@ -33,7 +33,7 @@ public:
     // After that, and not from one of the two: until the second thread has ended.
     void join();
 
-    [[nodiscard]] bool has_loop() const { return loop_ == std::this_thread::get_id(); }
+    [[nodiscard]] bool has_loop() const { return loop_owner_ == std::this_thread::get_id(); }
     [[nodiscard]] bool is_calling() const { return caller_ == std::this_thread::get_id(); }
 
 private:
@@ -55,15 +55,15 @@ private:
     std::condition_variable changed_;
     std::deque<std::function<void()>> waiting_;
     // Who has the loop: nobody while its thread makes calls, so that another may take it.
-    std::atomic<std::thread::id> loop_;
+    std::atomic<std::thread::id> loop_owner_;
     std::atomic<std::thread::id> caller_; // who makes calls
     bool posted_ = false;                 // a task of the loop will look at waiting_
-    bool apart_ = false;                  // calls are left to the thread without the loop
-    bool sleeps_ = false;                 // that thread, until it is notified
+    bool calls_off_loop_ = false;         // calls are left to the thread without the loop
+    bool watcher_sleeps_ = false;         // that thread, until it is notified
     bool stopped_ = false;
-    std::uint64_t rounds_ = 0; // how often the loop's thread began to make calls
-    std::uint64_t made_ = 0;   // calls
-    unsigned quick_ = 0;       // calls in a row, while they are apart
+    std::uint64_t rounds_ = 0;     // how often the loop's thread began to make calls
+    std::uint64_t calls_made_ = 0; // calls
+    unsigned quick_in_a_row_ = 0;  // calls in a row, while they are apart
 };
 
 } // namespace weft

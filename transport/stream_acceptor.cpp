@@ -40,14 +40,14 @@ class deadline {
 public:
     deadline(stream::socket& of, milliseconds most, stream::socket::shutdown_type what)
         : timer_(of.get_executor(), most) {
-        timer_.async_wait([=, socket = &of, weak = std::weak_ptr(here_)](error_code cancelled) {
+        timer_.async_wait([=, socket = &of, weak = std::weak_ptr(alive_)](error_code cancelled) {
             error_code ignored;
             if (!cancelled && !weak.expired()) socket->shutdown(what, ignored);
         });
     }
 
 private:
-    std::shared_ptr<char> here_ = std::make_shared<char>();
+    std::shared_ptr<char> alive_ = std::make_shared<char>();
     net::steady_timer timer_;
 };
 
@@ -55,13 +55,13 @@ private:
 
 stream_acceptor::stream_acceptor(net::io_context& context, std::shared_ptr<stream_links> shared,
                                  stream_upgrade upgrade)
-    : socket_(context), pause_(context), look_(context), shared_(std::move(shared)),
+    : socket_(context), pause_(context), address_timer_(context), shared_(std::move(shared)),
       upgrade_(std::move(upgrade)), refused_([events = shared_->events](const log_event& what) {
           if (events != nullptr) events->on(what);
       }) {}
 
 stream_acceptor::error_code stream_acceptor::open(const stream::endpoint& where, bool early) {
-    early_ = early;
+    awaits_address_ = early;
     error_code failure = open_socket(socket_, where.protocol());
     if (!failure && early &&
         !allow_missing_address(socket_.native_handle(), where.protocol().family()))
@@ -78,7 +78,8 @@ void stream_acceptor::start(std::string url, link_handler on_link) {
     url_ = std::move(url);
     on_link_ = std::move(on_link);
     net::co_spawn(socket_.get_executor(), accept(shared_from_this()), rethrow);
-    if (early_) net::co_spawn(socket_.get_executor(), await_address(shared_from_this()), rethrow);
+    if (awaits_address_)
+        net::co_spawn(socket_.get_executor(), await_address(shared_from_this()), rethrow);
 }
 
 // The socket is open already: this only tells people.
@@ -88,8 +89,8 @@ stream_acceptor::await_address([[maybe_unused]] std::shared_ptr<stream_acceptor>
     auto where = tcp_endpoint(socket_.local_endpoint(ignored)).address();
     if (shared_->events != nullptr) shared_->events->on(address_is_missing(url_));
     do {
-        look_.expires_after(look_for_address);
-        co_await look_.async_wait(no_throw);
+        address_timer_.expires_after(look_for_address);
+        co_await address_timer_.async_wait(no_throw);
         if (!socket_.is_open()) co_return;
     } while (!is_here(where));
     if (shared_->events != nullptr) shared_->events->on(address_is_here(url_));
@@ -99,7 +100,7 @@ void stream_acceptor::close() {
     error_code ignored;
     socket_.close(ignored);
     pause_.cancel();
-    look_.cancel();
+    address_timer_.cancel();
     on_link_ = nullptr;
 }
 

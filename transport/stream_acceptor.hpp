@@ -50,8 +50,8 @@ private:
 
     boost::asio::basic_socket_acceptor<stream> socket_;
     boost::asio::steady_timer pause_;
-    boost::asio::steady_timer look_; // whether the address is here
-    bool early_ = false;
+    boost::asio::steady_timer address_timer_; // whether the address is here
+    bool awaits_address_ = false;
     std::shared_ptr<stream_links> shared_;
     stream_upgrade upgrade_; // null where frames begin at once
     std::string url_;

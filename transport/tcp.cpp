@@ -182,12 +182,13 @@ private:
 
 // ---- Dialing ---------------------------------------------------------------------------------
 
-class attempt : public std::enable_shared_from_this<attempt> {
+class dial_attempt : public std::enable_shared_from_this<dial_attempt> {
 public:
-    attempt(net::io_context& context, std::string url, std::uint32_t timeout_ms, dial_handler done,
-            stream_upgrade upgrade)
+    dial_attempt(net::io_context& context, std::string url, std::uint32_t timeout_ms,
+                 dial_handler done, stream_upgrade upgrade)
         : url_(std::move(url)), timeout_ms_(timeout_ms), done_(std::move(done)),
-          upgrade_(std::move(upgrade)), socket_(context), deadline_(context), patience_(context) {}
+          upgrade_(std::move(upgrade)), socket_(context), deadline_(context),
+          address_deadline_(context) {}
 
     // Either `refuse` or one `start` is called, once.
     void refuse(error why) {
@@ -216,7 +217,7 @@ public:
         socket_.close(ignored);
         if (greeting_ != nullptr) greeting_->close(ignored);
         deadline_.cancel();
-        patience_.cancel();
+        address_deadline_.cancel();
     }
 
     [[nodiscard]] bool over() const { return !done_; }
@@ -226,26 +227,27 @@ private:
         deadline_.expires_after(milliseconds(timeout_ms_));
         deadline_.async_wait([self = shared_from_this()](error_code cancelled) {
             if (cancelled) return;
-            self->unreachable("no " + std::string(self->dials_ ? "answer" : "address") +
+            self->unreachable("no " + std::string(self->has_addresses_ ? "answer" : "address") +
                               " within " + std::to_string(self->timeout_ms_) + " ms");
         });
     }
 
     void go(std::vector<stream::endpoint> at, std::shared_ptr<stream_links> shared) {
-        dials_ = true;
+        has_addresses_ = true;
         net::co_spawn(socket_.get_executor(),
                       connect(shared_from_this(), std::move(at), std::move(shared)), rethrow);
     }
 
-    net::awaitable<void> connect(std::shared_ptr<attempt> self, std::vector<stream::endpoint> at,
+    net::awaitable<void> connect(std::shared_ptr<dial_attempt> self,
+                                 std::vector<stream::endpoint> at,
                                  std::shared_ptr<stream_links> shared) {
         std::string why;
         // One address that swallows everything must not use up the time of the others.
         milliseconds each(timeout_ms_ / std::max<std::size_t>(at.size(), 1));
         for (const stream::endpoint& there : at) {
             if (over()) co_return;
-            patience_.expires_after(each);
-            patience_.async_wait([self](error_code cancelled) {
+            address_deadline_.expires_after(each);
+            address_deadline_.async_wait([self](error_code cancelled) {
                 error_code ignored;
                 if (!cancelled) self->socket_.close(ignored);
             });
@@ -254,8 +256,8 @@ private:
                 failure = net::error::no_descriptors;
             if (!failure) std::tie(failure) = co_await socket_.async_connect(there, no_throw);
             if (over()) co_return;
-            if (!failure && !met_itself()) {
-                patience_.cancel();
+            if (!failure && !is_connected_to_itself()) {
+                address_deadline_.cancel();
                 auto raw = std::make_unique<plain_stream>(std::move(socket_));
                 result<std::unique_ptr<byte_stream>> made;
                 if (upgrade_) {
@@ -285,7 +287,7 @@ private:
     }
 
     // TCP connects a socket to itself if the kernel picks the dialed port of this machine for it.
-    [[nodiscard]] bool met_itself() const {
+    [[nodiscard]] bool is_connected_to_itself() const {
         error_code gone;
         return socket_.local_endpoint(gone) == socket_.remote_endpoint(gone);
     }
@@ -308,9 +310,9 @@ private:
     stream_upgrade upgrade_;
     stream::socket socket_;
     stream::socket* greeting_ = nullptr; // that socket, while the connection is upgraded
-    bool dials_ = false;                 // its addresses are known
+    bool has_addresses_ = false;         // its addresses are known
     net::steady_timer deadline_;         // for all
-    net::steady_timer patience_;         // for one address
+    net::steady_timer address_deadline_; // for one address
 };
 
 class stream_transport : public transport {
@@ -328,12 +330,12 @@ public:
     }
 
 protected:
-    std::shared_ptr<attempt> begin(std::string_view url, std::uint32_t timeout_ms,
-                                   dial_handler done) {
+    std::shared_ptr<dial_attempt> begin(std::string_view url, std::uint32_t timeout_ms,
+                                        dial_handler done) {
         std::erase_if(attempts_, [](const auto& one) { return one->over(); });
         return *attempts_
-                    .insert(std::make_shared<attempt>(context_, std::string(url), timeout_ms,
-                                                      std::move(done), upgrade_))
+                    .insert(std::make_shared<dial_attempt>(context_, std::string(url), timeout_ms,
+                                                           std::move(done), upgrade_))
                     .first;
     }
 
@@ -342,7 +344,7 @@ protected:
     stream_upgrade upgrade_; // null where frames begin at once
 
 private:
-    std::set<std::shared_ptr<attempt>> attempts_;
+    std::set<std::shared_ptr<dial_attempt>> attempts_;
 };
 
 class tcp_transport final : public stream_transport {

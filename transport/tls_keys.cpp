@@ -196,9 +196,9 @@ std::string text_of(const ASN1_TIME* when) {
 }
 
 // Explains an error of OpenSSL: why the other side is not let in.
-std::string doubt_about(const X509* certificate, int doubt) {
+std::string explain_rejection(const X509* certificate, int code) {
     std::string its = name_of(certificate);
-    switch (doubt) {
+    switch (code) {
         case X509_V_ERR_CERT_HAS_EXPIRED:
             return its + " expired at " + text_of(X509_get0_notAfter(certificate)) +
                    ": it needs a new one, unless the clock of this machine is wrong";
@@ -211,17 +211,18 @@ std::string doubt_about(const X509* certificate, int doubt) {
         case X509_V_ERR_HOSTNAME_MISMATCH:
         case X509_V_ERR_IP_ADDRESS_MISMATCH: return its + " is for another name than this URL has";
         default:
-            return its + " is not trusted here (" + X509_verify_cert_error_string(doubt) +
+            return its + " is not trusted here (" + X509_verify_cert_error_string(code) +
                    "): both sides need the same secret, or certificates of one authority";
     }
 }
 
 // Writes the reason to the text that tls_stream attached to the session. The first reason counts.
-void note_doubt(X509_STORE_CTX* seen, const X509* about) {
+void note_rejection(X509_STORE_CTX* seen, const X509* about) {
     int at = SSL_get_ex_data_X509_STORE_CTX_idx();
     const auto* session = static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(seen, at));
     auto* why = static_cast<std::string*>(SSL_get_app_data(session));
-    if (why != nullptr && why->empty()) *why = doubt_about(about, X509_STORE_CTX_get_error(seen));
+    if (why != nullptr && why->empty())
+        *why = explain_rejection(about, X509_STORE_CTX_get_error(seen));
 }
 
 // Marks the contexts whose key was made from a secret.
@@ -237,7 +238,7 @@ int has_our_key(X509_STORE_CTX* seen, void* /*unused*/) {
         EVP_PKEY_eq(X509_get0_pubkey(ours), X509_get0_pubkey(theirs)) == 1)
         return 1;
     X509_STORE_CTX_set_error(seen, X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT); // told as unknown_ca
-    note_doubt(seen, theirs);
+    note_rejection(seen, theirs);
     return 0;
 }
 
@@ -297,13 +298,13 @@ result<void> use_authorities(SSL_CTX* into, const std::string& name) {
 }
 
 // An authority without a list of revoked certificates revoked none.
-int judged(int good, X509_STORE_CTX* seen) {
+int verify_certificate(int good, X509_STORE_CTX* seen) {
     if (good == 1) return 1;
     if (X509_STORE_CTX_get_error(seen) == X509_V_ERR_UNABLE_TO_GET_CRL) {
         X509_STORE_CTX_set_error(seen, X509_V_OK);
         return 1;
     }
-    note_doubt(seen, X509_STORE_CTX_get_current_cert(seen));
+    note_rejection(seen, X509_STORE_CTX_get_current_cert(seen));
     return 0;
 }
 
@@ -380,7 +381,7 @@ result<tls_keys::contexts> tls_keys::make(const tls_files& files) {
             if (auto done = use_authorities(out.links.get(), files.ca); !done)
                 return fail(done.error());
         }
-        SSL_CTX_set_verify(out.links.get(), both, judged);
+        SSL_CTX_set_verify(out.links.get(), both, verify_certificate);
         out.ends_ms = end_of(own.certificates.front().get());
     }
     for (const context& one : {out.links, out.clients}) {
@@ -402,16 +403,16 @@ result<std::shared_ptr<tls_keys>> tls_keys::load(tls_files files,
         return fail(errc::invalid_argument,
                     "a secret and a certificate: members know each other by one of them");
     std::shared_ptr<tls_keys> made(new tls_keys(std::move(files), std::move(tell)));
-    made->read_from_ = made->facts();
+    made->loaded_stamps_ = made->file_stamps();
     auto now = make(made->files_);
     if (!now) return fail(now.error());
-    made->now_ = std::move(*now);
-    made->tell_of_rights();
+    made->current_ = std::move(*now);
+    made->warn_if_exposed();
     return made;
 }
 
 // The times and sizes of the files, which show when one changed.
-std::string tls_keys::facts() const {
+std::string tls_keys::file_stamps() const {
     std::string out;
     for (const std::string* name : {&files_.secret, &files_.cert, &files_.key, &files_.ca}) {
         std::error_code missing;
@@ -424,13 +425,13 @@ std::string tls_keys::facts() const {
     return out;
 }
 
-void tls_keys::look_again() const {
+void tls_keys::reload_if_changed() const {
     auto now = std::chrono::steady_clock::now();
     if (now < next_look_) return;
     next_look_ = now + std::chrono::seconds(1);
-    std::string there = facts();
-    if (there == read_from_) return;
-    read_from_ = std::move(there);
+    std::string there = file_stamps();
+    if (there == loaded_stamps_) return;
+    loaded_stamps_ = std::move(there);
     auto fresh = make(files_);
     if (!fresh) {
         tell_({severity::warning, "tls.not_reloaded",
@@ -438,50 +439,50 @@ void tls_keys::look_again() const {
                    fresh.error().detail});
         return;
     }
-    now_ = std::move(*fresh);
-    tell_of_rights();
+    current_ = std::move(*fresh);
+    warn_if_exposed();
     tell_({severity::info, "tls.reloaded", "new connections use the changed files"});
 }
 
 // Of the file that holds the key.
-void tls_keys::tell_of_rights() const {
+void tls_keys::warn_if_exposed() const {
     const std::string& key = files_.key.empty() ? files_.cert : files_.key;
     if (auto warning = exposed_secret(files_.secret.empty() ? key : files_.secret)) tell_(*warning);
 }
 
 tls_keys::context tls_keys::for_links() {
     std::lock_guard hold(lock_);
-    look_again();
-    return now_.links;
+    reload_if_changed();
+    return current_.links;
 }
 
 tls_keys::context tls_keys::for_clients() {
     std::lock_guard hold(lock_);
-    look_again();
-    return now_.clients;
+    reload_if_changed();
+    return current_.clients;
 }
 
 std::string tls_keys::pin() const {
     std::lock_guard hold(lock_);
-    look_again();
-    return now_.pin;
+    reload_if_changed();
+    return current_.pin;
 }
 
 std::string tls_keys::curl_pin() const {
     std::lock_guard hold(lock_);
-    look_again();
-    return now_.curl_pin;
+    reload_if_changed();
+    return current_.curl_pin;
 }
 
 std::optional<std::int64_t> tls_keys::ends_ms() {
     std::lock_guard hold(lock_);
-    look_again();
-    return now_.ends_ms;
+    reload_if_changed();
+    return current_.ends_ms;
 }
 
 result<tls_keys::context> client_context(const std::string& ca) {
     tls_keys::context made = new_context();
-    SSL_CTX_set_verify(made.get(), SSL_VERIFY_PEER, judged);
+    SSL_CTX_set_verify(made.get(), SSL_VERIFY_PEER, verify_certificate);
     if (ca.empty()) {
         SSL_CTX_set_default_verify_paths(made.get());
     } else if (auto done = use_authorities(made.get(), ca); !done) {

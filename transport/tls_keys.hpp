@@ -56,15 +56,15 @@ private:
     tls_keys(tls_files files, std::function<void(const log_event&)> tell)
         : files_(std::move(files)), tell_(std::move(tell)) {}
     [[nodiscard]] static result<contexts> make(const tls_files& files);
-    [[nodiscard]] std::string facts() const;
-    void look_again() const;
-    void tell_of_rights() const;
+    [[nodiscard]] std::string file_stamps() const;
+    void reload_if_changed() const;
+    void warn_if_exposed() const;
 
     const tls_files files_;
     std::function<void(const log_event&)> tell_;
     mutable std::mutex lock_;
-    mutable contexts now_;
-    mutable std::string read_from_; // the `facts` of the files when they were read
+    mutable contexts current_;
+    mutable std::string loaded_stamps_; // the `file_stamps` of the files when they were read
     mutable std::chrono::steady_clock::time_point next_look_;
 };
 

@@ -22,7 +22,7 @@ using boost::system::error_code;
 constexpr std::size_t write_bytes = 256U << 10U;
 
 // Explains an error of OpenSSL: why the other side does not let this one in, or which protocol it speaks.
-std::string told_by(int reason) {
+std::string explain_tls_error(int reason) {
     const std::string ours = "the other side refuses the certificate of this one: ";
     switch (reason) {
         case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED: return ours + "it expired";
@@ -55,7 +55,7 @@ std::string told_by(int reason) {
 // Passes bytes between the stream below and OpenSSL. What OpenSSL writes is gathered, so that many records
 // leave in one system call. OpenSSL's own way to write to a socket would end the process by a signal if the
 // other side has closed it.
-struct tls_stream::bytes_for_openssl {
+struct tls_stream::openssl_bio {
     static tls_stream& of(BIO* which) { return *static_cast<tls_stream*>(BIO_get_data(which)); }
 
     static int read(BIO* which, char* into, std::size_t size, std::size_t* got) {
@@ -70,7 +70,7 @@ struct tls_stream::bytes_for_openssl {
     static int write(BIO* which, const char* from, std::size_t size, std::size_t* put) {
         auto all = std::as_bytes(std::span(from, size));
         tls_stream& self = of(which);
-        self.leaving_.insert(self.leaving_.end(), all.begin(), all.end());
+        self.outgoing_.insert(self.outgoing_.end(), all.begin(), all.end());
         *put = size;
         return 1;
     }
@@ -91,9 +91,9 @@ struct tls_stream::bytes_for_openssl {
 };
 
 tls_stream::tls_stream(std::unique_ptr<byte_stream> below, tls_keys::context how, bool dials)
-    : below_(std::move(below)), session_(SSL_new(how.get()), SSL_free), how_(std::move(how)),
+    : below_(std::move(below)), session_(SSL_new(how.get()), SSL_free), context_(std::move(how)),
       dials_(dials) {
-    BIO* between = BIO_new(bytes_for_openssl::methods());
+    BIO* between = BIO_new(openssl_bio::methods());
     BIO_set_data(between, this);
     BIO_set_init(between, 1);
     SSL_set_bio(session_.get(), between, between);
@@ -157,7 +157,7 @@ net::awaitable<result<void>> tls_stream::greet(bool is_link) {
     for (bool greeted = false;;) {
         step next = greeted ? await_welcome() : shake_hands();
         error_code failure;
-        while (left_ < leaving_.size()) {
+        while (outgoing_sent_ < outgoing_.size()) {
             send_out(failure);
             if (would_block(failure))
                 std::tie(failure) = co_await socket().async_wait(socket_type::wait_write, no_throw);
@@ -178,7 +178,7 @@ result<void> tls_stream::greet_here() {
     for (;;) {
         step next = shake_hands();
         error_code failure;
-        while (left_ < leaving_.size() && !failure) {
+        while (outgoing_sent_ < outgoing_.size() && !failure) {
             send_out(failure);
             if (!would_block(failure)) continue;
             await_socket(socket().native_handle(), true);
@@ -202,7 +202,7 @@ error_code tls_stream::fail_with(int returned) {
     int reason = ERR_GET_REASON(ERR_peek_error());
     bool ended = reason == SSL_R_UNEXPECTED_EOF_WHILE_READING || kind == SSL_ERROR_SYSCALL;
     if (!ended && problem_.empty()) {
-        problem_ = told_by(reason);
+        problem_ = explain_tls_error(reason);
         const char* words = ERR_reason_error_string(ERR_peek_error());
         if (problem_.empty()) problem_ = "TLS: " + std::string(words == nullptr ? "?" : words);
     }
@@ -230,19 +230,19 @@ std::size_t tls_stream::read(net::mutable_buffer into, error_code& failure) {
 }
 
 void tls_stream::send_out(error_code& failure) {
-    net::const_buffer rest(leaving_.data() + left_, leaving_.size() - left_);
-    left_ += below_->write({rest}, failure);
-    if (left_ < leaving_.size()) return;
-    left_ = 0;
-    leaving_ = {};
+    net::const_buffer rest(outgoing_.data() + outgoing_sent_, outgoing_.size() - outgoing_sent_);
+    outgoing_sent_ += below_->write({rest}, failure);
+    if (outgoing_sent_ < outgoing_.size()) return;
+    outgoing_sent_ = 0;
+    outgoing_ = {};
 }
 
 std::size_t tls_stream::write(const buffers& parts, error_code& failure) {
-    if (accepted_ == 0) {
-        leaving_.reserve(2 * write_bytes);
+    if (plain_bytes_ == 0) {
+        outgoing_.reserve(2 * write_bytes);
         for (const net::const_buffer& part : parts) {
             std::size_t put = 0;
-            std::size_t size = std::min(part.size(), write_bytes - accepted_);
+            std::size_t size = std::min(part.size(), write_bytes - plain_bytes_);
             if (size == 0) continue;
             ERR_clear_error();
             int returned = SSL_write_ex(session_.get(), part.data(), size, &put);
@@ -250,14 +250,14 @@ std::size_t tls_stream::write(const buffers& parts, error_code& failure) {
                 failure = fail_with(returned);
                 return 0;
             }
-            accepted_ += put;
+            plain_bytes_ += put;
         }
     }
-    while (!leaving_.empty()) {
+    while (!outgoing_.empty()) {
         send_out(failure);
         if (failure) return 0;
     }
-    return std::exchange(accepted_, 0);
+    return std::exchange(plain_bytes_, 0);
 }
 
 net::awaitable<std::tuple<error_code>> tls_stream::readable() {
@@ -281,7 +281,7 @@ net::awaitable<void> tls_stream::end_writing() {
     SSL_shutdown(session_.get());
     // These few bytes leave at once. If they cannot, the other side sees the end without them.
     error_code ignored;
-    if (!leaving_.empty()) send_out(ignored);
+    if (!outgoing_.empty()) send_out(ignored);
     co_await below_->end_writing();
 }
 
@@ -291,7 +291,7 @@ std::string tls_stream::explain(const error_code& failure) const {
 
 std::optional<std::vector<std::string>> tls_stream::certified() const {
     const X509* theirs = SSL_get0_peer_certificate(session_.get());
-    if (theirs == nullptr || is_by_secret(how_.get())) return std::nullopt;
+    if (theirs == nullptr || is_by_secret(context_.get())) return std::nullopt;
     std::vector<std::string> out;
     std::array<char, 256> name{};
     int size = X509_NAME_get_text_by_NID(X509_get_subject_name(theirs), NID_commonName, name.data(),

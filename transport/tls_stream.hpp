@@ -49,7 +49,7 @@ public:
     std::optional<std::vector<std::string>> certified() const override;
 
 private:
-    struct bytes_for_openssl;
+    struct openssl_bio;
 
     enum class step : std::uint8_t { done, reads, failed };
     [[nodiscard]] step shake_hands();
@@ -60,13 +60,13 @@ private:
 
     std::unique_ptr<byte_stream> below_;
     std::unique_ptr<ssl_st, void (*)(ssl_st*)> session_;
-    tls_keys::context how_;
+    tls_keys::context context_;
     bool dials_;
     std::string pin_;
-    std::vector<std::byte> leaving_; // encrypted bytes on their way to `below_`
-    std::size_t left_ = 0;           // how many of them have been sent
-    std::size_t accepted_ = 0;       // how many bytes of the caller they stand for
-    bool holds_more_ = true;         // OpenSSL may hold bytes that were not read yet
+    std::vector<std::byte> outgoing_; // encrypted bytes on their way to `below_`
+    std::size_t outgoing_sent_ = 0;   // how many of them have been sent
+    std::size_t plain_bytes_ = 0;     // how many bytes of the caller they stand for
+    bool holds_more_ = true;          // OpenSSL may hold bytes that were not read yet
     error_code socket_failure_;
     std::string problem_;
 };

@@ -25,8 +25,8 @@ using boost::system::error_code;
 
 constexpr const char* protocol = "weft"; // as both sides name what they speak inside
 // The read buffer is small while a WebSocket waits for bytes, and grows while more arrive.
-constexpr std::size_t waiting_bytes = 512;
-constexpr std::size_t busy_bytes = 64U << 10U;
+constexpr std::size_t idle_buffer_bytes = 512;
+constexpr std::size_t busy_buffer_bytes = 64U << 10U;
 // The size of one message. The queue of a slow link must get shorter now and then, or the link seems to stand
 // still.
 constexpr std::size_t message_bytes = 256U << 10U;
@@ -94,7 +94,7 @@ public:
     explicit web_socket(std::unique_ptr<byte_stream> below) : ws_(beast_stream(std::move(below))) {
         ws_.binary(true);
         ws_.auto_fragment(false);
-        ws_.write_buffer_bytes(busy_bytes);
+        ws_.write_buffer_bytes(busy_buffer_bytes);
         ws_.read_message_max(0);
     }
 
@@ -156,25 +156,26 @@ public:
     socket_type& socket() override { return ws_.next_layer().below().socket(); }
 
     std::size_t read(net::mutable_buffer into, error_code& failure) override {
-        if (read_ == came_) {
+        if (read_ == filled_) {
             failure = std::exchange(ended_, {});
             if (!failure) failure = net::error::would_block;
             return 0;
         }
-        std::size_t size = std::min(into.size(), came_ - read_);
-        std::memcpy(into.data(), held_.data() + read_, size);
+        std::size_t size = std::min(into.size(), filled_ - read_);
+        std::memcpy(into.data(), buffer_.data() + read_, size);
         read_ += size;
         return size;
     }
     net::awaitable<std::tuple<error_code>> readable() override {
-        if (read_ < came_) co_return std::tuple(error_code());
-        held_.resize(came_ == held_.size() ? std::clamp(4 * came_, waiting_bytes, busy_bytes)
-                                           : std::max(waiting_bytes, held_.size() / 4));
-        held_.shrink_to_fit();
-        read_ = came_ = 0;
-        auto into = net::buffer(held_);
+        if (read_ < filled_) co_return std::tuple(error_code());
+        buffer_.resize(filled_ == buffer_.size()
+                           ? std::clamp(4 * filled_, idle_buffer_bytes, busy_buffer_bytes)
+                           : std::max(idle_buffer_bytes, buffer_.size() / 4));
+        buffer_.shrink_to_fit();
+        read_ = filled_ = 0;
+        auto into = net::buffer(buffer_);
         auto [failure, size] = co_await ws_.async_read_some(into, no_throw);
-        came_ = size;
+        filled_ = size;
         if (failure == websocket::error::closed) failure = net::error::eof;
         if (size > 0) { // the next read reports the failure
             ended_ = failure;
@@ -223,9 +224,9 @@ private:
 
     websocket::stream<beast_stream, false> ws_;
     std::string why_refused_; // who asked; else empty
-    std::vector<std::byte> held_;
-    std::size_t came_ = 0; // how many bytes held_ has …
-    std::size_t read_ = 0; // … and how many of them were read
+    std::vector<std::byte> buffer_;
+    std::size_t filled_ = 0; // how many bytes buffer_ has …
+    std::size_t read_ = 0;   // … and how many of them were read
     error_code ended_;
 };
 

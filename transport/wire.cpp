@@ -103,15 +103,15 @@ private:
     std::optional<std::string> broken_;
 };
 
-message read(wire::Hello::Reader from, reading_rules& keep) {
+message read(wire::Hello::Reader from, reading_rules& rules) {
     hello_message m;
     m.protocol_min = from.getProtocolMin();
     m.protocol_max = from.getProtocolMax();
-    m.cluster = keep.text(from.getCluster(), limits::name_bytes_max, "hello: cluster");
+    m.cluster = rules.text(from.getCluster(), limits::name_bytes_max, "hello: cluster");
     m.id = replica_id{from.getId()};
-    m.name = keep.text(from.getName(), limits::name_bytes_max, "hello: name");
+    m.name = rules.text(from.getName(), limits::name_bytes_max, "hello: name");
     m.process_nonce = from.getProcessNonce();
-    m.applied = keep.sorted<origin_state>(
+    m.applied = rules.sorted<origin_state>(
         from.getApplied(), "hello: applied",
         [](wire::OriginState::Reader o) {
             return origin_state{replica_id{o.getOrigin()}, o.getCounter(), run_hash{o.getLast()}};
@@ -120,26 +120,26 @@ message read(wire::Hello::Reader from, reading_rules& keep) {
     m.codecs = from.getCodecs();
     m.features = from.getFeatures();
     m.clock = hlc{from.getClock()};
-    m.floor = keep.vector(from.getFloor(), "hello: floor");
+    m.floor = rules.vector(from.getFloor(), "hello: floor");
     m.rules_version = from.getRulesVersion();
-    m.formats = keep.formats(from.getFormats());
-    m.rights = keep.sorted_ids(from.getRights(), "hello: rights");
-    m.claims = keep.sorted_ids(from.getClaims(), "hello: claims");
+    m.formats = rules.formats(from.getFormats());
+    m.rights = rules.sorted_ids(from.getRights(), "hello: rights");
+    m.claims = rules.sorted_ids(from.getClaims(), "hello: claims");
     m.cluster_id = from.getClusterId();
     m.joins = from.getJoins();
     m.named = from.getNamed();
-    m.url = keep.text(from.getUrl(), limits::url_bytes_max, "hello: url");
-    m.region = keep.text(from.getRegion(), limits::name_bytes_max, "hello: region");
+    m.url = rules.text(from.getUrl(), limits::url_bytes_max, "hello: url");
+    m.region = rules.text(from.getRegion(), limits::name_bytes_max, "hello: region");
     m.observer = from.getObserver();
     return m;
 }
 
-message read(wire::Interest::Reader from, reading_rules& keep) {
+message read(wire::Interest::Reader from, reading_rules& rules) {
     interest_message m;
     m.only_own = from.getOnlyOwn();
-    m.except = keep.ids(from.getExcept(), "interest: except");
-    if (m.only_own && !m.except.empty()) keep.broken("interest: onlyOwn with exceptions");
-    m.applied = keep.vector(from.getApplied(), "interest: applied");
+    m.except = rules.ids(from.getExcept(), "interest: except");
+    if (m.only_own && !m.except.empty()) rules.broken("interest: onlyOwn with exceptions");
+    m.applied = rules.vector(from.getApplied(), "interest: applied");
     m.resend = from.getResend();
     return m;
 }
@@ -150,9 +150,10 @@ shared_bytes part_of(const shared_bytes& body, capnp::Data::Reader run) {
     return body.part(static_cast<std::size_t>(first - body.view.data()), run.size());
 }
 
-message read(capnp::List<capnp::Data>::Reader from, const shared_bytes& body, reading_rules& keep) {
+message read(capnp::List<capnp::Data>::Reader from, const shared_bytes& body,
+             reading_rules& rules) {
     runs_message m;
-    std::size_t runs = keep.bounded(from.size(), limits::vector_entries_max, "runs");
+    std::size_t runs = rules.bounded(from.size(), limits::vector_entries_max, "runs");
     m.runs.reserve(runs);
     for (std::size_t i = 0; i < runs; ++i) {
         m.runs.push_back(part_of(body, from[static_cast<capnp::uint>(i)]));
@@ -160,47 +161,47 @@ message read(capnp::List<capnp::Data>::Reader from, const shared_bytes& body, re
     return m;
 }
 
-message read(wire::Ack::Reader from, reading_rules& keep) {
+message read(wire::Ack::Reader from, reading_rules& rules) {
     ack_message m;
-    m.applied = keep.entries(from.getApplied(), "ack: applied");
-    m.durable = keep.entries(from.getDurable(), "ack: durable");
+    m.applied = rules.entries(from.getApplied(), "ack: applied");
+    m.durable = rules.entries(from.getDurable(), "ack: durable");
     m.taken_bytes = from.getTakenBytes();
     m.waiting = from.getWaiting();
     return m;
 }
 
-message read(wire::Relay::Reader from, reading_rules& keep) {
+message read(wire::Relay::Reader from, reading_rules& rules) {
     relay_message m;
-    m.awaited = keep.ids(from.getAwaited(), "relay: awaited");
+    m.awaited = rules.ids(from.getAwaited(), "relay: awaited");
     std::size_t size =
-        keep.bounded(from.getConfirmed().size(), limits::vector_entries_max, "relay: confirmed");
+        rules.bounded(from.getConfirmed().size(), limits::vector_entries_max, "relay: confirmed");
     for (std::size_t i = 0; i < size; ++i) {
         auto one = from.getConfirmed()[static_cast<capnp::uint>(i)];
-        m.confirmed.push_back({keep.text(one.getMember(), limits::name_bytes_max, "relay: member"),
+        m.confirmed.push_back({rules.text(one.getMember(), limits::name_bytes_max, "relay: member"),
                                replica_id{one.getOrigin()}, one.getCounter()});
     }
     return m;
 }
 
-message read(wire::Removals::Reader from, reading_rules& keep) {
+message read(wire::Removals::Reader from, reading_rules& rules) {
     removals_message m;
-    std::size_t size = keep.bounded(from.getAll().size(), limits::vector_entries_max, "removals");
+    std::size_t size = rules.bounded(from.getAll().size(), limits::vector_entries_max, "removals");
     for (std::size_t i = 0; i < size; ++i) {
         auto one = from.getAll()[static_cast<capnp::uint>(i)];
-        m.all.push_back({keep.text(one.getMember(), limits::name_bytes_max, "removals: member"),
+        m.all.push_back({rules.text(one.getMember(), limits::name_bytes_max, "removals: member"),
                          {replica_id{one.getBy().getReplica()}, one.getBy().getCounter()},
-                         keep.vector(one.getKnown(), "removals: known")});
+                         rules.vector(one.getKnown(), "removals: known")});
     }
     return m;
 }
 
-message read(wire::Address::Reader from, reading_rules& keep) {
-    return address_message{keep.text(from.getListens(), limits::url_bytes_max, "address: listens"),
-                           keep.text(from.getReached(), limits::url_bytes_max, "address: reached"),
-                           keep.text(from.getFailed(), notice_bytes_max, "address: failed")};
+message read(wire::Address::Reader from, reading_rules& rules) {
+    return address_message{rules.text(from.getListens(), limits::url_bytes_max, "address: listens"),
+                           rules.text(from.getReached(), limits::url_bytes_max, "address: reached"),
+                           rules.text(from.getFailed(), notice_bytes_max, "address: failed")};
 }
 
-message read(wire::Heartbeat::Reader from, reading_rules& keep) {
+message read(wire::Heartbeat::Reader from, reading_rules& rules) {
     heartbeat_message m;
     m.ping = from.getPing();
     m.pong = from.getPong();
@@ -208,17 +209,17 @@ message read(wire::Heartbeat::Reader from, reading_rules& keep) {
     m.clocks.wall_ms = from.getWallMs();
     m.clocks.agreed_ms = from.getAgreedMs();
     m.clocks.clocks = from.getClocks();
-    std::size_t ahead = keep.bounded(from.getAhead().size(), limits::clocks_ahead_max, "ahead");
+    std::size_t ahead = rules.bounded(from.getAhead().size(), limits::clocks_ahead_max, "ahead");
     for (std::size_t i = 0; i < ahead; ++i) {
         wire::ClockAhead::Reader one = from.getAhead()[static_cast<capnp::uint>(i)];
         m.clocks.ahead.push_back(
-            {keep.text(one.getMember(), limits::name_bytes_max, "ahead: member"), one.getAheadMs(),
+            {rules.text(one.getMember(), limits::name_bytes_max, "ahead: member"), one.getAheadMs(),
              one.getAgeMs()});
     }
-    m.applied = keep.vector(from.getApplied(), "heartbeat: applied");
+    m.applied = rules.vector(from.getApplied(), "heartbeat: applied");
     m.applied_hash = from.getAppliedHash();
     m.digest = {from.getDigestLow(), from.getDigestHigh()};
-    m.formats = keep.formats(from.getFormats());
+    m.formats = rules.formats(from.getFormats());
     return m;
 }
 
@@ -229,9 +230,9 @@ std::optional<errc> code_named(std::string_view name) {
     return std::nullopt;
 }
 
-error read_error(capnp::Text::Reader code, capnp::Text::Reader detail, reading_rules& keep) {
-    std::string name = keep.text(code, limits::name_bytes_max, "notice: code");
-    error out{errc::incompatible, keep.text(detail, notice_bytes_max, "notice: detail")};
+error read_error(capnp::Text::Reader code, capnp::Text::Reader detail, reading_rules& rules) {
+    std::string name = rules.text(code, limits::name_bytes_max, "notice: code");
+    error out{errc::incompatible, rules.text(detail, notice_bytes_max, "notice: detail")};
     if (auto known = code_named(name)) {
         out.code = *known;
     } else {
@@ -240,38 +241,38 @@ error read_error(capnp::Text::Reader code, capnp::Text::Reader detail, reading_r
     return out;
 }
 
-message read(wire::Notice::Reader from, reading_rules& keep) {
-    error why = read_error(from.getCode(), from.getDetail(), keep);
+message read(wire::Notice::Reader from, reading_rules& rules) {
+    error why = read_error(from.getCode(), from.getDetail(), rules);
     return notice_message{why.code, std::move(why.detail), from.getFatal()};
 }
 
-message read(wire::Digests::Reader from, reading_rules& keep) {
+message read(wire::Digests::Reader from, reading_rules& rules) {
     digests_message m;
     m.applied_hash = from.getAppliedHash();
     auto ranges = from.getRanges();
-    std::size_t count = keep.bounded(ranges.size(), limits::digest_ranges_max, "digests: ranges");
+    std::size_t count = rules.bounded(ranges.size(), limits::digest_ranges_max, "digests: ranges");
     for (std::size_t i = 0; i < count; ++i) {
         auto range = ranges[static_cast<capnp::uint>(i)];
         range_digest r;
-        r.first = keep.text(range.getFirst(), limits::key_bytes_max, "digests: first");
-        r.end = keep.text(range.getEnd(), limits::key_bytes_max, "digests: end");
+        r.first = rules.text(range.getFirst(), limits::key_bytes_max, "digests: first");
+        r.end = rules.text(range.getEnd(), limits::key_bytes_max, "digests: end");
         r.digest = {range.getDigestLow(), range.getDigestHigh()};
-        if (!r.end.empty() && r.end <= r.first) keep.broken("digests: a range without keys");
+        if (!r.end.empty() && r.end <= r.first) rules.broken("digests: a range without keys");
         m.ranges.push_back(std::move(r));
     }
     m.found = from.getFound();
     return m;
 }
 
-message read(wire::Check::Reader from, reading_rules& keep) {
+message read(wire::Check::Reader from, reading_rules& rules) {
     check_message m;
     m.number = from.getNumber();
     switch (from.which()) {
         case wire::Check::BEGIN:
-            m.step = check_begin{keep.vector(from.getBegin(), "check: begin")};
+            m.step = check_begin{rules.vector(from.getBegin(), "check: begin")};
             break;
         case wire::Check::ANSWER:
-            m.step = check_answer{keep.vector(from.getAnswer(), "check: answer")};
+            m.step = check_answer{rules.vector(from.getAnswer(), "check: answer")};
             break;
         case wire::Check::DIGEST: {
             auto digest = from.getDigest();
@@ -281,7 +282,7 @@ message read(wire::Check::Reader from, reading_rules& keep) {
             break;
         }
         case wire::Check::ENDED:
-            m.step = read_error(from.getEnded().getCode(), from.getEnded().getDetail(), keep);
+            m.step = read_error(from.getEnded().getCode(), from.getEnded().getDetail(), rules);
             break;
         default: m.step = error{errc::incompatible, "a step of a check that is not known here"};
     }
@@ -290,32 +291,32 @@ message read(wire::Check::Reader from, reading_rules& keep) {
 
 snapshot_ref read(wire::Snapshot::Reader from) { return {log_index{from.getAt()}, from.getSize()}; }
 
-message read(wire::StateRequest::Reader from, reading_rules& keep) {
+message read(wire::StateRequest::Reader from, reading_rules& rules) {
     state_request m{read(from.getSnapshot()), from.getFrom(), from.getUntil()};
     if (m.until < m.from) {
-        keep.broken("state request: until before from");
+        rules.broken("state request: until before from");
     } else {
-        keep.bounded(m.until - m.from, limits::transfer_window_bytes, "state request: bytes");
+        rules.bounded(m.until - m.from, limits::transfer_window_bytes, "state request: bytes");
     }
     return m;
 }
 
-message read(wire::StateChunk::Reader from, const shared_bytes& body, reading_rules& keep) {
+message read(wire::StateChunk::Reader from, const shared_bytes& body, reading_rules& rules) {
     state_chunk m{read(from.getSnapshot()), from.getOffset(), part_of(body, from.getData())};
-    keep.bounded(m.data.view.size(), limits::transfer_chunk_bytes, "state chunk: bytes");
+    rules.bounded(m.data.view.size(), limits::transfer_chunk_bytes, "state chunk: bytes");
     bool inside = m.offset <= m.snapshot.size && m.data.view.size() <= m.snapshot.size - m.offset &&
                   !m.data.view.empty();
-    if (!inside) keep.broken("state chunk: not in its snapshot");
+    if (!inside) rules.broken("state chunk: not in its snapshot");
     return m;
 }
 
-message read(wire::Presence::Reader from, const shared_bytes& body, reading_rules& keep) {
+message read(wire::Presence::Reader from, const shared_bytes& body, reading_rules& rules) {
     presence_message m{part_of(body, from.getRecords()), from.getSent(), from.getTaken()};
-    keep.bounded(m.records.view.size(), limits::presence_frame_bytes_max, "presence: bytes");
+    rules.bounded(m.records.view.size(), limits::presence_frame_bytes_max, "presence: bytes");
     return m;
 }
 
-message read(wire::Raft::Reader from, reading_rules& keep) {
+message read(wire::Raft::Reader from, reading_rules& rules) {
     if (from.getWhat() > static_cast<std::uint8_t>(raft_step::take_over))
         return unknown_message{static_cast<std::uint16_t>(wire::Message::RAFT), false};
     raft_message m;
@@ -330,11 +331,11 @@ message read(wire::Raft::Reader from, reading_rules& keep) {
     m.newest = {from.getNewestTerm(), from.getNewestIndex()};
     m.committed = from.getCommitted();
     m.ping = from.getPing();
-    keep.bounded(from.getEntry().size(), limits::raft_entry_bytes_max, "raft: entry");
+    rules.bounded(from.getEntry().size(), limits::raft_entry_bytes_max, "raft: entry");
     auto* first = reinterpret_cast<const std::byte*>(from.getEntry().begin());
     m.entry.assign(first, first + from.getEntry().size());
     std::size_t successors =
-        keep.bounded(from.getSuccessors().size(), limits::voters_max, "raft: successors");
+        rules.bounded(from.getSuccessors().size(), limits::voters_max, "raft: successors");
     for (std::size_t i = 0; i < successors; ++i)
         m.successors.push_back(voter_id{from.getSuccessors()[static_cast<capnp::uint>(i)]});
     m.operation = {replica_id{from.getOperationReplica()}, from.getOperationCounter()};
@@ -342,25 +343,25 @@ message read(wire::Raft::Reader from, reading_rules& keep) {
     return m;
 }
 
-message read(wire::Message::Reader from, const shared_bytes& body, reading_rules& keep) {
+message read(wire::Message::Reader from, const shared_bytes& body, reading_rules& rules) {
     switch (from.which()) {
         case wire::Message::UNIMPLEMENTED: return unknown_message{from.getUnimplemented(), true};
-        case wire::Message::HELLO: return read(from.getHello(), keep);
-        case wire::Message::INTEREST: return read(from.getInterest(), keep);
+        case wire::Message::HELLO: return read(from.getHello(), rules);
+        case wire::Message::INTEREST: return read(from.getInterest(), rules);
         case wire::Message::RUN: return runs_message{{part_of(body, from.getRun())}};
-        case wire::Message::RUNS: return read(from.getRuns(), body, keep);
-        case wire::Message::ACK: return read(from.getAck(), keep);
-        case wire::Message::HEARTBEAT: return read(from.getHeartbeat(), keep);
-        case wire::Message::NOTICE: return read(from.getNotice(), keep);
-        case wire::Message::DIGESTS: return read(from.getDigests(), keep);
-        case wire::Message::CHECK: return read(from.getCheck(), keep);
-        case wire::Message::RELAY: return read(from.getRelay(), keep);
-        case wire::Message::REMOVALS: return read(from.getRemovals(), keep);
-        case wire::Message::ADDRESS: return read(from.getAddress(), keep);
-        case wire::Message::PRESENCE: return read(from.getPresence(), body, keep);
-        case wire::Message::RAFT: return read(from.getRaft(), keep);
-        case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), keep);
-        case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, keep);
+        case wire::Message::RUNS: return read(from.getRuns(), body, rules);
+        case wire::Message::ACK: return read(from.getAck(), rules);
+        case wire::Message::HEARTBEAT: return read(from.getHeartbeat(), rules);
+        case wire::Message::NOTICE: return read(from.getNotice(), rules);
+        case wire::Message::DIGESTS: return read(from.getDigests(), rules);
+        case wire::Message::CHECK: return read(from.getCheck(), rules);
+        case wire::Message::RELAY: return read(from.getRelay(), rules);
+        case wire::Message::REMOVALS: return read(from.getRemovals(), rules);
+        case wire::Message::ADDRESS: return read(from.getAddress(), rules);
+        case wire::Message::PRESENCE: return read(from.getPresence(), body, rules);
+        case wire::Message::RAFT: return read(from.getRaft(), rules);
+        case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), rules);
+        case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, rules);
         default: return unknown_message{static_cast<std::uint16_t>(from.which()), false};
     }
 }
@@ -414,9 +415,9 @@ result<message> decode_message(shared_bytes body) {
     options.nestingLimit = limits::message_nesting_max;
     try {
         capnp::SegmentArrayMessageReader reader({segments->data(), segments->size()}, options);
-        reading_rules keep;
-        message out = read(reader.getRoot<wire::Message>(), body, keep);
-        if (const auto& rule = keep.first_broken()) return fail(errc::bad_message, *rule);
+        reading_rules rules;
+        message out = read(reader.getRoot<wire::Message>(), body, rules);
+        if (const auto& rule = rules.first_broken()) return fail(errc::bad_message, *rule);
         return out;
     } catch (const kj::Exception& thrown) {
         return fail(errc::bad_message, std::string("malformed: ") + thrown.getDescription().cStr());

@@ -72,7 +72,7 @@ result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds) {
 }
 
 // SQLite's rows are id, parent, nothing, and text. A step below another one is indented.
-void word_plan(sql_answer& plan) {
+void format_plan(sql_answer& plan) {
     std::map<value, std::size_t> depths;
     for (std::vector<value>& row : plan.rows) {
         auto above = depths.find(row[1]);
@@ -139,7 +139,7 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
         return fail(bound.error());
     auto out = gather_rows(code.get(), run.bounds);
     if (!out) return out;
-    if (how.plan) word_plan(*out);
+    if (how.plan) format_plan(*out);
     add_notes(*out, **asked, of, run);
     out->prefix = prefix_of(**asked, how.prefix);
     return out;

@@ -154,7 +154,7 @@ int authorize(void* /*own*/, int action, const char* /*first*/, const char* seco
 
 void close_database::operator()(sqlite3* database) const { sqlite3_close_v2(database); }
 
-database_pointer open_closed_database() {
+database_pointer open_sandboxed_database() {
     database_pointer out = open_in_memory();
     sqlite3* database = out.get();
     if (!out || !guard_functions(database) ||

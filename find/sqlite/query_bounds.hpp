@@ -17,7 +17,7 @@ using database_pointer = std::unique_ptr<sqlite3, close_database>;
 
 // A database in memory that reaches nothing else: no file, extension, pragma or other database. Its only
 // tables are json_each and json_tree. Null if there is no memory for it.
-[[nodiscard]] database_pointer open_closed_database();
+[[nodiscard]] database_pointer open_sandboxed_database();
 
 // Bounds the time and the memory of what SQLite does in this thread, for as long as it lives.
 //

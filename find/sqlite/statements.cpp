@@ -217,7 +217,7 @@ bool prepared_statements::learn_column(std::string_view name, const std::string&
 
 result<prepared_statements::statement> prepared_statements::compile(const std::string& text) {
     if (!database_) {
-        database_ = open_closed_database();
+        database_ = open_sandboxed_database();
         for (known_table& one : tables_) {
             one.table.accesses.clear();
             if (database_ && !add_table(database_.get(), one.table, &run_)) database_.reset();

@@ -193,7 +193,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
 
 void api::answer(const http_request& asked, const reply_function& reply) {
     auto here = at_primary(asked);
-    if (!here) return reply(elsewhere(asked, here.error()));
+    if (!here) return reply(redirect_to_primary(asked, here.error()));
     const route* to = route_of(*here);
     if (to == nullptr) {
         if (is_path(*here))
@@ -254,7 +254,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
                                      {"writes", writes}}));
     }
     if (path[1] == "dr") {
-        if (request.method == "GET") return reply(disaster(request.by));
+        if (request.method == "GET") return reply(disaster_report(request.by));
         return run_runbook(request, reply);
     }
     if (path[1] == "tokens") return tokens(request, reply);
@@ -277,7 +277,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return reply(path.size() == 2 ? conflicts(request) : conflicts_at(request));
     }
     if (path[1] == "ops") return write(request, request.body, reply);
-    if (path[1] == "import") return take_lines(request, reply);
+    if (path[1] == "import") return import_records(request, reply);
     if (path.size() == 2 && request.method == "DELETE") return delete_page(request, reply);
     if (path.size() == 2) return objects(request, reply);
     if (request.method == "GET") return reply(object_at(request));

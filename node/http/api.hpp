@@ -172,26 +172,27 @@ private:
     [[nodiscard]] http_response members() const;
     [[nodiscard]] http_response primary() const;
     [[nodiscard]] result<http_request> at_primary(const http_request& asked) const;
-    [[nodiscard]] http_response elsewhere(const http_request& asked, const error& why) const;
+    [[nodiscard]] http_response redirect_to_primary(const http_request& asked,
+                                                    const error& why) const;
     [[nodiscard]] http_response health_now() const;
     void bundle(const http_request& request, const reply_function& reply);
     void apply_bundle(const http_request& request, const reply_function& reply);
     void stop(const http_request& request, const reply_function& reply);
     void tokens(const http_request& request, const reply_function& reply);
-    [[nodiscard]] http_response disaster(const grant& by) const;
+    [[nodiscard]] http_response disaster_report(const grant& by) const;
     void run_runbook(const http_request& request, const reply_function& reply);
     void change_primary(const http_request& request, const reply_function& reply);
     [[nodiscard]] std::function<void()>
     run_on_primary(const http_request& request, const std::function<void(std::string line)>& tell);
-    void let_go(const std::string& job, const std::string& run);
+    void abandon_job(const std::string& job, const std::string& run);
     void run_named_job(const http_request& request, const reply_function& reply);
-    void answer_listed(const result<commit>& done, const reply_function& reply);
+    void answer_with_members(const result<commit>& done, const reply_function& reply);
     void change_member(const http_request& request, const reply_function& reply);
     void set_topology(const http_request& request, const reply_function& reply);
     void delete_page(const http_request& request, const reply_function& reply);
     void write(const http_request& request, std::string_view operations,
                const reply_function& reply);
-    void take_lines(const http_request& request, const reply_function& reply);
+    void import_records(const http_request& request, const reply_function& reply);
     // Answers once `last_` is safe.
     void acknowledge(awaited wanted, http_response then, const reply_function& reply);
     // Answers once all that was written in the area of the request is safe. `made` is the request's change.

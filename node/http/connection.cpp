@@ -26,7 +26,7 @@ constexpr std::size_t read_bytes = 64U << 10U;
 
 } // namespace
 
-string_response made(http_response from, bool keep_alive) {
+string_response wire_response(http_response from, bool keep_alive) {
     string_response out{http::int_to_status(from.status), 11};
     out.set(http::field::content_type, from.type);
     if (!from.location.empty()) out.set(http::field::location, from.location);
@@ -85,7 +85,7 @@ net::awaitable<void> http_connection::talk() {
         more = !thrown && reader_->is_whole() && reader_->stays_open() && !server_.leaving;
         asked_before_ = true;
         find_room_for(*response);
-        string_response out = made(std::move(*response), more);
+        string_response out = wire_response(std::move(*response), more);
         if (reader_->wants_only_header())
             out.body().clear(); // the header still says how long it is
         stream_->expires_after(http_idle);
@@ -96,7 +96,7 @@ net::awaitable<void> http_connection::talk() {
     }
     error_code ignored;
     if (greeted) co_await stream_->below().end_writing();
-    if (unread) co_await pass_over_rest();
+    if (unread) co_await discard_rest();
     stream_->below().socket().shutdown(net::socket_base::shutdown_both, ignored);
 }
 
@@ -148,7 +148,7 @@ net::awaitable<bool> http_connection::read_some() {
 
 // Reads what the client still sends. Closing the connection before the client has ended it would take the
 // answer away from it. Most clients stop once they see the answer; others send all that they have first.
-net::awaitable<void> http_connection::pass_over_rest() {
+net::awaitable<void> http_connection::discard_rest() {
     auto end = std::chrono::steady_clock::now() + http_idle;
     buffer_.clear();
     auto into = buffer_.prepare(read_bytes);
@@ -259,7 +259,7 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
         promised->give(std::move(response));
     };
     // Probes may wait for the loop, and counting and SQL take time; the others are answered meanwhile.
-    auto& elsewhere = probe ? server_.lookers : server_.readers;
+    auto& elsewhere = probe ? server_.probe_pool : server_.readers;
     if (elsewhere && (probe || api::reads_long(request))) {
         net::post(*elsewhere, [&server = server_, request, reply, probe] {
             try {

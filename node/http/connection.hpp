@@ -44,7 +44,8 @@ struct http_server::state {
 
     api& routes;
     std::function<void(const log_event&)> tell;
-    std::atomic<std::int64_t> told_s = 0; // the second in which the last exception was told
+    std::atomic<std::int64_t> exception_told_s =
+        0; // the second in which the last exception was told
     refusals refused;
     std::shared_ptr<tls_keys> keys; // null without TLS
     net::io_context context{1};
@@ -67,8 +68,8 @@ struct http_server::state {
     std::shared_ptr<buffers> counted;
     std::shared_ptr<newest_change> newest = std::make_shared<newest_change>();
     bool threaded;
-    std::optional<net::thread_pool> lookers; // for probes
-    std::optional<net::thread_pool> readers; // for api::reads_long
+    std::optional<net::thread_pool> probe_pool; // for probes
+    std::optional<net::thread_pool> readers;    // for api::reads_long
     std::thread thread;
     std::thread watching_thread;
 };
@@ -100,7 +101,7 @@ private:
     net::awaitable<bool> greet();
     net::awaitable<bool> read();
     net::awaitable<bool> read_some();
-    net::awaitable<void> pass_over_rest();
+    net::awaitable<void> discard_rest();
     net::awaitable<std::optional<http_response>> respond();
     net::awaitable<void> room_for_body();
     void done_with_body();
@@ -132,6 +133,6 @@ constexpr auto http_idle = std::chrono::milliseconds(limits::http_idle_ms_max);
 
 using string_response = boost::beast::http::response<boost::beast::http::string_body>;
 // The response as it is sent.
-[[nodiscard]] string_response made(http_response from, bool keep_alive);
+[[nodiscard]] string_response wire_response(http_response from, bool keep_alive);
 
 } // namespace weft

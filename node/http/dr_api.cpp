@@ -40,7 +40,7 @@ json::value runbook_of(const std::string& kept, const grant& by) {
 
 } // namespace
 
-http_response api::disaster(const grant& by) const {
+http_response api::disaster_report(const grant& by) const {
     auto status = node_.status();
     std::optional<std::string> archive_region;
     for (const auto& [address, region] : dr_.places) {
@@ -80,7 +80,7 @@ void api::run_runbook(const http_request& request, const reply_function& reply) 
     std::string whole = encode_runbook(*asked);
     node_.run_runbook(whole.substr(0, whole.find('\n')),
                       [this, reply, by = request.by](const result<void>& begun) {
-                          reply(begun ? disaster(by) : refusal(begun.error()));
+                          reply(begun ? disaster_report(by) : refusal(begun.error()));
                       });
 }
 

@@ -11,7 +11,7 @@ http_response api::members() const {
 }
 
 // What a change of the list answers once it is on the disk.
-void api::answer_listed(const result<commit>& done, const reply_function& reply) {
+void api::answer_with_members(const result<commit>& done, const reply_function& reply) {
     if (!done) return reply(refusal(done.error()));
     last_ = *done;
     acknowledge({ack_level::disk()}, members(), reply);
@@ -19,16 +19,16 @@ void api::answer_listed(const result<commit>& done, const reply_function& reply)
 
 void api::change_member(const http_request& request, const reply_function& reply) {
     if (request.method == "DELETE")
-        return answer_listed(node_.remove_member(request.path[2]), reply);
+        return answer_with_members(node_.remove_member(request.path[2]), reply);
     auto what = read_member_settings(request.body);
     if (!what) return reply(refusal(what.error()));
-    answer_listed(node_.set_member(request.path[2], *what), reply);
+    answer_with_members(node_.set_member(request.path[2], *what), reply);
 }
 
 void api::set_topology(const http_request& request, const reply_function& reply) {
     auto shape = read_plan_shape(request.body);
     if (!shape) return reply(refusal(shape.error()));
-    answer_listed(node_.set_topology(*shape), reply);
+    answer_with_members(node_.set_topology(*shape), reply);
 }
 
 } // namespace weft

@@ -29,7 +29,7 @@ result<http_request> api::at_primary(const http_request& asked) const {
     return out;
 }
 
-http_response api::elsewhere(const http_request& asked, const error& why) const {
+http_response api::redirect_to_primary(const http_request& asked, const error& why) const {
     if (why.code != errc::unreachable) return refusal(why);
     if (why.detail.empty())
         return refusal({errc::unreachable, "nobody is the primary now: " + node_.primary().why});
@@ -87,13 +87,13 @@ std::function<void()> api::run_on_primary(const http_request& request,
     job_runs_->connected(run);
     return [this, end = std::move(end), job = std::string(request.parameter("job")), run] {
         job_runs_->disconnected(run);
-        let_go(job, run);
+        abandon_job(job, run);
         end();
     };
 }
 
 // The process is gone, and its program did not come to its end: all members are told.
-void api::let_go(const std::string& job, const std::string& run) {
+void api::abandon_job(const std::string& job, const std::string& run) {
     auto there = find_named_job(node_, job);
     primary_status now = node_.primary();
     if (!there || !*there || !now.here) return;

@@ -70,7 +70,7 @@ http_server::state::state(api& to, const places& where)
       names(where.names), counted(std::make_shared<buffers>(where.bytes_max, to.buffered_bytes)),
       threaded(where.threads) {
     if (!threaded) return;
-    lookers.emplace(1);
+    probe_pool.emplace(1);
     readers.emplace(limits::http_readers);
 }
 
@@ -119,7 +119,7 @@ void http_server::state::run(net::io_context& loop, bool ready_only) {
 http_response http_server::state::explain(const std::string& thrown) {
     auto now = std::chrono::steady_clock::now().time_since_epoch();
     std::int64_t second = std::chrono::duration_cast<std::chrono::seconds>(now).count();
-    if (tell && told_s.exchange(second) != second)
+    if (tell && exception_told_s.exchange(second) != second)
         tell(
             {severity::error, "http.threw",
              "a request led to an exception: " + thrown +
@@ -175,7 +175,7 @@ net::awaitable<void> http_server::state::accept(Acceptor* from, entrance* at) {
             refused.add(where, why);
             std::ostringstream busy;
             string_response answer =
-                made(refusal(503, {errc::over_limit, where + ": " + why}), false);
+                wire_response(refusal(503, {errc::over_limit, where + ": " + why}), false);
             if (next_byte(socket.native_handle()) == 'H') answer.body().clear(); // HEAD
             busy << answer;
             error_code ignored;
@@ -235,7 +235,7 @@ void http_server::run_ready() {
 void http_server::on_each_thread(const std::function<void()>& what) {
     net::post(state_->context, what);
     net::post(state_->watched, what);
-    if (state_->lookers) net::post(*state_->lookers, what);
+    if (state_->probe_pool) net::post(*state_->probe_pool, what);
     for (std::size_t left = state_->readers ? limits::http_readers : 0; left > 0; --left)
         net::post(*state_->readers, what);
 }

@@ -19,7 +19,7 @@ public:
     // Each call replaces the one before.
     void expires_after(std::chrono::milliseconds most) {
         clock_.expires_after(most);
-        clock_.async_wait([this, weak = std::weak_ptr(here_)](const error_code& cancelled) {
+        clock_.async_wait([this, weak = std::weak_ptr(alive_)](const error_code& cancelled) {
             error_code ignored;
             if (cancelled || weak.expired()) return;
             // It may have been set again just before this ran.
@@ -30,7 +30,7 @@ public:
     void expires_never() { clock_.expires_at(std::chrono::steady_clock::time_point::max()); }
 
 private:
-    std::shared_ptr<char> here_ = std::make_shared<char>();
+    std::shared_ptr<char> alive_ = std::make_shared<char>();
     boost::asio::steady_timer clock_;
 };
 

@@ -33,7 +33,7 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
         [box = box.shared()](std::string line) { box->put(std::move(line)); },
         [box = box.shared()](error why) { box->end(std::move(why)); });
     if (!subscribed) {
-        string_response out = made(refusal(subscribed.error()), false);
+        string_response out = wire_response(refusal(subscribed.error()), false);
         co_await http::async_write(*stream_, out, no_throw);
         co_return;
     }
@@ -65,10 +65,10 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
         bool sent = true;
         if (!box->slice.empty()) {
             sent = co_await write_slice(box.shared().get());
-        } else if (box->lacks()) {
+        } else if (box->must_catch_up()) {
             sent = co_await catch_up(box.shared().get());
         } else {
-            auto until = box->speaks_by();
+            auto until = box->alive_due_at();
             if (!token.empty())
                 until = std::min(until, std::chrono::steady_clock::now() + token_check);
             co_await box->woken_by(until);
@@ -89,7 +89,7 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
 // Says that the node lives, if the client has heard nothing for as long as it wanted. False if the link
 // broke.
 net::awaitable<bool> http_connection::say_alive(watcher* to) {
-    if (to->gone || std::chrono::steady_clock::now() < to->speaks_by()) co_return true;
+    if (to->gone || std::chrono::steady_clock::now() < to->alive_due_at()) co_return true;
     to->say_lines("{\"alive\":true}\n");
     co_return co_await write_slice(to);
 }
@@ -110,7 +110,7 @@ net::awaitable<bool> http_connection::catch_up(watcher* to) {
             to->say_lines(*lines);
             bool sent = co_await write_slice(to);
             if (!sent) co_return false;
-            if (to->lacks()) co_return true; // it took nothing for long, and begins again
+            if (to->must_catch_up()) co_return true; // it took nothing for long, and begins again
             continue;
         }
         // One after the other, so that writers get their turn on the loop, and no more than there is room
@@ -133,11 +133,11 @@ net::awaitable<bool> http_connection::catch_up(watcher* to) {
         auto events = feed.take(std::move(box->missed));
         if (!events) co_return co_await end_watch(to, events.error());
         to->hold(std::move(*events));
-        while (!to->again.empty()) {
-            to->take_again();
+        while (!to->from_log.empty()) {
+            to->take_from_log();
             bool sent = co_await write_slice(to);
             if (!sent) co_return false;
-            if (to->lacks()) co_return true;
+            if (to->must_catch_up()) co_return true;
         }
         all = feed.passed();
         if (all || !feed.waits()) continue;
@@ -165,7 +165,7 @@ net::awaitable<bool> http_connection::write_slice(watcher* to) {
         error_code failure;
         std::size_t size = stream.write({net::buffer(to->slice)}, failure);
         to->sent(size);
-        if (size > 0) to->spoke = moved = std::chrono::steady_clock::now();
+        if (size > 0) to->last_sent_at = moved = std::chrono::steady_clock::now();
         if (!failure) continue;
         if (!would_block(failure)) co_return false;
         if (!std::exchange(to->waits_to_write, true)) {

@@ -207,9 +207,9 @@ struct watcher : mailbox {
     ~watcher() { *counted->bytes -= slice.size(); }
 
     // When the client has to hear something again.
-    [[nodiscard]] std::chrono::steady_clock::time_point speaks_by() const {
+    [[nodiscard]] std::chrono::steady_clock::time_point alive_due_at() const {
         return alive_every.count() == 0 ? std::chrono::steady_clock::time_point::max()
-                                        : spoke + alive_every;
+                                        : last_sent_at + alive_every;
     }
 
     // On the replica's loop.
@@ -288,19 +288,19 @@ struct watcher : mailbox {
         gone = true;
     }
     // The same with changes that were missed and have been read from the log.
-    void take_again() {
+    void take_from_log() {
         std::string lines;
-        while (!again.empty() && lines.size() < limits::watch_slice_bytes) {
-            add_lines(*again.front(), again_at, lines);
-            if (again_at < again.front()->what.objects.size()) continue;
-            again.pop_front();
-            again_at = 0;
+        while (!from_log.empty() && lines.size() < limits::watch_slice_bytes) {
+            add_lines(*from_log.front(), from_log_at, lines);
+            if (from_log_at < from_log.front()->what.objects.size()) continue;
+            from_log.pop_front();
+            from_log_at = 0;
         }
-        say_slice(lines, again_at == 0);
+        say_slice(lines, from_log_at == 0);
     }
     void hold(std::vector<change_event> missed_events) {
         for (change_event& one : missed_events)
-            again.push_back(std::make_shared<const watched_change>(std::move(one), counted));
+            from_log.push_back(std::make_shared<const watched_change>(std::move(one), counted));
     }
     void add_lines(const watched_change& from, std::size_t& place, std::string& lines) const {
         std::size_t end = from.what.objects.size();
@@ -313,14 +313,14 @@ struct watcher : mailbox {
         if (!lines.empty()) say_lines(lines + (whole && feed ? feed->position_line() : ""));
     }
     // Whether changes were not kept, and are to be read from the log now.
-    [[nodiscard]] bool lacks() {
+    [[nodiscard]] bool must_catch_up() {
         std::lock_guard hold(lock);
         return feed && missed && pending.empty();
     }
     // From here on changes are kept again. Those that were missed are read from the feed's position on.
     void collect() {
-        again.clear();
-        again_at = 0;
+        from_log.clear();
+        from_log_at = 0;
         std::lock_guard hold(lock);
         missed = false;
     }
@@ -329,9 +329,9 @@ struct watcher : mailbox {
         std::lock_guard hold(lock);
         missed = true;
         pending.clear();
-        again.clear();
+        from_log.clear();
         pending_bytes = 0;
-        at = again_at = 0;
+        at = from_log_at = 0;
     }
     void say_lines(const std::string& lines) {
         if (!lines.empty()) say(chunk_size(lines.size()) + "\r\n" + lines + "\r\n");
@@ -372,14 +372,14 @@ struct watcher : mailbox {
     std::size_t pending_bytes = 0;
     bool keeps_copy;
     std::chrono::seconds alive_every{0}; // the client wants to hear something that often; 0: no
-    std::chrono::steady_clock::time_point spoke = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point last_sent_at = std::chrono::steady_clock::now();
     std::shared_ptr<change_feed> feed; // of who watches changes
     bool missed = true;                // they are not kept; a feed begins by reading
     std::optional<error> dropped;      // and why; it is told once it has taken what is pending
 
     std::size_t at = 0; // the next object of the first that is pending
-    std::deque<std::shared_ptr<const watched_change>> again; // what was missed, from the log
-    std::size_t again_at = 0;
+    std::deque<std::shared_ptr<const watched_change>> from_log; // what was missed, from the log
+    std::size_t from_log_at = 0;
     std::string slice;           // text that is not sent yet
     bool waits_to_write = false; // until the socket takes more
     bool gone = false;           // nothing more is to be made text

@@ -146,7 +146,7 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     }
 }
 
-void api::take_lines(const http_request& request, const reply_function& reply) {
+void api::import_records(const http_request& request, const reply_function& reply) {
     auto wanted = awaited_by(request);
     if (!wanted) return reply(refusal(wanted.error()));
     auto first_line = number<std::uint64_t>(request, "line", 1);

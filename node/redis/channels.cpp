@@ -46,7 +46,7 @@ redis_channels::redis_channels(replica& node, redis_post post)
 void redis_channels::subscribe(redis_client& who, std::string_view name, bool is_pattern) {
     (is_pattern ? who.patterns : who.channels).emplace(name);
     (is_pattern ? patterns_ : channels_)[std::string(name)].insert(&who);
-    count_subscriptions();
+    update_has_subscribers();
 }
 
 void redis_channels::unsubscribe(redis_client& who, const std::string& name, bool is_pattern) {
@@ -54,7 +54,7 @@ void redis_channels::unsubscribe(redis_client& who, const std::string& name, boo
     subscribers& all = is_pattern ? patterns_ : channels_;
     all[name].erase(&who);
     if (all[name].empty()) all.erase(name);
-    count_subscriptions();
+    update_has_subscribers();
 }
 
 void redis_channels::unsubscribe_all(redis_client& who) {
@@ -85,7 +85,7 @@ result<void> redis_channels::publish(std::string_view channel, std::string_view 
     {
         std::lock_guard hold(own_mutex_);
         if (auto sent = node_.publish(topic, content); !sent) return sent;
-        own_.insert(hash_of_message(topic, content));
+        own_messages_.insert(hash_of_message(topic, content));
     }
     deliver(channel, text);
     return {};
@@ -94,13 +94,13 @@ result<void> redis_channels::publish(std::string_view channel, std::string_view 
 void redis_channels::take(const message_event& message) {
     if (message.local || message.missed > 0) {
         std::lock_guard hold(own_mutex_);
-        auto own =
-            message.local ? own_.find(hash_of_message(message.topic, message.text)) : own_.end();
-        bool is_own = own != own_.end();
-        if (is_own) own_.erase(own);
+        auto own = message.local ? own_messages_.find(hash_of_message(message.topic, message.text))
+                                 : own_messages_.end();
+        bool is_own = own != own_messages_.end();
+        if (is_own) own_messages_.erase(own);
         // Which ones were missed is not known, so the hashes go once they are more than can be waiting.
-        if (message.missed > 0 && own_.size() > limits::messages_waiting_bytes_max / 16)
-            own_.clear();
+        if (message.missed > 0 && own_messages_.size() > limits::messages_waiting_bytes_max / 16)
+            own_messages_.clear();
         if (is_own) return;
     }
     std::string store;
@@ -121,7 +121,7 @@ void redis_channels::deliver(std::string_view channel, std::string_view text) {
 void redis_channels::deliver_soon(std::string channel, std::string text) {
     constexpr std::size_t beside_text = 160;
     std::size_t size = channel.size() + text.size() + beside_text;
-    if (!is_heard_ || posted_bytes_ > redis_bounds::unread_messages_bytes_max) return;
+    if (!has_subscribers_ || posted_bytes_ > redis_bounds::unread_messages_bytes_max) return;
     posted_bytes_ += size;
     post_([this, size, channel = std::move(channel), text = std::move(text)] {
         posted_bytes_ -= size;

@@ -42,17 +42,17 @@ public:
 
 private:
     void take(const message_event& message);
-    void count_subscriptions() { is_heard_ = !channels_.empty() || !patterns_.empty(); }
+    void update_has_subscribers() { has_subscribers_ = !channels_.empty() || !patterns_.empty(); }
 
     replica& node_;
     redis_post post_;
     subscribers channels_;
     subscribers patterns_;
-    std::atomic<bool> is_heard_ = false;
+    std::atomic<bool> has_subscribers_ = false;
     std::atomic<std::size_t> posted_bytes_ = 0;
     // Hashes of the messages that this door published, and that weft has not told it of yet.
     std::mutex own_mutex_;
-    std::unordered_multiset<std::uint64_t> own_;
+    std::unordered_multiset<std::uint64_t> own_messages_;
     scoped_subscription messages_;
 };
 

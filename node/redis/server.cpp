@@ -102,13 +102,13 @@ public:
 
 private:
     [[nodiscard]] std::size_t unsent_bytes() const {
-        return leaving_.size() - left_ + session_->client.out.bytes.size();
+        return outgoing_.size() - outgoing_sent_ + session_->client.out.bytes.size();
     }
     [[nodiscard]] bool wants_bytes() const {
         std::size_t most = session_->client.is_admitted()
                                ? redis_bounds::request_bytes_max + redis_bounds::own_bytes
                                : redis_bounds::line_bytes_max;
-        return !has_sent_all_ && session_->input_bytes() <= most;
+        return !input_ended_ && session_->input_bytes() <= most;
     }
 
     void read() {
@@ -118,7 +118,7 @@ private:
             std::size_t size = stream_->read(net::buffer(server_.arriving), failure);
             if (!session_->client.leaves) session_->take({server_.arriving.data(), size});
             may_hold_more_ = is_secured_ && !failure;
-            if (failure && !would_block(failure)) has_sent_all_ = true;
+            if (failure && !would_block(failure)) input_ended_ = true;
         } while (may_hold_more_ && session_->input_bytes() < redis_bounds::own_bytes &&
                  !session_->client.leaves);
         go_on();
@@ -141,7 +141,7 @@ private:
     // One share of work. Its answers leave once the other clients that are ready have had their shares: a
     // program with many connections is then woken once, and not for each answer.
     void go_on() try {
-        has_more_ = is_held_up() || session_->work();
+        has_more_work_ = is_held_up() || session_->work();
         if (std::exchange(answers_soon_, true)) return;
         net::post(server_.context, [self = shared_from_this()] {
             self->answers_soon_ = false;
@@ -160,12 +160,12 @@ private:
         const redis_client& who = session_->client;
         if (!write() || !count_buffers()) return close();
         bool is_done =
-            who.leaves || (has_sent_all_ && !has_more_ && !session_->waits() && !goes_on_soon_);
+            who.leaves || (input_ended_ && !has_more_work_ && !session_->waits() && !goes_on_soon_);
         bool takes_nothing = who.leaves && unsent_bytes() > redis_bounds::unread_messages_bytes_max;
         if ((is_done && unsent_bytes() == 0) || takes_nothing ||
-            (has_sent_all_ && session_->waits_without_end()))
+            (input_ended_ && session_->waits_without_end()))
             return close();
-        if ((has_more_ && !is_held_up()) || (may_hold_more_ && wants_bytes())) go_on_soon();
+        if ((has_more_work_ && !is_held_up()) || (may_hold_more_ && wants_bytes())) go_on_soon();
         if (wants_bytes() && !may_hold_more_)
             await(net::socket_base::wait_read, waits_to_read_, &redis_connection::read);
         if (unsent_bytes() > 0)
@@ -183,20 +183,20 @@ private:
     // False if the link broke.
     bool write() {
         while (unsent_bytes() > 0) {
-            if (left_ == leaving_.size()) {
-                leaving_.clear();
-                leaving_.swap(session_->client.out.bytes);
-                left_ = 0;
+            if (outgoing_sent_ == outgoing_.size()) {
+                outgoing_.clear();
+                outgoing_.swap(session_->client.out.bytes);
+                outgoing_sent_ = 0;
             }
             error_code failure;
-            parts_[0] = net::buffer(leaving_) + left_;
-            left_ += stream_->write(parts_, failure);
+            parts_[0] = net::buffer(outgoing_) + outgoing_sent_;
+            outgoing_sent_ += stream_->write(parts_, failure);
             if (failure) return would_block(failure);
         }
-        for (std::string* one : {&leaving_, &session_->client.out.bytes}) {
+        for (std::string* one : {&outgoing_, &session_->client.out.bytes}) {
             if (one->capacity() > redis_bounds::own_bytes) std::string().swap(*one);
         }
-        left_ = leaving_.size();
+        outgoing_sent_ = outgoing_.size();
         return true;
     }
 
@@ -217,17 +217,17 @@ private:
     redis_server::state& server_;
     std::unique_ptr<byte_stream> stream_;
     std::shared_ptr<redis_session> session_;
-    std::string leaving_;
-    std::size_t left_ = 0; // of `leaving_`
+    std::string outgoing_;
+    std::size_t outgoing_sent_ = 0; // of `outgoing_`
     byte_stream::buffers parts_{1};
     std::size_t counted_bytes_ = 0;
     bool is_greeted_ = false;
     bool is_secured_ = false;
     bool may_hold_more_ = false;
-    bool has_sent_all_ = false; // the client
+    bool input_ended_ = false; // the client
     bool waits_to_read_ = false;
     bool waits_to_write_ = false;
-    bool has_more_ = false; // the session, perhaps
+    bool has_more_work_ = false; // the session, perhaps
     bool goes_on_soon_ = false;
     bool answers_soon_ = false;
     bool is_closed_ = false;

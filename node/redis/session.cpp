@@ -49,7 +49,7 @@ void redis_session::take(std::string_view more) {
 bool redis_session::read_requests() {
     requests_.clear();
     words_.clear();
-    next_ = singly_upto_ = 0;
+    next_ = unbatched_end_ = 0;
     if (read_ == input_.size()) {
         read_ = 0;
         input_.clear();
@@ -147,7 +147,7 @@ void redis_session::run_next() {
     if (what.is(flag::reads | flag::writes) && !what.is(flag::of_session)) {
         std::size_t count = 1;
         // Keyspace events are told for each change.
-        bool is_alone = next_ < singly_upto_ || client.queued || hub_.tells_events();
+        bool is_alone = next_ < unbatched_end_ || client.queued || hub_.tells_events();
         while (!is_alone && next_ + count < requests_.size() && is_simple(requests_[next_ + count]))
             ++count;
         return run_together(count);
@@ -240,7 +240,7 @@ void redis_session::run_together(std::size_t count) {
     });
     if (!made) {
         answers.resize(from);
-        singly_upto_ = std::max(singly_upto_, next_ + count);
+        unbatched_end_ = std::max(unbatched_end_, next_ + count);
         if (count > 1) return;
         ++next_;
         return client.out.error(redis_words_for(made.error()));

@@ -80,9 +80,9 @@ private:
     std::string arrived_;  // while `requests_` lie in `input_`
     std::vector<std::string_view> words_;
     std::vector<request> requests_;
-    std::size_t next_ = 0;        // of `requests_`
-    std::size_t singly_upto_ = 0; // the same: those before it share no change
-    database_set written_;        // by this client
+    std::size_t next_ = 0;          // of `requests_`
+    std::size_t unbatched_end_ = 0; // the same: those before it share no change
+    database_set written_;          // by this client
     bool waits_ = false;
     bool waits_for_others_ = false;
     bool has_ended_ = false;
