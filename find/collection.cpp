@@ -35,7 +35,7 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
 
 class live_objects::state {
 public:
-    // The result, and the state that it is of.
+    // The rows of the result, and the state from which they were read.
     struct moment {
         std::shared_ptr<const shown_rows> rows;
         frozen_state objects;
@@ -46,7 +46,7 @@ public:
     [[nodiscard]] const weak_replica& of() const { return of_; }
     [[nodiscard]] const std::string& prefix() const { return found_.asked().prefix; }
 
-    // Nothing if `known` is still the result.
+    // Brings the result up to date. Gives nothing if `known` is still the result.
     [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) {
         auto open = of_.lock();
         if (!open) return fail(open.error());
@@ -57,7 +57,8 @@ public:
                         "transaction, or use `find` inside");
         }
         std::lock_guard hold(mutex_);
-        // A frozen state costs writers, so the keys are looked at first: mostly none is of interest.
+        // Freezing the state slows writers down, so the touched keys are checked first. Mostly none of them
+        // matters.
         auto taken = engine.with_open_core([&](core& c) { return take_keys(c); });
         if (!taken) return fail(taken.error());
         note_touched(*taken);
@@ -108,14 +109,15 @@ private:
     }
 
     const weak_replica of_;
-    std::mutex mutex_; // of the rest; taken before the replica's lock
+    std::mutex mutex_; // guards the members below; taken before the replica's lock
     matches found_;
     std::shared_ptr<touched_keys> touched_;
     std::vector<std::string> keys_to_read_;
     bool reads_all_ = true;
 };
 
-// The first reading may take long, so it is the caller's and no callback's. Later calls tell an error.
+// The first reading may take long, so it runs in the caller's thread and not in a callback. If it fails,
+// later calls report the error.
 live_objects::live_objects(const weak_replica& of, object_query asked)
     : state_(std::make_shared<state>(of, std::move(asked))) {
     (void)state_->now();
@@ -131,7 +133,7 @@ result<void> live_objects::for_each(const object_visitor& visit) const {
 result<scoped_subscription> live_objects::on_change(live_callback whom) const {
     auto open = state_->of().lock();
     if (!open) return fail(open.error());
-    // An area whose state has not come is told when it comes.
+    // If the area's state has not arrived yet, the callback gets the result when it arrives.
     if (auto now = state_->now(); !now && now.error().code != errc::not_here_yet)
         return fail(now.error());
     auto told = std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());

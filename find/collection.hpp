@@ -14,7 +14,7 @@ namespace weft {
 
 using object_visitor = std::function<void(const frozen_object&)>;
 
-// A live result without its struct.
+// The part of live_result that does not depend on the struct.
 class live_objects {
 public:
     live_objects(const weak_replica& of, object_query asked);
@@ -27,8 +27,8 @@ private:
     std::shared_ptr<state> state_;
 };
 
-// The answer to a question, kept current. Copies share it. It may outlive its replica: then calls answer
-// `closed`.
+// The result of a query, kept current. Copies share one result. It may outlive its replica; calls then fail
+// with `closed`.
 //
 //   cost    making one reads the collection, or what an index names. Then only changed objects are read, and
 //           never under the replica's lock. It keeps the keys that match, and no content
@@ -48,9 +48,9 @@ public:
         return out;
     }
 
-    // Tells each object of the result as `inserted`, and from then on the differences. It ends with what it
-    // gives, and this object need not live that long. Nothing waits for a slow callback: it is told the
-    // differences between what it saw last and what is there when its turn comes.
+    // Calls `whom` with each object of the result as `inserted`, and then with each difference. The calls end
+    // with the returned subscription, which may outlive this object. Nothing waits for a slow callback: it
+    // gets the differences between what it saw last and what is there when its turn comes.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback whom) const {
         return objects_.on_change(std::move(whom));
     }
@@ -79,7 +79,7 @@ public:
         if (auto good = check(key); !good) return fail(good.error());
         return map_at(key).template get<Struct>();
     }
-    // Writes the members that differ. Into a transaction: t.map(key).put(content).
+    // Writes the members that differ. Inside a transaction, use t.map(key).put(content) instead.
     result<void> put(std::string_view key, const Struct& content) const {
         auto good = check(key);
         return good ? map_at(key).put(content) : good;
@@ -89,8 +89,8 @@ public:
         return good ? map_at(key).remove() : good;
     }
 
-    // Both take any number of conditions, which must all hold, and of orders; and `first`. Without any they
-    // give all objects, in the order of their keys.
+    // `find` and `live` take any number of conditions, which must all hold, any number of orders, and
+    // `first`. Without arguments they give all objects, in the order of their keys.
     template <class... Parts>
     [[nodiscard]] result<std::vector<keyed<Struct>>> find(Parts... parts) const {
         std::vector<keyed<Struct>> out;

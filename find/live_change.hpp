@@ -23,10 +23,11 @@ struct live_change {
     std::string key;
     std::size_t at = 0;
     std::size_t from = 0; // equal to `at` unless it moved
-    // With this difference the list is the result in one state of the replica. A state holds whole changes
-    // only, so this is the time to draw.
+    // After this difference the list equals the result in one state of the replica. A state holds whole
+    // changes only, so this is the time to draw.
     bool is_last = false;
-    // Nothing if it was removed. It keeps a frozen state: keep what `get` gives instead.
+    // Nothing if the object was removed. The object keeps a frozen state alive, so store what `get` gives
+    // instead.
     std::optional<frozen_object> object;
 
     template <has_fields Struct>

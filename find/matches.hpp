@@ -9,8 +9,8 @@
 
 namespace weft {
 
-// All objects that a query's condition holds for, in the query's order; and the first ones, which are shown.
-// So the next object is known at once when a shown one leaves.
+// Keeps all objects that meet a query's condition, in the query's order. The first of them are "shown": they
+// are the result. When a shown object leaves, the next one is known at once.
 //
 //   cost    a key that is read again: O(log m) for m matches; some 80 bytes a match
 class matches {
@@ -21,10 +21,10 @@ public:
     // Reads the collection, or the part of it that an index names.
     void read_all(const frozen_state& state);
     void read_again(const frozen_state& state, std::string_view key);
-    // After the reads of one state. Costs O(shown rows) if a read has met one of them.
+    // Updates `shown` after the reads of one state. Costs O(shown rows) if a read has met one of them.
     void show(const frozen_state& state);
 
-    // Another list after each change, so that who keeps one sees whether it is the newest.
+    // Each change makes a new list, so a holder can tell by the pointer whether its list is the newest.
     [[nodiscard]] const std::shared_ptr<const shown_rows>& shown() const { return shown_; }
     [[nodiscard]] bool shows(std::string_view key) const;
 

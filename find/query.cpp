@@ -24,7 +24,7 @@ std::vector<T> joined_lists(std::vector<T> first_part, const std::vector<T>& res
 
 object_test object_test::of(struct_member member, relation how, const value& wanted) {
     object_test out{{}, {member.field}};
-    // An index knows no defaults, and not how a member rounds.
+    // An index does not know the default of a member, nor how the member rounds.
     if (how == relation::equal && member.is_exact && member.absent != wanted && wanted != value())
         out.equal.emplace_back(member.field, wanted);
     out.holds = [read = std::move(member.read), how, wanted](const frozen_object& one) {

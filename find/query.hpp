@@ -55,11 +55,11 @@ template <has_fields Struct, keepable T>
     return out;
 }
 
-// A condition without its struct.
+// The part of a condition that does not depend on the struct.
 struct object_test {
-    std::function<bool(const frozen_object&)> holds; // empty: for all objects
-    std::vector<std::string> fields = {};            // that it reads
-    // Fields that have these values wherever it holds, so that an index finds the objects.
+    std::function<bool(const frozen_object&)> holds; // empty: all objects pass
+    std::vector<std::string> fields = {};            // the fields that `holds` reads
+    // Every object that passes has these values in these fields, so an index can find the objects.
     std::vector<std::pair<std::string, value>> equal = {};
 
     enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
@@ -120,7 +120,7 @@ struct ordering {
     [[nodiscard]] ordering descending() const { return {{by.member, true}}; }
 };
 
-// Of several orders the first decides first. The keys decide last.
+// With several orders, a later one breaks the ties of the earlier ones. The keys break the last ties.
 template <class Struct, class T>
 [[nodiscard]] ordering<Struct> order_by(T Struct::* member) {
     return {{member_of(member)}};
@@ -131,7 +131,7 @@ struct first_objects {
 };
 [[nodiscard]] constexpr first_objects first(std::size_t count) { return {count}; }
 
-// A whole question without its struct.
+// A whole query, in a form that does not depend on the struct.
 struct object_query {
     std::string prefix;
     object_test test = {};

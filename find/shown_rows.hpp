@@ -14,7 +14,8 @@ struct shown_row {
 };
 using shown_rows = std::vector<shown_row>; // in the order of rank_less
 
-// What turns one list into the other, without the objects: first the removals, then the rest from the top.
+// The steps that turn `before` into `now`: first the removals, then the rest from the top. Their `object` is
+// not set.
 //
 //   cost    O(n + d log n) for n rows and d differences
 [[nodiscard]] std::vector<live_change> differences(const shown_rows& before, const shown_rows& now);

@@ -47,7 +47,7 @@ public:
         rang_ = true;
         changed_.notify_one();
     }
-    // Both are false once the watch is to stop.
+    // `wait` and `rest` give false once the watch is to stop.
     bool wait(const std::stop_token& stop) {
         std::unique_lock hold(mutex_);
         changed_.wait(hold, stop, [this] { return std::exchange(rang_, false); });

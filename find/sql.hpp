@@ -26,31 +26,31 @@ struct sql_options {
     std::string prefix = {};            // the query sees only keys that begin so
     bool plan = false;                  // only say how it would be answered, in the column "plan"
     std::int64_t time_ms_max = limits::sql_ms_max;
-    std::size_t memory_bytes_max = limits::sql_memory_bytes_max; // with the answer
+    std::size_t memory_bytes_max = limits::sql_memory_bytes_max; // the answer counts, too
     std::stop_token stop = {};
 };
 
 struct sql_answer {
     std::vector<std::string> columns;
     std::vector<std::vector<value>> rows; // of null, integer, real, text and binary
-    // For people: names of the query that nothing has, as after a slip of the pen.
+    // Hints for people: names in the query that match no table or field, as after a typo.
     std::vector<std::string> notes;
-    std::string prefix; // no key that begins otherwise has a part in this answer
+    std::string prefix; // the answer depends only on keys with this prefix
 
     bool operator==(const sql_answer&) const = default;
 };
 
-// As replica::sql. Several questions to one frozen state get answers that fit together.
+// As replica::sql. Several queries of one frozen state get answers that are consistent with each other.
 [[nodiscard]] result<sql_answer> sql(const frozen_state& of, std::string_view query,
                                      const sql_options& how = {});
 
-// The tables that have rows among the keys with that prefix, by name. Looks at no more than `steps_max` keys:
-// one of each table, and all without a ':'.
+// The sorted names of the tables that have rows among the keys with that prefix. Looks at no more than
+// `steps_max` keys. It needs one key of each table, and every key without a ':'.
 [[nodiscard]] std::vector<std::string>
 table_names(const frozen_state& of, std::string_view prefix = {}, std::size_t steps_max = SIZE_MAX);
 
-// Asks again whenever the answer may have changed, in a thread of its own. After each query the thread rests
-// as long as the query took. It ends with this object: then the callback is not called any more.
+// Runs a query again whenever its answer may have changed, in a thread of its own. After each run the thread
+// rests as long as the run took. Once this object is destroyed, the callback is not called any more.
 class sql_watch {
 public:
     // Gets the first answer, and each that differs from the one before. An error is the last call.

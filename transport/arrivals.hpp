@@ -26,7 +26,8 @@ public:
 
     // How many bytes the link may read now, at most `wanted`.
     [[nodiscard]] std::size_t room(part& of, std::size_t wanted, instant now);
-    // The link has read, and now holds `bytes` of the next frame. `whole_ones`: this completed a frame.
+    // To be called after a read. The link now holds `bytes` of the next frame. `whole_ones`: the read
+    // completed at least one frame.
     void arrived(part& of, std::size_t bytes, std::size_t frame_bytes, bool whole_ones,
                  instant now);
     void forget(part& of); // the link reads no more

@@ -21,8 +21,8 @@ public:
     void start(); // runs the loop in threads of its own; once
     void run();   // or in the calling thread alone, until `stop`
 
-    // Ends the loop after the tasks that were posted before. Later ones are never run. Outside the loop this
-    // also waits for the threads of `start`.
+    // Ends the loop after the tasks that were posted before this call. Later tasks never run. A caller
+    // outside the loop also waits for the threads of `start`.
     void stop();
 
     void post(std::function<void()> task) override;

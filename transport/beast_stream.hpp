@@ -15,8 +15,8 @@
 
 namespace weft {
 
-// The handler of one read or write, whatever its type. Beast has another type for each of its steps. Behind
-// this one the waiting for a socket is compiled once, not for every step.
+// The handler of one read or write, with its type erased. Beast has another handler type for each of its
+// steps. So the code that waits for a socket is compiled once, not for every step.
 class io_completion {
 public:
     virtual ~io_completion() = default;
@@ -62,7 +62,7 @@ public:
             token, below_.get(), list_of(parts));
     }
 
-    // These wait, in the caller's thread.
+    // These four block the caller's thread.
     template <class Buffers>
     std::size_t read_some(const Buffers& into) {
         return or_throw([&](error_code& failure) { return read_some(into, failure); });

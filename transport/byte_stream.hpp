@@ -53,7 +53,7 @@ public:
 class plain_stream : public byte_stream {
 public:
     explicit plain_stream(socket_type socket) : socket_(std::move(socket)) {
-        error_code ignored; // of a socket that broke meanwhile: the first read tells
+        error_code ignored; // if the socket is broken, the first read reports it
         socket_.non_blocking(true, ignored);
     }
     socket_type& socket() override { return socket_; }

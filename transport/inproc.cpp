@@ -16,8 +16,8 @@
 namespace weft {
 namespace {
 
-// The way to another loop, which may end before this side notices. The lock matters only at the moment of
-// closing, because two replicas of one process may live on two threads.
+// Posts tasks to another loop, which may end before this side notices. Two replicas of one process may live
+// on two threads; the lock matters only at the moment of closing.
 class loop_gate {
 public:
     explicit loop_gate(loop& run) : run_(&run) {}
@@ -41,8 +41,8 @@ private:
 
 std::size_t frame_bytes(const bytes& body) { return limits::frame_header_bytes + body.size(); }
 
-// One end of a link. All but its door belongs to its own loop. The sender counts a frame as queued until the
-// receiver's handler has taken it: there is no socket whose buffer could fill up.
+// One end of a link. Only `gate_` may be used from the other end's loop. The sender counts a frame as queued
+// until the receiver's handler has taken it, because there is no socket whose buffer could fill up.
 class inproc_end : public std::enable_shared_from_this<inproc_end> {
 public:
     inproc_end(loop& run, std::string url) : url_(std::move(url)), gate_(run) {}
@@ -171,7 +171,7 @@ private:
 
 using inproc_link = link_over<inproc_end>;
 
-// What a listener shares with the dialers; all but `run` and `gate` belongs to its own loop.
+// What a listener shares with the dialers. Only `run` and `gate` may be used from a dialer's loop.
 struct inproc_port {
     inproc_port(loop& where, std::function<void(std::unique_ptr<link>)> what)
         : run(where), gate(where), on_link(std::move(what)) {}

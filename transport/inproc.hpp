@@ -22,8 +22,8 @@ private:
 // that fork() makes has a hub of its own, without the names of its parent.
 [[nodiscard]] inproc_hub& process_hub();
 
-// Links inside one process, `inproc:name`, between replicas on one loop or on several, real or
-// simulated: all that happens is tasks posted to the two loops. Both outlive what is made here.
+// Links inside one process, `inproc:name`. The replicas may be on one loop or on several, real or simulated,
+// because a link only posts tasks to the two loops. `run` and `hub` must outlive the transport and its links.
 [[nodiscard]] std::unique_ptr<transport> make_inproc_transport(loop& run, inproc_hub& hub);
 
 } // namespace weft

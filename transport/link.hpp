@@ -42,15 +42,15 @@ public:
     // Frame bytes, headers included, that are queued and not yet handed to the operating system.
     [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
 
-    // How many of all frame bytes that were sent the other side has taken, as far as the operating system
+    // How many frame bytes the other side has taken since the link began, as far as the operating system
     // tells.
     [[nodiscard]] virtual std::uint64_t taken_bytes() const = 0;
 
     // Returns at once, and no handler is called any more. The link sends what is queued while the peer takes
     // it, for at most limits::silence_ms_max, and then closes.
     virtual void close() = 0;
-    // The same for a peer that does not read: the queue is dropped, and `last` is sent in its place. A frame
-    // that has begun to leave is still sent.
+    // As `close`, for a peer that does not read: the queue is dropped, and `last` is sent in its place. A
+    // frame that is partly sent is still completed.
     virtual void close_with(bytes last) = 0;
 
     [[nodiscard]] virtual std::string peer() const = 0; // where the other end is, as a URL

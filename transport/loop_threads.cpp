@@ -7,9 +7,10 @@
 namespace weft {
 namespace {
 
-// How often the second thread looks, while the first one makes calls. A call that runs at two looks is slow.
+// How often the second thread checks on the first one. A call that is still running at the next check is
+// slow.
 constexpr std::chrono::milliseconds look_every(5);
-constexpr int looks_max = 4; // then the loop has waited long enough, also for many quick calls
+constexpr int looks_max = 4; // after so many the loop is taken over, even if each call is quick
 constexpr int looks_idle =
     200; // without any call, then it sleeps. To wake it costs a call some microseconds
 // Calls come back to the loop's thread after so many quick ones in a row.
@@ -118,12 +119,12 @@ bool loop_threads::has_duty() const {
     return stopped_ || (calls_off_loop_ && caller_.load() == nobody && !waiting_.empty());
 }
 
-// Looks at the thread that has the loop as long as it makes calls now and then.
+// Checks on the thread that has the loop, for as long as that thread makes calls now and then.
 loop_threads::duty loop_threads::watch(std::unique_lock<std::mutex>& hold) {
-    std::uint64_t round = 0; // that was under way at the last look, or 0 …
+    std::uint64_t round = 0; // the round of calls that was under way at the last look, or 0
     std::uint64_t made = 0;
     std::uint64_t newest = rounds_;
-    int looks = 0; // … and at how many before
+    int looks = 0; // how many looks in a row saw that round
     for (int idle = 0; idle < looks_idle; ++idle) {
         if (changed_.wait_for(hold, look_every, [this] { return has_duty(); }))
             return stopped_ ? duty::none : duty::calls;

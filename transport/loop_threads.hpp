@@ -28,9 +28,9 @@ public:
     void run();
     // Has one of the two threads call the application. From any thread.
     void call(std::function<void()> what);
-    // On the loop, before it is stopped: no call begins any more.
+    // No call begins after this. Call it on the loop, before the loop is stopped.
     void stop();
-    // After that, and not from one of the two: until the second thread has ended.
+    // Waits until the second thread has ended. Call it after `stop`, and not from one of the two threads.
     void join();
 
     [[nodiscard]] bool has_loop() const { return loop_owner_ == std::this_thread::get_id(); }
@@ -51,19 +51,20 @@ private:
     std::function<void(std::function<void()>)> post_;
     std::thread second_; // made with the first call
 
-    std::mutex mutex_; // of all that follows
+    std::mutex mutex_; // guards all members below
     std::condition_variable changed_;
     std::deque<std::function<void()>> waiting_;
-    // Who has the loop: nobody while its thread makes calls, so that another may take it.
+    // The thread that has the loop. Nobody while that thread makes calls, so that the other may take the
+    // loop.
     std::atomic<std::thread::id> loop_owner_;
-    std::atomic<std::thread::id> caller_; // who makes calls
+    std::atomic<std::thread::id> caller_; // the thread that makes calls
     bool posted_ = false;                 // a task of the loop will look at waiting_
     bool calls_off_loop_ = false;         // calls are left to the thread without the loop
-    bool watcher_sleeps_ = false;         // that thread, until it is notified
+    bool watcher_sleeps_ = false;         // the thread without the loop sleeps until it is notified
     bool stopped_ = false;
     std::uint64_t rounds_ = 0;     // how often the loop's thread began to make calls
     std::uint64_t calls_made_ = 0; // calls
-    unsigned quick_in_a_row_ = 0;  // calls in a row, while they are apart
+    unsigned quick_in_a_row_ = 0;  // counted while calls_off_loop_
 };
 
 } // namespace weft

@@ -58,8 +58,8 @@ struct hello_message { // the first message of both sides
     bool joins = false;      // it looks for a cluster to join, and has no list of members yet
     bool named = false;      // an operator named the reader as its peer
     std::string url = {};    // where other members reach it; empty if it only dials
-    std::string region = {}; // as in its entry in the list of members …
-    bool observer = false;   // … and so is this
+    std::string region = {}; // as in its entry in the list of members
+    bool observer = false;   // as in that entry, too
 
     bool operator==(const hello_message&) const = default;
 };
@@ -124,12 +124,12 @@ struct removals_message {
     bool operator==(const removals_message&) const = default;
 };
 
-// How a member learns where others reach it. It asks one that it is linked with, and that one tries.
+// Tells a member at which URL others reach it. The member asks a linked peer, and the peer tries URLs.
 struct address_message {
     std::string
         listens; // the question: a URL with the sender's port, and no address that leads there
-    std::string reached; // the answer: this URL leads to the reader …
-    std::string failed;  // … or why none was found, for people
+    std::string reached; // the answer: this URL leads to the reader
+    std::string failed;  // or instead: why no URL was found, for people
 
     bool operator==(const address_message&) const = default;
 };
@@ -175,13 +175,13 @@ struct check_answer {
 };
 struct check_digest { // of the sender's copy at the common point
     std::uint64_t applied_hash = 0;
-    digest128 counted{}; // anew, from the objects
-    digest128 kept{};    // as operations were applied
+    digest128 counted{}; // counted anew from the objects
+    digest128 kept{};    // kept up to date while operations were applied
 
     bool operator==(const check_digest&) const = default;
 };
 struct check_message {
-    std::uint64_t number = 0; // of the check, chosen by who begins it
+    std::uint64_t number = 0; // of the check; the side that begins chooses it
     std::variant<check_begin, check_answer, check_digest, error> step; // an error: it ends
 
     bool operator==(const check_message&) const = default;
@@ -248,11 +248,11 @@ using message =
                  relay_message, removals_message, raft_message, address_message, area_message,
                  presence_message, unknown_message>;
 
-// One frame body holding `what`, which must be within base/limits.hpp; of unknown messages only
-// answers are ever sent. One run costs at most 39 bytes around it, and 1 byte if it is bare.
+// Encodes `what` as one frame body. `what` must be within base/limits.hpp. An unknown_message is only ever
+// sent as an answer. One run costs at most 39 bytes around it, and 1 byte if it is bare.
 [[nodiscard]] bytes encode_message(const message& what);
 
-// The same in parts, back to back. Large runs stay where they are, and so can be sent to many at no cost.
+// The same body in parts, to be sent back to back. Large runs are not copied, so many peers can share them.
 [[nodiscard]] std::vector<shared_bytes> encode_in_parts(const runs_message& what);
 
 // bad_message for anything that is not a whole, well-formed message within the limits. Runs are

@@ -20,7 +20,7 @@ namespace {
 
 std::atomic<std::size_t> lookups = 0; // threads of this process that ask for a name
 
-// The thread belongs to nobody: the system's resolver cannot be stopped, and may take minutes.
+// The thread is detached, because the system's resolver cannot be stopped, and may take minutes.
 template <class Done>
 void look_up_later(const std::string& host, std::uint16_t port, bool to_listen, const Done& done) {
     if (++lookups > limits::name_lookups_max) {

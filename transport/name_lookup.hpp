@@ -13,8 +13,8 @@ namespace weft {
 
 struct found_addresses {
     std::vector<boost::asio::ip::tcp::endpoint> at; // each once, the preferred first
-    std::string problem;                            // why there is none …
-    bool may_come = false; // … which may pass: the name server does not answer
+    std::string problem;                            // why there is no address
+    bool may_come = false; // the problem may pass: the name server does not answer
 };
 
 // Looks a name up while the caller waits, for as long as the system's resolver takes.

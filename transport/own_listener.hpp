@@ -8,7 +8,7 @@ namespace weft {
 // Whether this process itself listens at that port, or, if it is 0, at the socket of that path.
 [[nodiscard]] bool listens_itself(std::uint16_t port, const std::string& path = {});
 
-// What follows the system's reason, an errno, in a message; empty if there is nothing to add.
+// The advice to append to the message of the errno `why`; empty if there is none.
 [[nodiscard]] std::string remedy_of_unheard(int why, std::uint16_t port,
                                             const std::string& path = {});
 

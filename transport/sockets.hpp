@@ -27,12 +27,12 @@ namespace weft {
 // With `co_await`: errors come back as values.
 inline constexpr auto no_throw = boost::asio::as_tuple(boost::asio::use_awaitable);
 
-// Whether a call on a socket that never waits only says so: nothing has come, or nothing can leave.
+// Whether a call on a non-blocking socket failed only because nothing has arrived, or nothing can be sent.
 [[nodiscard]] inline bool would_block(const boost::system::error_code& failure) {
     return failure == boost::asio::error::would_block || failure == boost::asio::error::try_again;
 }
 
-// The system's descriptors, or -1 and errno.
+// These two give a descriptor, or -1 and set errno.
 [[nodiscard]] int new_stream_socket(int family);
 [[nodiscard]] int accepted_socket(int listening);
 void close_socket(int descriptor);
@@ -87,10 +87,11 @@ accept_socket(Acceptor& from, boost::asio::generic::stream_protocol::socket& clo
 [[nodiscard]] result<void> check_listen_address(const boost::asio::ip::address& where);
 // Whether this machine has the address now.
 [[nodiscard]] bool is_here(const boost::asio::ip::address& where);
-// The socket may be bound to an address that is not here, and is reached as soon as the address is. False
-// where the system does not have that.
+// Lets the socket bind to an address that this machine does not have yet. It is reached as soon as the
+// address appears. False if the system does not support that.
 [[nodiscard]] bool allow_missing_address(int descriptor, int family);
-// What people are told of `where`, an option or a URL, and then every so often looked for.
+// The events for a missing address and for its arrival. `where` is an option or a URL. A missing address is
+// looked for every `look_for_address`.
 [[nodiscard]] log_event address_is_missing(const std::string& where);
 [[nodiscard]] log_event address_is_here(const std::string& where);
 inline constexpr std::chrono::seconds look_for_address{1};

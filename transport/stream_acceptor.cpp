@@ -160,8 +160,8 @@ void stream_acceptor::refuse_silent(byte_stream& raw) const {
     (void)raw.write({net::buffer(protocol_version)}, ignored);
 }
 
-// A connection that says nothing costs a socket, and no more. Only a few agree on keys at a time, because
-// that takes work.
+// Upgrades an accepted connection. One that says nothing costs only its socket. Only a few connections agree
+// on keys at a time, because that takes work.
 net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<stream_acceptor> self,
                                             std::unique_ptr<byte_stream> raw, std::string peer,
                                             std::shared_ptr<void> slot) {

@@ -30,8 +30,8 @@ public:
                     stream_upgrade upgrade = nullptr);
 
     // Opens the listening socket. Connections that an earlier process left behind do not prevent that;
-    // another listener at the same address does. `early`: also at an address that this machine does not have
-    // yet, which events tell.
+    // another listener at the same address does. With `early` the address may be one that this machine does
+    // not have yet; events then say when it appears.
     [[nodiscard]] error_code open(const stream::endpoint& where, bool early = false);
     // `url` is for accepted links whose other end has no address: those of Unix sockets.
     void start(std::string url, link_handler on_link);

@@ -17,7 +17,7 @@ struct stream_links {
 
     std::shared_ptr<arrivals> arriving;
     event_sink* events = nullptr;      // may be null
-    std::size_t greeting = 0;          // how many connections agree on TLS or a WebSocket now
+    std::size_t greeting = 0;          // how many connections are being upgraded now
     bytes scratch = bytes(read_bytes); // all links read into it, so idle ones need no buffer
 };
 

@@ -63,8 +63,8 @@ private:
     std::string url_;
 };
 
-// At all these addresses, at one port. Addresses that this machine does not have are left out; if it has
-// none of them, it may get them later.
+// Listens at all these addresses, at one port. Addresses that this machine does not have are left out. If it
+// has none of them, the sockets are bound anyway, because it may get them later.
 error_code open_all(const std::vector<net::ip::tcp::endpoint>& at, std::uint16_t port,
                     const std::function<std::shared_ptr<stream_acceptor>()>& fresh,
                     std::vector<std::shared_ptr<stream_acceptor>>& open) {
@@ -309,7 +309,7 @@ private:
     dial_handler done_;
     stream_upgrade upgrade_;
     stream::socket socket_;
-    stream::socket* greeting_ = nullptr; // that socket, while the connection is upgraded
+    stream::socket* greeting_ = nullptr; // the connected socket, while it is upgraded
     bool has_addresses_ = false;         // its addresses are known
     net::steady_timer deadline_;         // for all
     net::steady_timer address_deadline_; // for one address
@@ -361,8 +361,8 @@ public:
         return fail(errc::invalid_argument, std::string(url) + ": nobody listens at port 0");
     }
 
-    // At all addresses of a name, which is looked up while the caller waits: listening happens at start-up.
-    // Where the name server does not answer yet, it is asked again later.
+    // Listens at all addresses of a name. The caller waits for the look-up, because listening happens at
+    // start-up. If the name server does not answer yet, it is asked again later.
     result<std::unique_ptr<listener>> listen(std::string_view url, link_handler on_link) override {
         auto where = parse_host_and_port(url);
         if (!where) return fail(where.error());

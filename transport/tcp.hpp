@@ -12,9 +12,9 @@ namespace weft {
 //   unix:/path        a socket file, at most 107 bytes of path. A file that a dead process left is
 //                     replaced; it is removed with the listener.
 //
-// A listener refuses connections that would leave the process too few open files for its disk and its
-// operator (limits::files_for_disk, files_for_owner), and those above limits::peers_max. `events` is told
-// why.
+// A listener refuses connections above limits::peers_max. It also refuses those that would leave the process
+// too few open files for its disk and its operator (limits::files_for_disk, files_for_owner). `events` is
+// told why.
 [[nodiscard]] std::unique_ptr<transport> make_tcp_transport(asio_loop& run,
                                                             std::shared_ptr<arrivals> arriving,
                                                             event_sink* events = nullptr);

@@ -29,7 +29,7 @@ net::awaitable<upgraded> begin_wss(std::unique_ptr<byte_stream> raw, std::string
     co_return co_await begin_web_socket(std::move(*secured), std::move(dialed));
 }
 
-// In the place of one that has no keys.
+// Stands in for tls: and wss: on a member without keys, and refuses every URL.
 class refusing_transport final : public transport {
 public:
     explicit refusing_transport(loop& run) : run_(run) {}

@@ -444,7 +444,7 @@ void tls_keys::reload_if_changed() const {
     tell_({severity::info, "tls.reloaded", "new connections use the changed files"});
 }
 
-// Of the file that holds the key.
+// Warns if others may read the file that holds the key.
 void tls_keys::warn_if_exposed() const {
     const std::string& key = files_.key.empty() ? files_.cert : files_.key;
     if (auto warning = exposed_secret(files_.secret.empty() ? key : files_.secret)) tell_(*warning);

@@ -32,9 +32,9 @@ public:
     [[nodiscard]] static result<std::shared_ptr<tls_keys>>
     load(tls_files files, std::function<void(const log_event&)> tell);
 
-    // For links between members, where both sides show who they are.
+    // The context for links between members, where both sides show who they are.
     [[nodiscard]] context for_links();
-    // For HTTP, where only this side shows who it is.
+    // The context for clients of HTTP and Redis, where only this side shows who it is.
     [[nodiscard]] context for_clients();
     // A hash by which clients know the key of this cluster. Empty with certificates: clients check these by
     // their authority.
@@ -42,7 +42,7 @@ public:
     // The key that HTTPS shows, also with certificates, as `curl --pinnedpubkey` takes it: "sha256//" and the
     // hash in Base64.
     [[nodiscard]] std::string curl_pin() const;
-    // When the own certificate ends, in Unix milliseconds; nothing for one that never does.
+    // When this member's certificate expires, in Unix milliseconds; nothing if it never does.
     [[nodiscard]] std::optional<std::int64_t> ends_ms();
 
 private:
@@ -64,7 +64,7 @@ private:
     std::function<void(const log_event&)> tell_;
     mutable std::mutex lock_;
     mutable contexts current_;
-    mutable std::string loaded_stamps_; // the `file_stamps` of the files when they were read
+    mutable std::string loaded_stamps_; // `file_stamps` when the files were read
     mutable std::chrono::steady_clock::time_point next_look_;
 };
 
@@ -78,7 +78,7 @@ private:
 // The beginning of SHA-256 of the certificate's public key, with its algorithm, as hex.
 [[nodiscard]] std::string pin_of(const x509_st* certificate);
 
-// A new secret, as its file has it.
+// A new random secret, as the text of its file.
 [[nodiscard]] std::string new_tls_secret();
 
 } // namespace weft

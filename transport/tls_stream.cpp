@@ -18,7 +18,7 @@ namespace {
 namespace net = boost::asio;
 using boost::system::error_code;
 
-// What is encrypted at once.
+// How many bytes one write encrypts at most.
 constexpr std::size_t write_bytes = 256U << 10U;
 
 // Explains an error of OpenSSL: why the other side does not let this one in, or which protocol it speaks.

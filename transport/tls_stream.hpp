@@ -19,7 +19,7 @@ inline constexpr char tls_first_byte = 22;
 // connection. An idle connection keeps none here.
 class tls_stream final : public byte_stream {
 public:
-    // Begin with `greet`.
+    // Call `greet` before any read or write.
     tls_stream(std::unique_ptr<byte_stream> below, tls_keys::context how, bool dials);
     ~tls_stream() override;
     tls_stream(const tls_stream&) = delete;
@@ -65,7 +65,7 @@ private:
     std::string pin_;
     std::vector<std::byte> outgoing_; // encrypted bytes on their way to `below_`
     std::size_t outgoing_sent_ = 0;   // how many of them have been sent
-    std::size_t plain_bytes_ = 0;     // how many bytes of the caller they stand for
+    std::size_t plain_bytes_ = 0;     // how many of the caller's bytes they encrypt
     bool holds_more_ = true;          // OpenSSL may hold bytes that were not read yet
     error_code socket_failure_;
     std::string problem_;

@@ -104,8 +104,9 @@ public:
                 answer.set(http::field::sec_websocket_protocol, protocol);
             };
             ws_.set_option(websocket::stream_base::decorator(answers));
-            // Beast would read a body, too, and in 1.81 it asserts that the end of one in chunks comes in one
-            // piece. Who asks for a WebSocket sends none, and waits for the answer.
+            // Only the header is read. Beast's accept would read a body, too, and in 1.81 it asserts that the
+            // end of a chunked body comes in one piece. A request for a WebSocket has no body, and its sender
+            // waits for the answer.
             boost::beast::flat_buffer arrived;
             http::request_parser<http::empty_body> asked;
             auto [unread, size] =
@@ -213,7 +214,7 @@ public:
     }
 
 private:
-    // These few bytes leave at once, or the other side has no interest in them.
+    // The answer is written without waiting: if these few bytes do not fit, the other side is not reading.
     net::awaitable<void> refuse(http::status status, std::string_view why, bool with_body) {
         std::string text = refusal(status, why, with_body);
         error_code ignored;
@@ -223,10 +224,10 @@ private:
     }
 
     websocket::stream<beast_stream, false> ws_;
-    std::string why_refused_; // who asked; else empty
+    std::string why_refused_; // empty unless the request had an Origin
     std::vector<std::byte> buffer_;
-    std::size_t filled_ = 0; // how many bytes buffer_ has …
-    std::size_t read_ = 0;   // … and how many of them were read
+    std::size_t filled_ = 0; // how many bytes of buffer_ are filled
+    std::size_t read_ = 0;   // how many of these were read
     error_code ended_;
 };
 

@@ -3,8 +3,9 @@
 
 namespace weft {
 
-// Makes a WebSocket of a connection: an HTTP request asks for it. A browser lets every page ask, also at
-// loopback, and says in the header Origin which one it is. Members send no Origin, so who does is refused.
+// Upgrades a connection to a WebSocket, by an HTTP request. A browser lets every page send such a request,
+// also to loopback, and names the page in the header Origin. Members send no Origin, so a request that has
+// one is refused.
 [[nodiscard]] boost::asio::awaitable<result<std::unique_ptr<byte_stream>>>
 begin_web_socket(std::unique_ptr<byte_stream> below, std::string dialed);
 

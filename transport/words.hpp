@@ -5,8 +5,8 @@
 
 namespace weft {
 
-// Begins a body that is one run and no Cap'n Proto message. Such a message begins with the number of its
-// segments less one, which is smaller.
+// The first byte of a body that is one run and no Cap'n Proto message. A Cap'n Proto message begins with the
+// number of its segments less one, which is always smaller.
 inline constexpr std::byte bare_run_mark{0xFF};
 inline constexpr std::byte area_mark{0xFE}; // the same for a frame about an area
 static_assert(limits::message_segments_max < 0xFF);

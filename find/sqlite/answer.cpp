@@ -71,7 +71,8 @@ result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds) {
                 sqlite3_errmsg(sqlite3_db_handle(code)));
 }
 
-// SQLite's rows are id, parent, nothing, and text. A step below another one is indented.
+// SQLite's rows of a plan have four columns: id, parent id, an unused one, and text. Each becomes one line,
+// indented below its parent.
 void format_plan(sql_answer& plan) {
     std::map<value, std::size_t> depths;
     for (std::vector<value>& row : plan.rows) {
@@ -117,7 +118,8 @@ void add_notes(sql_answer& to, const prepared_statements::statement& asked, cons
     }
 }
 
-// A table without rows may get them under a name with other capitals.
+// The prefix of all keys that the answer depends on. That of a table without rows does not count: rows may
+// appear under the same name with other capitals.
 std::string prefix_of(const prepared_statements::statement& asked, std::string_view scope) {
     const sql_table* only = asked.tables.size() == 1 ? asked.tables.front() : nullptr;
     bool is_narrower = only != nullptr && only->has_rows && only->prefix.starts_with(scope);

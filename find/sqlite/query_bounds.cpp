@@ -40,8 +40,8 @@ bool counts_allocations() {
 
 // ---- functions whose time is the product of two lengths
 
-// SQLite cannot interrupt a function. So these look at the lengths first, and then have another database,
-// which still has SQLite's own function, do the work.
+// SQLite cannot interrupt a function. So a guard replaces each of these functions, and checks the lengths
+// first. It then calls SQLite's own function in a second database, which has no guards.
 struct guarded_function {
     const char* name;
     int arguments;
@@ -132,7 +132,8 @@ bool guard_functions(sqlite3* database) {
 
 // ---- what a query may do
 
-// Statements that write are refused once they are prepared: declaring a table asks for writes here, too.
+// Writes are allowed here, because declaring a table asks for them, too. Statements that write are refused
+// after they are prepared.
 int authorize(void* /*own*/, int action, const char* /*first*/, const char* second,
               const char* /*database*/, const char* /*view*/) {
     switch (action) {
@@ -187,7 +188,7 @@ query_bounds::query_bounds(const sql_options& given)
 
 query_bounds::~query_bounds() { running_query = nullptr; }
 
-// SQLite calls this with its own lock, so the error is made later.
+// SQLite holds its own lock when it calls this, so `may_go_on` makes the error later.
 bool query_bounds::take(std::int64_t size) {
     bool fits = size <= 0 || std::cmp_less_equal(taken_ + size, given_.memory_bytes_max);
     taken_ += fits ? size : 0;

@@ -21,8 +21,8 @@ using database_pointer = std::unique_ptr<sqlite3, close_database>;
 
 // Bounds the time and the memory of what SQLite does in this thread, for as long as it lives.
 //
-// Memory is counted exactly if weft is the first in the process to use SQLite. Otherwise all that SQLite
-// takes in the process meanwhile counts, and is looked at only between the steps of a query.
+// Memory is counted exactly if weft is the first in the process to use SQLite. Otherwise all memory that
+// SQLite takes in the process meanwhile counts, and it is checked only between the steps of a query.
 class query_bounds {
 public:
     explicit query_bounds(const sql_options& given);
@@ -30,7 +30,7 @@ public:
     query_bounds& operator=(const query_bounds&) = delete;
     ~query_bounds();
 
-    // Counts memory that is taken, or given back. False if it is too much.
+    // Counts memory that is taken; a negative `size` gives it back. False if the bound would be exceeded.
     [[nodiscard]] bool take(std::int64_t size);
     // False once a bound is crossed.
     [[nodiscard]] bool may_go_on();

@@ -11,7 +11,7 @@ constexpr std::size_t tables_kept = 64;
 // A new field can change the meaning of a query that does not name it, by hiding an alias.
 constexpr std::chrono::seconds columns_trusted{1};
 
-// What stands between `before` and the end of an error, or `behind`.
+// The text between `before` and `behind`, if the error begins and ends with these.
 std::optional<std::string_view> named_in(const error& why, std::string_view before,
                                          std::string_view behind = {}) {
     std::string_view text = why.detail;
@@ -152,8 +152,8 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
     }
 }
 
-// A subquery takes a column of the query around it where its own table seems to lack the name. So SQLite
-// does not ask for a field that only later rows of that table have.
+// If a subquery's table seems to lack a name, SQLite takes the column of the outer query and reports no
+// error. So fields that only rows beyond the sample have must be looked for here.
 bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& used,
                                          const std::string& text) {
     std::string words = lower_case(text);
@@ -186,8 +186,8 @@ bool prepared_statements::learn_table(std::string_view name, const frozen_state&
     return add_table(database_.get(), tables_.back().table, &run_);
 }
 
-// The error does not say of which table the column is, nor whether a dot is part of its name. So each is
-// tried, until the error is another one.
+// The error does not say which table the column belongs to, nor whether a dot is part of its name. So each
+// possibility is tried, until the error changes.
 bool prepared_statements::learn_column(std::string_view name, const std::string& text,
                                        const error& why) {
     // SQLite 3.41 and later add a hint to a name in double quotes.

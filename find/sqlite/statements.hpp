@@ -12,8 +12,8 @@ struct sqlite3_stmt;
 
 namespace weft {
 
-// Owns one database, the tables that it was told of, and the statements that are prepared in it. SQLite's
-// errors say which tables and columns a query names: they are added, and the query is prepared again.
+// Owns one database, the tables that are declared in it, and its prepared statements. Tables and columns are
+// found on demand: SQLite's error names a missing one, it is added, and the query is prepared again.
 class prepared_statements {
 public:
     struct finalize_statement {
@@ -33,7 +33,8 @@ public:
 private:
     struct known_table {
         sql_table table;
-        state_digest digest; // with `objects`: of the state in which its columns were found
+        // This and `objects` identify the state in which the columns were found.
+        state_digest digest;
         std::size_t objects = 0;
         std::chrono::steady_clock::time_point found_at;
     };

@@ -13,7 +13,7 @@ std::string quoted_name(std::string_view name) {
     return out + '"';
 }
 
-// The fields of the first rows, but for those that SQL could not tell from another column.
+// Collects the fields of the first rows. Leaves out those that SQL could not tell from another column.
 void find_fields(sql_table& table, const map_store& root, std::string_view scope) {
     key_range keys;
     keys.only_prefix(table.prefix);
@@ -77,7 +77,8 @@ std::map<int, table_access::condition> usable_conditions(const sql_table& table,
     return out;
 }
 
-// Nothing counts the rows of a table, so all tables are taken to be as large. Only the order matters.
+// Nothing counts the rows of a table, so all tables are taken to be equally large. Only the order of these
+// estimates matters.
 constexpr double all_rows = 1'000'000;
 constexpr double rows_in_range = 30'000;
 constexpr double rows_of_unindexed_value = 1'000;

@@ -16,7 +16,8 @@ struct table_access {
     enum class way : std::uint8_t {
         by_key,
         by_index,
-        by_equal_field, // by key at first. If the loop comes again and again, by an index of the query's own
+        // By key at first. If the loop repeats often, by an index that is built for this query.
+        by_equal_field,
     };
     struct condition {
         int column;
@@ -41,21 +42,22 @@ struct sql_table {
     std::string name;   // as the query spells it
     std::string prefix; // empty for the function
     bool has_rows = false;
-    bool has_more_rows = false; // than were looked at for their fields
+    bool has_more_rows = false; // than were sampled for their fields
     std::string twin = {};      // a table with rows whose name differs only in its capitals
-    // First those that the table's first objects have. The others are only names that a query uses, and
-    // `select *` does not show them.
+    // The first `found_fields` were found in the sampled rows. The others are only names that a query uses,
+    // and `select *` does not show them.
     std::vector<std::string> fields = {};
     std::size_t found_fields = 0;
     std::vector<std::string> indexed = {};   // fields
-    std::vector<table_access> accesses = {}; // that SQLite was offered, by their numbers
-    // Of the query that is being prepared. SQLite 3.40 offers a pattern of an outer join for the wrong table,
-    // and it does not say that a cast makes it compare texts as numbers.
+    std::vector<table_access> accesses = {}; // offered to SQLite; idxNum is the position
+    // Which conditions of the query that is being prepared may narrow a range. SQLite 3.40 offers a pattern
+    // of an outer join for the wrong table. It also does not say that a cast makes it compare texts as
+    // numbers.
     bool narrows_by_patterns = true;
     bool narrows_by_fields = true;
-    bool is_planned = false; // since the flag was reset
+    bool is_planned = false; // `plan` was called since this was reset
 
-    // As the state has it. `scope` is as sql_options::prefix.
+    // Finds the table's prefix, fields and indexes in that state. `scope` is as sql_options::prefix.
     [[nodiscard]] static sql_table find(const frozen_state& in, std::string name,
                                         std::string_view scope);
     [[nodiscard]] static std::vector<std::string> indexed_fields(const keyspace& in,
@@ -87,7 +89,8 @@ struct query_run {
     std::string_view scope;
     query_bounds& bounds;
     std::map<column_of, field_order> orders = {};
-    std::map<column_of, bool> met = {}; // whether a row had a field that was not found before
+    // For fields that the sample lacked: whether a row that was read had the field.
+    std::map<column_of, bool> met = {};
 };
 
 // Makes `table` known to SQLite. It reads `*run`. The table and `run` must outlive the database.

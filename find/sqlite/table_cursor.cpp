@@ -7,7 +7,7 @@
 namespace weft {
 namespace {
 
-// A loop that comes more often than this gets an index of the query's own.
+// A loop that repeats more often than this gets an index that is built for the query.
 constexpr int loops_without_index = 4;
 
 struct table_source {
@@ -54,7 +54,7 @@ value rank_of(sqlite3_value* given) {
     }
 }
 
-// The keys that begin as the pattern does, before its first sign. LIKE knows no capitals.
+// Narrows to the keys that begin with the pattern's text before its first wildcard. LIKE ignores capitals.
 void narrow_by_pattern(key_range& keys, std::string_view pattern, bool is_like,
                        const std::string& prefix) {
     std::string_view begin = pattern.substr(0, pattern.find_first_of(is_like ? "%_" : "*?["));

@@ -64,8 +64,8 @@ private:
     const ranked_key* ranked_ = nullptr; // the newest one, when it goes backwards
 };
 
-// What SQL reads of rows. Results lie in the state, or in `made`. Null stands for JSON that is longer than
-// limits::sql_value_bytes_max.
+// Reads the cells of rows. A result points into the state, or to `made`. A null pointer means JSON that is
+// longer than limits::sql_value_bytes_max.
 struct cell_reader {
     const state_view& state;
 
@@ -73,9 +73,9 @@ struct cell_reader {
     // `field` is a child of the row's map.
     [[nodiscard]] const value* content(const child_entry& row, const child_entry& field,
                                        value& made) const;
-    // The rows in that range by one field, with every rank known.
+    // Orders the rows in that range by one field. Every rank in the result is known.
     [[nodiscard]] ranked_keys order_by(const key_range& keys, std::string_view field) const;
-    // The same from an index: costs only the entries whose ranks the index does not know.
+    // The same, starting from an index. Only the entries whose ranks the index does not know are read.
     [[nodiscard]] ranked_keys complete(const field_index& index) const;
 
 private:
@@ -84,7 +84,7 @@ private:
 
 // Null if the row is no map, or lacks the field.
 [[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
-// Of ASCII letters, as SQL does it.
+// Changes only ASCII letters, as SQL does.
 [[nodiscard]] std::string lower_case(std::string_view name);
 
 } // namespace weft

@@ -75,8 +75,8 @@ void walk_registers(const object& there, type_id type, std::vector<std::string_v
     }
 }
 
-// What was written concurrently: of a register, or, of a map, of each register in it that holds more than one
-// write. Nothing if it is more than an answer holds.
+// The siblings of a register. For a map: the siblings of each register in it that holds more than one write.
+// Nothing if they do not fit into an answer.
 std::optional<json::array> siblings_of(const object& there, type_id type,
                                        const conflict_index& conflicts) {
     constexpr std::size_t around = 150; // dot, names, stamp
@@ -183,7 +183,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
         }
         out.level = *level;
     }
-    // Before the change is made, not after.
+    // An impossible level is refused before the change is made.
     if (auto possible = area_of(request).check(out.level); !possible) return fail(possible.error());
     auto timeout = wait_given(request, "timeout_ms", out.timeout_ms);
     if (!timeout) return fail(timeout.error());
@@ -348,7 +348,7 @@ void api::indexes(const http_request& request, const reply_function& reply) {
     acknowledge(request, made, {ack_level::disk()}, std::move(list), reply);
 }
 
-// Some keys at a time: writers get their turn in between.
+// Counts some keys at a time, so that writers get their turn in between.
 result<std::uint64_t> api::count_keys(const replica& area, std::string_view prefix,
                                       std::string_view after) {
     std::uint64_t count = 0;
@@ -367,7 +367,7 @@ result<std::uint64_t> api::count_keys(const replica& area, std::string_view pref
             last = newest;
         });
         if (!read) return fail(read.error());
-        // Who waits for the lock has gone to sleep, and is to get it first.
+        // A thread that waits for the lock is asleep. The pause lets it get the lock first.
         if (more) std::this_thread::sleep_for(std::chrono::microseconds(50));
     }
     return count;
@@ -443,7 +443,7 @@ http_response api::object_at(const http_request& request) const {
             std::erase_if(there, [&](type_id t) { return t != **asked && shown_as(t) != **asked; });
         if (there.empty()) return;
         const object& chosen = *state.find(path, there.front());
-        // Counted first: what is built here holds the replica up while it is built.
+        // The size is checked first, because the replica is locked while the JSON is built.
         const map_store& around = *state.around(path);
         if (text_bytes(around, {path.back(), there.front()}, limits::http_answer_bytes_max) >
             limits::http_answer_bytes_max) {
@@ -480,7 +480,8 @@ http_response api::object_at(const http_request& request) const {
                                                      "in a map"});
             return;
         }
-        // A rule may say of what is there that it is not; who asks for siblings sees why.
+        // A conflict rule may hide an object that is there. A request for siblings still gets it, and so
+        // shows why.
         if (!content && !*siblings) out.reset();
     });
     if (!read) return refusal(read.error());
@@ -569,7 +570,7 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
     if (request.path[1] == "primary") return watching{run_on_primary(request, tell_line), nullptr};
     std::string area(request.parameter("area"));
     if (area.empty()) return watch_area(request, std::move(tell), std::move(tell_line), tell_end);
-    // Before the area is opened, so that no release comes between the two.
+    // Subscribes before the area is opened, so that a release between the two is not missed.
     auto ends = on_end_of(std::move(area), tell_end);
     if (!ends) return fail(ends.error());
     std::string_view from = request.parameter("from");
@@ -641,7 +642,7 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
             });
         return until(std::move(made), nullptr);
     }
-    // What changes between the two is read from the log.
+    // Changes between opening the feed and subscribing are read from the log.
     auto feed = change_feed::open(area, prefix, request.given("from"));
     if (!feed) return fail(feed.error());
     return until(area.subscribe_prefix(std::move(prefix), std::move(tell)), std::move(*feed));

@@ -28,8 +28,8 @@ struct http_response {
     std::string location = {}; // of a redirection
 };
 
-// How long a node that was asked to stop still serves: for `after_ms`. With `when_idle` it stops as soon as
-// no client is connected, and waits for that without end if `after_ms` is 0.
+// A node that was asked to stop still serves for `after_ms`. With `when_idle` it stops as soon as no client
+// is connected; if `after_ms` is 0, it waits for that without a time limit.
 struct stop_request {
     std::int64_t after_ms = 0;
     bool when_idle = false;
@@ -71,9 +71,9 @@ public:
     using reply_function = std::function<void(http_response)>;
 
     explicit api(replica& node) : node_(node) {}
-    // What probes are answered from; must outlive this.
+    // Sets the health that probes are answered from. It must outlive this object.
     void tells(health& how) { health_ = &how; }
-    // What [dr] of the configuration says.
+    // Sets what the section [dr] of the configuration says.
     void expects(dr_settings what) { dr_ = std::move(what); }
     // Called by POST /v1/stop.
     std::function<void(const stop_request&)> on_stop;
@@ -105,11 +105,11 @@ public:
     // Calls `reply` once, perhaps before it returns, perhaps later and from another thread.
     void answer(const http_request& request, const reply_function& reply);
 
-    // GET /v1/watch, /v1/messages and /v1/primary/jobs, whose answers have no end. Changes come through
-    // `tell`, on the replica's loop, and `feed` makes lines of them. Everything else (conflicts, jobs) comes
-    // as lines through `tell_line`, and `feed` is null. `alive_s`: the client wants a line at least that
-    // often; 0 if it does not. `tell_end` is called, on the loop, when the area that is watched was released
-    // or stopped.
+    // `watch` serves GET /v1/watch, /v1/messages and /v1/primary/jobs, whose answers have no end. Changes
+    // come through `tell`, on the replica's loop, and `feed` makes lines of them. Everything else (conflicts,
+    // jobs) comes as lines through `tell_line`, and `feed` is null. The client wants a line at least every
+    // `alive_s` seconds, unless that is 0. `tell_end` is called, on the loop, when the watched area was
+    // released or stopped.
     struct watching {
         std::function<void()> end;
         std::shared_ptr<change_feed> feed;
@@ -120,8 +120,8 @@ public:
                                          std::function<void(std::string line)> tell_line,
                                          std::function<void(error why)> tell_end);
 
-    // Memory of bodies that are being read, of answers, and of what watchers have not taken. The server
-    // counts it.
+    // The memory of bodies that are being read, of answers, and of what watchers have not taken. The server
+    // keeps this count.
     std::shared_ptr<std::atomic<std::size_t>> buffered_bytes =
         std::make_shared<std::atomic<std::size_t>>(0);
 
@@ -206,11 +206,12 @@ private:
     health* health_ = nullptr;
     dr_settings dr_;
     std::stop_source queries_;
-    std::shared_ptr<void> sql_watches_ = std::make_shared<bool>(); // each of them has a copy
+    // Each watch of SQL holds a copy, which counts them.
+    std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
     std::shared_ptr<job_runs> job_runs_ = std::make_shared<job_runs>();
     std::shared_ptr<write_history> history_ = std::make_shared<write_history>(node_);
-    // The newest change made here in the common area: once it is safe, all before it are. Those of other
-    // areas are not kept, for they would keep their areas in memory.
+    // The newest change made here in the common area. Once it is safe, all earlier ones are. Changes of other
+    // areas are not kept, because they would keep their areas in memory.
     std::optional<commit> last_;
     bool wrote_jointly_ = false; // a change in several areas may be newer than `last_`
 };

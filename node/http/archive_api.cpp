@@ -4,7 +4,7 @@
 // The routes of backups and reverts.
 namespace weft {
 
-// Answers when it has ended; /v1/status tells how far it is meanwhile.
+// Answers when the backup has ended. Meanwhile /v1/status shows its progress.
 void api::backup(const http_request& request, const reply_function& reply) {
     auto asked = read_backup_request(request.body);
     if (!asked) return reply(refusal(asked.error()));

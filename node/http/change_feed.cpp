@@ -12,7 +12,7 @@ namespace {
 
 std::string line(const json::object& what) { return to_text(what) + '\n'; }
 
-// What a listed object holds, of which nothing is left in `listed`.
+// Moves the content of a listed object into `change`.
 void tell_content(json::object& listed, json::object& change) {
     if (json::value* now = listed.if_contains("value")) change["now"] = std::move(*now);
     for (const char* name : {"objects", "error"}) {
@@ -39,7 +39,8 @@ result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::strin
                     "from is now, state, or a \"position\" that a watch told, not '" +
                         std::string(*from) + "'");
     }
-    // Another member told what has not come here yet. It is told again when it comes, with what is read then.
+    // The position may come from another member, and cover changes that have not arrived here. These are told
+    // again when they arrive, with the values that are read then.
     seen->meet(here->seen);
     out->position_.seen = std::move(*seen);
     return out;
@@ -75,7 +76,8 @@ void change_feed::ask(std::function<void(result<missed_changes>)> done) const {
 }
 
 result<std::vector<change_event>> change_feed::take(result<missed_changes> answer) {
-    if (!answer && answer.error().code == errc::outdated) { // who keeps a copy begins again
+    if (!answer &&
+        answer.error().code == errc::outdated) { // the watcher gets the whole state again
         auto here = node_.position();
         if (!here) return fail(here.error());
         next_ = position_ = std::move(*here);
@@ -111,7 +113,8 @@ std::string change_feed::position_line() const {
 
 std::string change_feed::lines(const change_event& what, std::size_t& at) const {
     if (what.first.counter > 0) {
-        // An event has one value for what is read. Where that is more, it is read here.
+        // An event carries only one current value. Where an object has several, they are read from the state
+        // here.
         return watch_lines(what, at, [this](const object_change& one) {
             std::vector<std::string_view> path{one.key};
             path.insert(path.end(), one.fields.begin(), one.fields.end());
@@ -138,7 +141,8 @@ std::string change_feed::lines(const change_event& what, std::size_t& at) const 
     return out;
 }
 
-// What a key holds since a state was joined; what is read of it, not what was done.
+// The line for a key after a state was joined. It tells what the key holds now, not which operations led to
+// that.
 std::string change_feed::state_lines(const object_change& of, const change_event& what) const {
     std::optional<json::object> listed;
     json::array types;

@@ -23,15 +23,16 @@ public:
     [[nodiscard]] static result<std::shared_ptr<change_feed>>
     open(replica& node, std::string prefix, std::optional<std::string_view> from);
 
-    // A part of the state, while `reads_state`.
+    // While `reads_state` is true, `read_state` gives the lines of the next part of the state.
     [[nodiscard]] bool reads_state() const { return state_after_.has_value(); }
     [[nodiscard]] result<std::string> read_state();
 
     // Reads the next part of the missing changes from the log. `done` is called once: on the replica's loop,
     // or before this returns.
     void ask(std::function<void(result<missed_changes>)> done) const;
-    // Takes that part, and gives the changes to tell. Where the log does not go back so far, `reads_state` is
-    // true from then on. Once the changes were told, `passed` says whether nothing is missing any more.
+    // Takes the answer to `ask`, and gives the changes to tell. If the log does not go back far enough,
+    // `reads_state` becomes true. Once the changes were told, call `passed`: it says whether the watcher has
+    // caught up.
     [[nodiscard]] result<std::vector<change_event>> take(result<missed_changes> answer);
     [[nodiscard]] bool passed();
     // Whether the newest part was empty: the missing changes are not in the log yet, and come soon.
@@ -40,7 +41,7 @@ public:
     void collects() { until_.reset(); }
 
     [[nodiscard]] bool knows(const change_event& what) const;
-    // Lines of a change, from its object `at` on, which moves: no more once there are
+    // The lines of a change, from its object `at` on; advances `at`. Stops once there are
     // limits::watch_slice_bytes.
     [[nodiscard]] std::string lines(const change_event& what, std::size_t& at) const;
     void was_told(const change_event& what);
@@ -58,8 +59,8 @@ private:
     bool positions_;
     change_position position_;               // behind all that was told
     change_position next_;                   // behind what is being told
-    std::optional<std::string> state_after_; // the state is read: the key that was last
-    std::optional<version_vector> until_;    // all of that is missing, or was
+    std::optional<std::string> state_after_; // set while the state is read: the last key told
+    std::optional<version_vector> until_;    // the watcher has caught up once it has seen this
     bool waits_ = false;
 };
 

@@ -43,8 +43,8 @@ result<resolution> resolution_of(const json::object& asked, const open_conflict&
 
 } // namespace
 
-// A page of those that `wanted` names, from the first behind `after` on, up to `limit` of them and to so many
-// bytes; `next` is where the next page goes on.
+// One page of the conflicts from `first` on for which `within` holds. It begins behind the parameter `after`,
+// and is bounded by `limit` and in bytes. `next` in the answer says where the next page begins.
 http_response
 api::page_of_conflicts(const http_request& request, const conflict_index::place& first,
                        const std::function<bool(const conflict_index::place&)>& within) const {
@@ -145,7 +145,7 @@ void api::resolve(const http_request& request, const reply_function& reply) {
 
 void api::audit(const http_request& request, const reply_function& reply) {
     audit_query asked;
-    // Empty ones leave out nothing, as an empty prefix does.
+    // An empty parameter filters nothing, like an empty prefix.
     auto edge = [&](std::string_view name, std::uint64_t open) {
         return request.parameter(name).empty() ? result<std::uint64_t>(open)
                                                : number(request, name, open);

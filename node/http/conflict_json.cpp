@@ -37,7 +37,7 @@ json::object shown_sibling(const sibling& one, json::value content) {
     return out;
 }
 
-// More than that of one conflict, and what is large of it is given by its hash.
+// Whether the values of a conflict are so large together that the large ones are given by their hash.
 bool is_large(const open_conflict& one) {
     std::size_t bytes = 0;
     for (const sibling& s : one.what.siblings)

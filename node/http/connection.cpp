@@ -41,7 +41,7 @@ string_response wire_response(http_response from, bool keep_alive) {
     return out;
 }
 
-// Agrees on TLS where the port has it. Who speaks plain HTTP there is told so.
+// Agrees on TLS if the port has it. A client that speaks plain HTTP there is told to use HTTPS.
 net::awaitable<bool> http_connection::greet() {
     if (!server_.keys || !entrance_.open) co_return true;
     stream_->expires_after(silence);
@@ -110,13 +110,13 @@ net::awaitable<bool> http_connection::read() {
         if (!lives) co_return false;
     }
     if (reader_->is_whole() || reader_->refused()) co_return true;
-    // Who is not let in need not send much.
+    // The token is checked before a large body is read.
     if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
         auto admitted = routes_.admit(reader_->authorization());
         if (!admitted) refused_ = refusal(admitted.error());
         if (!admitted) co_return true;
     }
-    stream_->expires_never(); // the others take their time
+    stream_->expires_never(); // other clients' bodies may take long
     co_await room_for_body();
     stream_->expires_after(http_idle);
     if (reader_->waits_to_go_on()) {
@@ -208,8 +208,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
     co_return co_await answer(std::move(*request), false);
 }
 
-// Large bodies come in one after the other where the budget allows no more: until then they stay with
-// their senders.
+// A large body waits until the budget has room for it. Meanwhile it is not read, and so stays with its
+// sender.
 net::awaitable<void> http_connection::room_for_body() {
     std::size_t size = std::min(reader_->body_bytes(), limits::http_body_bytes_max);
     if (size > limits::http_large_body_bytes) {
@@ -230,7 +230,7 @@ void http_connection::done_with_body() {
     *buffers_->bytes -= std::exchange(body_bytes_, 0);
 }
 
-// A large answer is counted until it is sent. What finds no room is not said.
+// A large answer is counted until it is sent. If the budget has no room for it, a refusal takes its place.
 void http_connection::find_room_for(http_response& response) {
     std::size_t size = response.body.size();
     if (size <= limits::http_large_answer_bytes) return;

@@ -29,12 +29,12 @@ struct http_server::state {
 
     result<void> listen_unix(const std::string& path);
     void start();
-    // Does the work of `loop`: until the server ends, or with `ready_only` what can be done now. What throws
-    // there is told, and the server goes on.
+    // Runs `loop` until the server ends; with `ready_only` it runs only the tasks that are ready. An
+    // exception of a task is reported, and the server goes on.
     void run(net::io_context& loop, bool ready_only);
     // Tells of an exception that a request led to. Gives the answer to that request. From any thread.
     [[nodiscard]] http_response explain(const std::string& thrown);
-    // The same for the end of a coroutine, which may have been no exception.
+    // The same for the end of a coroutine. `end` is null if it threw nothing.
     void explain(const std::exception_ptr& end);
     template <class Acceptor>
     net::awaitable<void> accept(Acceptor* from, entrance* at);
@@ -49,7 +49,7 @@ struct http_server::state {
     refusals refused;
     std::shared_ptr<tls_keys> keys; // null without TLS
     net::io_context context{1};
-    // Who watches has a thread of its own, so that none of them makes a command wait.
+    // Watchers share a thread of their own, so that none of them makes a command wait.
     net::io_context watched{1};
     net::executor_work_guard<net::io_context::executor_type> work{watched.get_executor()};
     std::size_t reading = 0; // watchers that the replica's loop reads the log for
@@ -92,9 +92,9 @@ public:
         --entrance_.connections;
     }
 
-    // Answers one request after the other until either side has enough.
+    // Answers one request after the other until either side ends the connection.
     net::awaitable<void> talk();
-    // Tells what was asked for, without end, or as long as the token holds that came with it.
+    // Serves a watch. It has no end of its own, but it ends once `token` is no longer valid.
     net::awaitable<void> watch(http_request request, std::string token);
 
 private:
@@ -120,13 +120,14 @@ private:
     net::io_context& context_;
     std::shared_ptr<buffers> buffers_;
     std::shared_ptr<newest_change> newest_;
-    bool asked_before_ = false;            // something
-    bool large_body_ = false;              // the request's body has its place among the few …
-    std::size_t body_bytes_ = 0;           // … and this is counted for it
-    std::size_t answer_bytes_ = 0;         // counted for a large answer, until it is sent
-    boost::beast::flat_buffer buffer_;     // what has arrived and was not taken yet
-    std::unique_ptr<http_reader> reader_;  // of the request under way
-    std::optional<http_response> refused_; // it is answered so, before its body was read
+    bool asked_before_ = false;           // this connection has had a request
+    bool large_body_ = false;             // the body counts in buffers::large_bodies
+    std::size_t body_bytes_ = 0;          // counted for the body in buffers::bytes
+    std::size_t answer_bytes_ = 0;        // counted for a large answer, until it is sent
+    boost::beast::flat_buffer buffer_;    // what has arrived and was not taken yet
+    std::unique_ptr<http_reader> reader_; // of the request under way
+    // The answer to a request that is refused before its body is read.
+    std::optional<http_response> refused_;
 };
 
 constexpr auto http_idle = std::chrono::milliseconds(limits::http_idle_ms_max);

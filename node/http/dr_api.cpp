@@ -25,7 +25,8 @@ json::object json_of(const region_exposure& one) {
             {"unknown", json::array(one.unknown.begin(), one.unknown.end())}};
 }
 
-// What programs of the runbook said may hold anything, also a fresh token: it is for whoever may run one.
+// The output of a runbook's programs may hold anything, also a fresh token. So only those who may run a
+// runbook see it.
 json::value runbook_of(const std::string& kept, const grant& by) {
     if (kept.empty()) return nullptr;
     auto progress = decode_runbook(kept);

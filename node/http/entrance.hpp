@@ -17,7 +17,8 @@ namespace weft {
 inline constexpr std::size_t watching_max =
     limits::http_connections_max - limits::http_short_connections;
 
-// Who comes in where. Connections are counted apart: those over TCP cannot keep the owner out.
+// One place where clients connect. Each entrance counts its own connections, so that clients over TCP cannot
+// keep the owner out.
 struct entrance {
     const char* option; // that opened it; empty for the control socket
     std::atomic<std::size_t> connections = 0;
@@ -25,7 +26,7 @@ struct entrance {
     bool open = false;                     // other machines reach it: each request needs a token
     bool missing = false;                  // this machine did not have its address at the start
 
-    // Whoever is here now, the next one gets in for a short request.
+    // Whether connections take the places that are kept for short requests. Idle ones are closed sooner then.
     [[nodiscard]] bool crowded() const { return connections > watching_max; }
     [[nodiscard]] bool over_tcp() const { return *option != '\0'; }
     [[nodiscard]] asked_by whom() const {
@@ -34,10 +35,11 @@ struct entrance {
     [[nodiscard]] bool only_probes() const { return option == std::string_view("--probe"); }
 };
 
-// HOST:PORT, as the option of that entrance has it.
+// Parses HOST:PORT, the value of that entrance's option.
 [[nodiscard]] result<boost::asio::ip::tcp::endpoint> endpoint_of(const entrance& at,
                                                                  std::string_view text);
-// Listens there, and notes in `at` who can reach it. Other machines may only if `may_be_open`.
+// Listens at `where`, and notes in `at` who can reach it. An address that other machines reach is refused
+// unless `may_be_open`.
 [[nodiscard]] result<std::unique_ptr<boost::asio::ip::tcp::acceptor>>
 listen_at(boost::asio::io_context& context, entrance& at, const std::string& where,
           bool may_be_open);

@@ -23,7 +23,8 @@ public:
         --one.links;
         one.left_at = now();
     }
-    // A program whose process is gone has `stop` to end.
+    // Whether the program of that process may still be running. After its process has disconnected, it has
+    // the time `stop` to end.
     [[nodiscard]] bool may_run(const std::string& run, std::chrono::milliseconds stop) const {
         std::lock_guard hold(lock_);
         auto found = all_.find(run);

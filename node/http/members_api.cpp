@@ -10,7 +10,7 @@ http_response api::members() const {
     return now ? ok(json_of(*now)) : refusal(now.error());
 }
 
-// What a change of the list answers once it is on the disk.
+// Answers with the list of members, once the change is on the disk.
 void api::answer_with_members(const result<commit>& done, const reply_function& reply) {
     if (!done) return reply(refusal(done.error()));
     last_ = *done;

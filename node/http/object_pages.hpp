@@ -25,12 +25,13 @@ struct object_page {
     std::optional<std::string> next; // the key behind which the next page begins
 };
 
-// Objects whose keys begin so, behind the key `after`: at most `most`, and fewer where they are large. All
-// objects of a key are in one page. One that no answer holds has "error" instead of its value.
+// Lists the objects with that prefix behind the key `after`: at most `most`, and fewer if they are large. All
+// objects of one key are in one page. An object that is too large for an answer has "error" instead of its
+// value.
 [[nodiscard]] object_page list_objects(const state_view& state, std::string_view prefix,
                                        std::string_view after, std::size_t most, listed_as how);
 
-// Gives each key behind `after` that begins so to `take`, once, until that says false.
+// Calls `take` once for each key with that prefix behind `after`, until it returns false.
 template <class Take>
 void each_key(const keyspace& state, std::string_view prefix, std::string_view after, Take take) {
     const auto& children = state.root().children();
@@ -47,7 +48,7 @@ void each_key(const keyspace& state, std::string_view prefix, std::string_view a
     }
 }
 
-// What is said of an object that no answer holds.
+// The error for an object that is too large for an answer.
 [[nodiscard]] error too_large(std::string_view key, type_id type, const object& there);
 
 } // namespace weft

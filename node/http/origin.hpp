@@ -39,8 +39,9 @@ private:
 // shows pages of other sites; or everybody, and then each request needs a token.
 enum class asked_by : std::uint8_t { owner, this_machine, everybody };
 
-// forbidden: a browser sends the request for a page of another site. For `this_machine` also: it asks for a
-// name that is not one of `names`, and has no token. `url` is where the node is reached instead.
+// Fails with forbidden if a browser sends the request for a page of another site. For `this_machine` it also
+// fails if the request has no token and asks for a host that is not in `names`. The error then names `url` as
+// the way to the node.
 //
 // Browsers say in Sec-Fetch-Site who sends a request, and older ones in Origin. A proxy may have put a Host
 // of its own into the request; then X-Forwarded-Host says which one the browser asked for.

@@ -7,10 +7,10 @@
 
 namespace weft {
 
-// How far somebody is, as commands and HTTP say it: "00c0ffee00c0ffee:42,00c0ffee00c0ffef:7"; "0" for
-// nothing.
+// A position in the history, as commands and HTTP write it: "00c0ffee00c0ffee:42,00c0ffee00c0ffef:7". The
+// position before all changes is "0".
 [[nodiscard]] std::string position_text(const version_vector& seen);
-// invalid_argument if it is none.
+// invalid_argument if the text is no position.
 [[nodiscard]] result<version_vector> parse_position(std::string_view text);
 
 } // namespace weft

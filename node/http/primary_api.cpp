@@ -16,7 +16,8 @@ namespace json = boost::json;
 
 http_response api::primary() const { return ok(json_of(node_.primary())); }
 
-// A request with at=primary is for the primary alone. An error names it.
+// A request with at=primary is for the primary alone. On another member this fails with unreachable, and the
+// error's detail is the primary's name.
 result<http_request> api::at_primary(const http_request& asked) const {
     auto where = asked.given("at");
     if (!where) return asked;
@@ -72,8 +73,8 @@ bool api::is_supervisor(const http_request& request) {
     return request.path == std::vector<std::string>{"v1", "primary", "jobs"};
 }
 
-// A line whenever a program may run here, must stop, or may go on for a while without hearing more.
-// With `job` its name, and with `run` the id of the process that asks.
+// Tells a line whenever a program may run here, must stop, or may go on for a while without hearing more. The
+// parameter `job` is the job's name, and `run` the id of the process that asks.
 std::function<void()> api::run_on_primary(const http_request& request,
                                           const std::function<void(std::string line)>& tell) {
     auto say = [tell](json::object what) { tell(to_text(what) + '\n'); };
@@ -105,8 +106,8 @@ void api::abandon_job(const std::string& job, const std::string& run) {
 
 namespace {
 
-// What 'weft primary run --job' asks: how it is with the job, whether its program may begin, or, with a
-// status, that it has ended.
+// A request of 'weft primary run --job'. It asks for the job's state, or whether its program may begin. With
+// a status it reports that the program has ended.
 struct job_request {
     std::string name;
     std::string run;

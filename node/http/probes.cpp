@@ -27,7 +27,8 @@ http_response probe_answer(bool good, std::string body) {
     return {good ? 200U : 503U, std::move(body), "text/plain; charset=utf-8"};
 }
 
-// What stands in the way, or with `all` everything: - fails, ! warns.
+// A line for each check that keeps the node from being ready; with `all`, for every check. [-] fails, [!]
+// warns.
 std::string lines_of(const health_report& report, const std::vector<std::string>& without,
                      bool all) {
     std::string out;

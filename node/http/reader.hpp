@@ -14,14 +14,14 @@
 namespace weft {
 
 // Reads one request from the bytes of a connection, however they arrive. It keeps only the headers that weft
-// looks at. So the others may be as many and as long as the whole header may be. A body in gzip is unpacked
-// as it arrives, and has the limits of one that is not packed.
+// looks at, so only the size of the whole header bounds the others. A body in gzip is unpacked as it arrives,
+// and has the limits of one that is not packed.
 class http_reader final : private boost::beast::http::basic_parser<true> {
 public:
     http_reader();
 
-    // Takes what it can from the front of what has arrived, and says how many bytes that was. If it was
-    // none, it needs more behind them.
+    // Consumes bytes from the front of `arrived`, and gives their number. After 0, call again with more bytes
+    // behind the same ones.
     [[nodiscard]] std::size_t take(std::string_view arrived);
 
     [[nodiscard]] bool has_header() const { return is_header_done(); }

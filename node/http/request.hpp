@@ -13,12 +13,12 @@ namespace weft {
 
 class replica;
 
-// What whoever asks may do.
+// What the sender of a request may do.
 struct grant {
     access_role role = access_role::operate;
     std::string prefix = {}; // if not empty, only with objects whose keys begin so
 
-    // Also what weft itself keeps under reserved keys.
+    // Whether it may also see what weft keeps under reserved keys.
     [[nodiscard]] bool sees_all() const { return role == access_role::operate && prefix.empty(); }
 };
 

@@ -154,7 +154,7 @@ result<void> check_request(const http_request& request, const route& to) {
 }
 
 result<void> permit_key(const grant& by, std::string_view key) {
-    // Among them are the tokens of the cluster.
+    // The tokens of the cluster are among the reserved keys.
     if (is_reserved(key) && !by.sees_all())
         return fail(errc::forbidden,
                     "keys that begin so are weft's own, and this token is not for them");
@@ -163,7 +163,7 @@ result<void> permit_key(const grant& by, std::string_view key) {
                                      "', and '" + std::string(key) + "' does not");
 }
 
-// A write reads first, and its refusal would say what is there.
+// A write reads first, and its refusal would reveal what is there. So the key must be permitted for reading.
 result<void> permit_write(const grant& by, std::string_view key) {
     auto may = permit_key(by, key);
     if (!may || !is_reserved(key)) return may;
@@ -203,7 +203,7 @@ result<http_request> permitted(http_request request, const route& to) {
         if (auto may = permit_key(by, wanted); !may) return fail(may.error());
         return request;
     }
-    request.query["prefix"] = by.prefix; // all that he may see of what he asked for
+    request.query["prefix"] = by.prefix; // the part of the wanted keys that the token may see
     return request;
 }
 

@@ -26,7 +26,7 @@ struct route {
 
 // Null if there is no such path, or not with that method.
 [[nodiscard]] const route* route_of(const http_request& request);
-[[nodiscard]] bool is_path(const http_request& request); // of another method
+[[nodiscard]] bool is_path(const http_request& request); // whether some method has that path
 
 // invalid_argument if the request has a parameter or a body that the route does not take.
 [[nodiscard]] result<void> check_request(const http_request& request, const route& to);

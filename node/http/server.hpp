@@ -26,11 +26,11 @@ public:
     struct places {
         std::string control_path; // what lies there is replaced: the caller holds the directory
         std::string tcp = {};     // "127.0.0.1:7480", "[::]:0"; empty for none
-        std::string probe = {};   // the same for who only asks how the node is; any address
+        std::string probe = {};   // the same for probes; any address is allowed
         std::size_t bytes_max = limits::buffer_share(limits::buffer_bytes_max);
         std::function<void(const log_event&)> on_event = {}; // on the server's thread
-        std::shared_ptr<tls_keys> keys = nullptr;            // for what other machines reach
-        bool plain = false;                                  // that is allowed without them
+        std::shared_ptr<tls_keys> keys = nullptr;            // for a port that other machines reach
+        bool plain = false;                                  // such a port is allowed without keys
         std::vector<std::string> names = {}; // of the proxies before `tcp`, as --http-name has them
         bool threads = true;                 // else nothing happens but in `run_ready`
     };
@@ -47,7 +47,8 @@ public:
     void on_each_thread(const std::function<void()>& what);
     // Without threads: does all that can be done now, in the caller's. For tests.
     void run_ready();
-    // Waits for the answers that are under way, at most for so long; each connection ends with its answer.
+    // Waits at most `patience` for the answers that are under way. From now on each connection ends with its
+    // answer.
     void finish(std::chrono::milliseconds patience);
 
     struct state;

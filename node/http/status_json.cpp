@@ -61,7 +61,7 @@ json::object json_of(const peer_status& peer) {
     };
 }
 
-// What to do from the beginning on: to pass over, delete and insert code points or elements.
+// The edit as steps from the beginning of the sequence: retain, delete and insert code points or elements.
 json::array delta_of(const object_change& change) {
     json::array out;
     std::uint32_t at = 0;

@@ -14,9 +14,9 @@ namespace weft {
 [[nodiscard]] boost::json::object json_of(const area_status& area);
 [[nodiscard]] boost::json::object json_of(const peer_verification& one);
 
-// What the change did from its object `at` on, which moves: a line for each key, each with its newline; more
-// where one would be long. At least one line, and no more once there are limits::watch_slice_bytes. `whole`
-// gives {"now"} or {"error"} where several values are read.
+// The lines for the change from its object `at` on; advances `at`. Each key gets one line with its newline,
+// or several if one would be long. Gives at least one line, and stops once there are
+// limits::watch_slice_bytes. `whole` gives {"now"} or {"error"} for an object that holds several values.
 [[nodiscard]] std::string
 watch_lines(const change_event& change, std::size_t& at,
             const std::function<boost::json::object(const object_change&)>& whole);

@@ -10,7 +10,7 @@
 #include <chrono>
 #include <utility>
 
-// What a client is told that watches, without end.
+// Answers without end, for clients that watch.
 namespace weft {
 namespace http = boost::beast::http;
 using boost::system::error_code;
@@ -94,7 +94,7 @@ net::awaitable<bool> http_connection::say_alive(watcher* to) {
     co_return co_await write_slice(to);
 }
 
-// Tells what was not kept for the watcher, until changes come to it as they happen. False if the link broke,
+// Tells the watcher the changes that were not kept for it, until it has caught up. False if the link broke,
 // or the replica was closed.
 net::awaitable<bool> http_connection::catch_up(watcher* to) {
     change_feed& feed = *to->feed;
@@ -113,8 +113,9 @@ net::awaitable<bool> http_connection::catch_up(watcher* to) {
             if (to->must_catch_up()) co_return true; // it took nothing for long, and begins again
             continue;
         }
-        // One after the other, so that writers get their turn on the loop, and no more than there is room
-        // for. What waits for watchers never fills that room, and whoever holds more is writing it.
+        // Only one watcher reads the log at a time, so that writers get their turn on the loop. It also waits
+        // for room in the budget. The wait ends: pending changes never fill that room, and a watcher that
+        // holds more is writing it out.
         while (server_.reading > 0 || buffers_->watched_bytes > buffers_->third()) {
             pause.expires_after(std::chrono::milliseconds(1));
             co_await pause.async_wait(no_throw);
@@ -155,9 +156,9 @@ net::awaitable<bool> http_connection::end_watch(watcher* to, error why) {
     co_return co_await write_slice(to);
 }
 
-// False if the link broke. A watcher that takes nothing loses what waits for it. Who watches changes reads
-// them again from the log, whenever it goes on; others are dropped, with some time yet to take what is on its
-// way, and to be told.
+// Sends the slice. False if the link broke. A watcher that reads nothing for long loses what is pending for
+// it. A watcher of changes then reads them again from the log, whenever it goes on. Other watchers are
+// dropped; they get some more time to read the slice and the reason.
 net::awaitable<bool> http_connection::write_slice(watcher* to) {
     byte_stream& stream = stream_->below();
     auto moved = std::chrono::steady_clock::now();

@@ -16,11 +16,12 @@
 #include <optional>
 #include <string>
 
-// What waits in the HTTP server: answers of the replica, and changes for who watches.
+// What waits in the HTTP server: answers of the replica, and changes for watchers.
 namespace weft {
 namespace net = boost::asio;
 
-// The share of the memory budget, a third each: large bodies, large answers, what watchers have not taken.
+// The server's share of the memory budget. Large bodies, large answers and what watchers have not taken get a
+// third each.
 struct buffers {
     std::size_t bytes_max = 0;
     std::shared_ptr<std::atomic<std::size_t>> bytes; // all of it
@@ -34,8 +35,8 @@ struct buffers {
     }
 };
 
-// A change, or a line that is text already, which all watchers share that are still to be told of it. Its
-// memory is counted once.
+// A change, or a finished line of text. All watchers that are still to be told of it share it, so its memory
+// is counted once.
 class watched_change {
 public:
     watched_change(change_event of, std::shared_ptr<buffers> all)
@@ -70,7 +71,7 @@ public:
     }
 
     const change_event what;
-    const std::string line; // instead of that
+    const std::string line; // if not empty, it stands in place of `what`
 
 private:
     std::shared_ptr<buffers> counted_;
@@ -99,7 +100,7 @@ public:
             if (self->alarm_) self->alarm_->cancel();
         });
     }
-    // The rest is the coroutine's.
+    // Only the coroutine calls the functions below.
     net::awaitable<void> woken() { co_await alarm_->async_wait(no_throw); }
     net::awaitable<void> woken_by(net::steady_timer::time_point when) {
         alarm_->expires_at(when);
@@ -145,8 +146,8 @@ struct answer_box : mailbox {
     std::atomic<bool> arrived = false; // after that `response` is the coroutine's
 };
 
-// The one answer that a request gets. Whoever was to give it may throw instead, or forget it: then this says
-// so.
+// The one answer that a request gets. If this object is destroyed without one, because a route threw or
+// forgot it, the client gets status 500.
 class promised_answer {
 public:
     explicit promised_answer(std::shared_ptr<answer_box> where) : where_(std::move(where)) {}
@@ -193,9 +194,9 @@ inline std::string chunk_size(std::size_t size) {
     return {digits.data(), end};
 }
 
-// What one watcher was not told yet. Changes are made text a slice at a time. If they come faster than the
-// watcher reads, they are not kept, and its feed reads them again from the log. Whoever watches something
-// else than changes is dropped instead.
+// What one watcher was not told yet. Changes are turned into text a slice at a time. If they come faster than
+// the watcher reads, they are not kept, and its feed reads them again from the log. A watcher of anything but
+// changes is dropped instead.
 struct watcher : mailbox {
     // `follows`: the watcher keeps a copy. After a state transfer it is told the whole state, not key by key.
     watcher(net::io_context& context, std::shared_ptr<buffers> all,
@@ -239,7 +240,8 @@ struct watcher : mailbox {
     static error as_dropped(const std::string& why) {
         return {errc::over_limit, "the watcher is dropped: " + why};
     }
-    enum class kept : std::uint8_t { no, if_there_is_room, always }; // else it is read again
+    // What is not kept is read from the log.
+    enum class kept : std::uint8_t { no, if_there_is_room, always };
     template <class Make>
     void put(std::size_t size, bool fresh, kept how, Make make) {
         {
@@ -262,12 +264,13 @@ struct watcher : mailbox {
                 pending.push_back(make());
                 pending_bytes += size;
             }
-            if (!was_empty) return; // whoever takes is awake
+            if (!was_empty) return; // the coroutine is awake
         }
         wake();
     }
 
-    // The rest is the coroutine's. The next slice, if there is something to say.
+    // Only the coroutine calls the functions below. `take` makes the next slice, if there is something to
+    // say.
     void take() {
         std::string lines;
         while (lines.size() < limits::watch_slice_bytes) {
@@ -324,7 +327,7 @@ struct watcher : mailbox {
         std::lock_guard hold(lock);
         missed = false;
     }
-    // The watcher takes nothing: forgets what waits for it, to be read from the log later.
+    // Forgets the pending changes of a watcher that does not read. They are read from the log later.
     void fall_behind() {
         std::lock_guard hold(lock);
         missed = true;
@@ -373,9 +376,9 @@ struct watcher : mailbox {
     bool keeps_copy;
     std::chrono::seconds alive_every{0}; // the client wants to hear something that often; 0: no
     std::chrono::steady_clock::time_point last_sent_at = std::chrono::steady_clock::now();
-    std::shared_ptr<change_feed> feed; // of who watches changes
-    bool missed = true;                // they are not kept; a feed begins by reading
-    std::optional<error> dropped;      // and why; it is told once it has taken what is pending
+    std::shared_ptr<change_feed> feed; // null unless changes are watched
+    bool missed = true;                // changes are not kept now; a feed begins by reading the log
+    std::optional<error> dropped;      // why the watch ends; told after what is pending
 
     std::size_t at = 0; // the next object of the first that is pending
     std::deque<std::shared_ptr<const watched_change>> from_log; // what was missed, from the log

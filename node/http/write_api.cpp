@@ -97,7 +97,7 @@ void api::write(const http_request& request, std::string_view operations,
     acknowledge(request, *done, *wanted, ok(out), reply);
 }
 
-// Some keys in one change. Those that cannot be deleted are named, and stay.
+// Deletes one page of keys in one change. Keys that cannot be deleted stay, and the answer names them.
 void api::delete_page(const http_request& request, const reply_function& reply) {
     constexpr std::size_t keys_max = 1'000;
     auto wanted = awaited_by(request);
@@ -193,7 +193,7 @@ void api::import_records(const http_request& request, const reply_function& repl
     if (auto columns = request.given("numbers")) shape.numbers = {std::string(*columns)};
     if (auto columns = request.given("comma_numbers"))
         shape.comma_numbers = {std::string(*columns)};
-    // Who numbers the lines sends JSON lines.
+    // A client that numbers the lines sends JSON lines.
     result<import_outcome> outcome =
         request.given("line")
             ? import_lines(area_of(request), batch)

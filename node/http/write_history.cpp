@@ -120,7 +120,7 @@ void write_history::go_on(const std::shared_ptr<search>& under_way) {
                 std::max_element(writes.begin(), writes.end(),
                                  [](const auto& a, const auto& b) { return a.stamp < b.stamp; });
             if (last == writes.end()) continue;
-            // Of several that the log does not have any more nobody knows which is the newest.
+            // If the log has none of several writes any more, the newest one is not known.
             bool unsure = last->stamp == hlc{} && writes.size() > 1;
             out[i] = {unsure ? std::string() : c.data.history.member_of(last->at.replica),
                       last->stamp};

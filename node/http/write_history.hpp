@@ -21,7 +21,7 @@ struct kept_write {
     hlc stamp; // 0: ask the log
 };
 
-// Of each object of a page (node/http/object_pages.hpp) the writes among which the newest is.
+// For each object of a page (node/http/object_pages.hpp): the writes that may be its newest one.
 [[nodiscard]] std::vector<std::vector<kept_write>> newest_writes(const keyspace& state,
                                                                  const boost::json::array& page);
 
@@ -36,13 +36,13 @@ class write_history : public std::enable_shared_from_this<write_history> {
 public:
     explicit write_history(replica& node);
 
-    // Grows by one with each change, from here or from elsewhere, from the first call on. Of very many
-    // between two calls it may miss some.
+    // Counts the changes, local and remote, since the first call. If very many come between two calls, it may
+    // miss some.
     [[nodiscard]] std::uint64_t changes();
 
-    // Of each object, by what newest_writes gave: the newest write. `done` is called once, on the loop.
-    // Looks up one operation in each turn of the loop, in some files of marks and one piece of the log, and
-    // remembers it.
+    // Finds the newest write of each object, among those that newest_writes gave. `done` is called once, on
+    // the loop. Each turn of the loop looks up one operation, in some files of marks and one piece of the
+    // log. The stamps that were found are remembered.
     using callback = std::function<void(const std::vector<known_write>&)>;
     void find(std::vector<std::vector<kept_write>> of, callback done);
 
@@ -52,7 +52,7 @@ private:
     [[nodiscard]] static hlc look_up(driver& engine, dot operation);
 
     std::weak_ptr<driver> engine_;
-    std::optional<log_index> counted_; // up to there; under the lock of the replica, as …
+    std::optional<log_index> counted_; // changes_ counts up to here; both under the replica's lock
     std::uint64_t changes_ = 0;
     std::map<dot, hlc> known_; // on the loop
 };

@@ -12,17 +12,19 @@ inline constexpr std::size_t request_bytes_max = 32U
                                                  << 20U; // also of all commands behind one MULTI
 inline constexpr std::int64_t request_words_max = 1 << 20;
 inline constexpr std::size_t line_bytes_max = 64U << 10U;
-// Of a client from another machine, before its AUTH.
+// Bounds for a client from another machine, before its AUTH.
 inline constexpr std::int64_t stranger_words_max = 10;
 inline constexpr std::size_t stranger_word_bytes_max = 1'024;
 inline constexpr std::size_t stranger_bytes_max =
     4'096; // of what it sends, and of answers that wait
 inline constexpr int stranger_s_max = 10;
 
-// Of answers that one client has not taken. Many clients read nothing until they have sent a whole pipeline.
+// Bounds the answers that one client has not read. Many clients read nothing until they have sent a whole
+// pipeline.
 inline constexpr std::size_t unread_bytes_max = 256U << 20U;
 inline constexpr std::size_t unread_messages_bytes_max = 32U << 20U; // then a subscriber is closed
-// Of all clients together. Beyond it a client is closed whose buffers are larger than `own_bytes`.
+// Bounds the buffers of all clients together. Beyond it, a client whose buffers grow above `own_bytes` is
+// closed.
 inline constexpr std::size_t buffered_bytes_max = 768U << 20U;
 inline constexpr std::size_t own_bytes = 64U << 10U;
 

@@ -173,7 +173,8 @@ void add_integer(redis_call& c, redis_path where, const child_entry* there, cons
     c.out.integer(sum);
 }
 
-// Redis adds with more digits than it keeps, so that 0.1 and 0.2 give 0.3.
+// Redis adds as long double and prints 17 decimals, so that 0.1 and 0.2 give 0.3. The width of long double
+// depends on the processor. Members agree all the same, because only doubles and integers are replicated.
 void add_real(redis_call& c, redis_path where, const child_entry* there, const value* now,
               long double by, std::string_view if_no_number) {
     std::string store;

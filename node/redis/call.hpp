@@ -25,7 +25,7 @@ struct redis_command {
         whole_node = 4, // not for a token with a prefix
         before_auth = 8,
         while_subscribed = 16, // in version 2 of the protocol
-        at_once = 32,          // behind MULTI, too
+        at_once = 32,          // not queued behind MULTI
         of_session = 64,       // outside of MULTI redis_session does it by itself
     };
     std::string_view name; // in small letters
@@ -54,16 +54,16 @@ struct redis_command {
 // By a name with any capitals; null if there is none.
 [[nodiscard]] const redis_command* find_redis_command(std::string_view name);
 
-// A command that reads much throws this, and runs again where it holds up nobody.
+// A command that reads many elements throws this. It then runs again in another thread, on a frozen state.
 struct too_much_at_once {};
 // A command outside of MULTI that has done nothing throws this, and runs again in a moment.
 struct not_just_now {};
 
-// The databases that run together, by their numbers. All others are null.
+// The databases that a command may use, indexed by their numbers. All others are null.
 using redis_databases = std::array<redis_database*, redis_bounds::databases>;
 
-// One command while it runs. Functions that take a place read the word there, and throw the error of Redis
-// if it is wrong.
+// One command while it runs. A function with a parameter `at` reads the word at that index, and throws the
+// error of Redis if the word is wrong.
 struct redis_call {
     const redis_command& command;
     std::span<const std::string_view> words; // the first is the command's name
@@ -82,7 +82,8 @@ struct redis_call {
         return is_word(words[at], lower);
     }
 
-    // Escaped; they live as long as this call. A key is one that the client's token allows.
+    // These give escaped names, which live as long as this call. `key` refuses a key that the client's token
+    // does not allow.
     [[nodiscard]] std::string_view key(std::size_t at);
     [[nodiscard]] std::vector<std::string_view> keys(std::size_t first, std::size_t end,
                                                      std::size_t step = 1);
@@ -91,7 +92,7 @@ struct redis_call {
     [[nodiscard]] value content(std::size_t at) const;
 
     [[nodiscard]] std::int64_t integer(std::size_t at) const;
-    // One that is at least `least`; `why` is the error of all others.
+    // An integer of at least `least`. Any other word is refused with the error `why`.
     [[nodiscard]] std::int64_t integer(std::size_t at, std::int64_t least,
                                        std::string_view why) const;
     [[nodiscard]] double real(std::size_t at) const;
@@ -100,7 +101,8 @@ struct redis_call {
     // Unix milliseconds from a number of `unit_ms`, which counts from now if `from_now`.
     [[nodiscard]] std::int64_t moment(std::size_t at, std::int64_t unit_ms, bool from_now) const;
 
-    // Says that the command is going to read so many elements.
+    // Announces that the command is going to read so many elements. Throws too_much_at_once if it should move
+    // to another thread.
     void reads(std::size_t elements) const {
         if (may_move_aside && elements > redis_bounds::elements_at_once) throw too_much_at_once{};
     }
@@ -119,7 +121,7 @@ struct redis_call {
 
 // What WATCH compares: the objects of a key, and when they expire.
 [[nodiscard]] state_digest digest_of_key(redis_database& in, std::string_view key);
-// Removes up to `most` keys with that prefix behind `after`, which moves. True if there may be more.
+// Removes up to `most` keys with that prefix behind `after`, and advances `after`. True if there may be more.
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
                       std::size_t most);
 void check_flush_words(std::span<const std::string_view> words);

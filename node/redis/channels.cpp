@@ -6,7 +6,7 @@
 namespace weft {
 namespace {
 
-// Listeners of weft take a star at the end for many topics.
+// A star at the end is escaped, because listeners of weft read it as a wildcard.
 std::string topic_of(std::string_view channel) {
     std::string store;
     std::string out(escaped_name(channel, store));
@@ -98,7 +98,8 @@ void redis_channels::take(const message_event& message) {
                                  : own_messages_.end();
         bool is_own = own != own_messages_.end();
         if (is_own) own_messages_.erase(own);
-        // Which ones were missed is not known, so the hashes go once they are more than can be waiting.
+        // It is not known which messages were missed. So the hashes are cleared once there are more of them
+        // than messages can be waiting.
         if (message.missed > 0 && own_messages_.size() > limits::messages_waiting_bytes_max / 16)
             own_messages_.clear();
         if (is_own) return;

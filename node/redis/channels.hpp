@@ -31,11 +31,12 @@ public:
         return patterns ? patterns_ : channels_;
     }
 
-    // Throws unless weft takes that message. Gives how many subscriptions of this door it reaches.
+    // Throws if the channel or the message is too long for weft. Gives how many subscriptions of this door
+    // the message reaches.
     [[nodiscard]] std::size_t check(std::string_view channel, std::string_view text) const;
-    // To all members. Not inside a transaction.
+    // Sends the message to all members. Not inside a transaction.
     [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text);
-    // To the subscribers of this door alone.
+    // Gives the message to the subscribers of this door alone.
     void deliver(std::string_view channel, std::string_view text);
     // The same from any thread. Drops the message where too many are on their way.
     void deliver_soon(std::string channel, std::string text);

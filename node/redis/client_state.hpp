@@ -25,9 +25,10 @@ struct redis_client {
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
     int database = 0;
     redis_reply_writer out = {};
-    // Bytes were added to `out` between its commands, or it is to be closed.
+    // Called when bytes were added to `out` between the client's commands, or when the client is to be
+    // closed.
     std::function<void()> wake = [] {};
-    bool leaves = false; // once it has its answers
+    bool leaves = false; // close it once its answers are sent
 
     bool needs_token = false; // it comes from another machine
     std::string token_hash = {};

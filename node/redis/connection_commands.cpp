@@ -23,7 +23,7 @@ void ping(redis_call& c) {
 // The password is a token of weft. The name of the user is not looked at.
 void log_in(redis_call& c, std::string_view password) {
     if (c.hub.in_transaction) refuse("weft runs AUTH only outside of MULTI");
-    // Where Redis has no password, its user takes any.
+    // A Redis without a password accepts any password for its default user; so does this.
     if (!c.client.needs_token && hash_of_token(password).empty()) return;
     if (!c.hub.admit(c.client, hash_of_token(password)))
         throw redis_error{"WRONGPASS invalid username-password pair or user is disabled."};
@@ -175,7 +175,7 @@ void discard(redis_call& c) {
     unwatch(c);
 }
 
-// It changes the client, so it runs in no other thread.
+// WATCH changes the client's state, so it must not move to another thread.
 void watch_keys(redis_call& c) {
     if (c.client.queued) refuse("WATCH inside MULTI is not allowed");
     if (c.client.watched.size() + c.size() - 1 > redis_bounds::subscriptions_max)
@@ -203,7 +203,7 @@ constexpr std::array connection_table = std::to_array<redis_command>({
     {"discard", 1, at_once, discard, 0, 0, 0},
     {"watch", -2, reads | at_once, watch_keys, 1, -1},
     {"unwatch", 1, 0, unwatch, 0, 0, 0},
-    // Behind MULTI nobody has the change yet.
+    // Behind MULTI the change is not committed yet, so WAIT answers 0.
     {"wait", 3, of_session, [](redis_call& c) { c.out.integer(0); }, 0, 0, 0},
 });
 

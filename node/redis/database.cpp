@@ -149,7 +149,8 @@ void redis_database::add(redis_path where, const child_entry* there, std::int64_
         auto counter = change().bounded_counter(std::span<const std::string_view>(where).front());
         return must(counter.increment(by));
     }
-    // Of a text that looks like a number, each member that adds to it writes the same number.
+    // A text that looks like a number is first overwritten with that number. Members that do so concurrently
+    // write the same number.
     if (there != nullptr && !applies_to(action::increment, type.kind)) refuse_type();
     value_kind has = is_plain_register(there) ? newest_of(*there).kind() : value_kind::integer;
     constexpr std::int64_t exact_max = std::int64_t{1} << 52U; // of a double
@@ -165,8 +166,8 @@ std::optional<double> redis_database::number_at(redis_path where) {
     return value_traits<double>::unwrap(latest(*there->writes())->payload.content);
 }
 
-// A register adds its fractions in another order than Redis does. So a second increment makes up for the
-// rounding; where even that is lost, the sum is written.
+// A register adds its fractions in another order than Redis does, and may round differently. A second
+// increment makes up for that. If the result still differs, the sum is written.
 void redis_database::raise(redis_path where, const child_entry* there, double now, double sum) {
     constexpr type_id plain{type_kind::lww_register};
     if (there != nullptr && !is_plain_register(there)) refuse_type();

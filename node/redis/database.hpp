@@ -12,14 +12,14 @@ namespace weft {
 
 enum class redis_type : std::uint8_t { none, string, hash, set, zset, list };
 [[nodiscard]] std::string_view to_string(redis_type type);
-// The nearest one.
+// The type of Redis that is nearest to a type of weft.
 [[nodiscard]] redis_type redis_type_of(type_id type);
 
-// weft refuses a write, so its transaction has failed. Thrown as redis_error is.
+// Thrown when weft refuses a write. The transaction has failed then.
 struct refused_write {
     error why;
 };
-// As a client is told of it.
+// The error as a client of Redis gets it.
 [[nodiscard]] std::string redis_words_for(const error& why);
 
 // A key, or a key and a name below it.
@@ -35,7 +35,8 @@ private:
 };
 
 // One area as the commands of Redis see it: in a transaction, in a read under its lock, or in a frozen state.
-// Keys and fields are escaped already. A write ends what was found before it.
+// Keys and fields are escaped already. A write invalidates all pointers and references that earlier calls
+// gave.
 class redis_database {
 public:
     // Without `change` nothing may be written.
@@ -52,8 +53,8 @@ public:
                                           redis_type likely = redis_type::string);
     // Throws WRONGTYPE for an object of another type. A set is one that Redis can write.
     [[nodiscard]] const child_entry* find_as(std::string_view key, redis_type wanted);
-    // Of a string, or of a field of the hash `key`. What holds several values reads as JSON. The result lies
-    // in the state, or in `made`.
+    // The value of a string, or of a field of `hash`. An object that holds several values reads as JSON. The
+    // result lies in the state, or in `made`.
     [[nodiscard]] const value& content(const child_entry& string, value& made);
     [[nodiscard]] const value& content(const child_entry& hash, const child_entry& field,
                                        value& made);
@@ -65,13 +66,15 @@ public:
                std::int64_t amount = 0);
     // Makes the place a register with that value. `there` is what was found at the place.
     void put(redis_path where, const child_entry* there, value content);
-    // Adds to the number `now`, which `there` holds, so that increments of other members add up with it.
+    // Adds `by` to the number `now`, which `there` holds. It is written as an increment, so that it adds up
+    // with those of other members.
     void add(redis_path where, const child_entry* there, std::int64_t now, std::int64_t by);
     // The same for a fraction: the place holds `sum` afterwards.
     void raise(redis_path where, const child_entry* there, double now, double sum);
-    // All objects of a key, with its expiry; also those that have expired. False if none was to be read.
+    // Removes all objects of a key and its expiry, also if they have expired. False if a client could have
+    // read none of them.
     bool remove(std::string_view key);
-    // After elements were removed: a key that they have left empty loses its expiry.
+    // Call it after elements were removed. If the key is empty now, it loses its expiry.
     void tidy(std::string_view key);
     void expire_at(std::string_view key, std::int64_t moment_ms); // never_ms: it stays
 

@@ -11,7 +11,7 @@
 namespace weft {
 namespace {
 
-// Redis gives so small a collection in one answer, and programs have come to rely on that.
+// Redis scans a collection of up to this size in one answer, and programs rely on that.
 constexpr std::size_t scanned_whole = 128;
 
 } // namespace
@@ -140,7 +140,7 @@ redis_scan redis_scan::of(redis_call& c, std::size_t cursor_at) {
     if (!digits.empty() && (read.ec != std::errc() || read.ptr != digits.data() + digits.size()))
         refuse("invalid cursor");
     redis_scan out{c.hub.cursor(number)};
-    // Of a key, Redis looks at these words only if the key is there.
+    // For HSCAN, SSCAN and ZSCAN, Redis checks the options only if the key exists.
     if (cursor_at == 2 && c.db().find(c.key(1)) == nullptr) return out;
     for (std::size_t at = cursor_at + 1; at < c.size(); at += 2) {
         if (at + 1 == c.size()) refuse_syntax();

@@ -23,16 +23,16 @@ public:
     redis_elements(const map_store& root, std::string prefix);
 
     [[nodiscard]] std::size_t size() const; // of keys: of all objects
-    // Those behind `after`, until `visit` says false.
+    // Visits the elements behind `after`, until `visit` returns false.
     void for_each(const std::optional<value>& after,
                   const std::function<bool(const redis_element&)>& visit) const;
     [[nodiscard]] std::vector<redis_element> all() const;
-    // Brings some elements of a small collection into the order that Redis happens to have, for programs
-    // rely on it: a hash as it was written, a sorted set by score, and a set of integers by their values.
+    // Sorts elements of a small collection into the order that Redis happens to have, because programs rely
+    // on it. A hash is in the order of its writes, a sorted set by score, and a set of integers by value.
     void order_as_redis(std::vector<redis_element>& some) const;
-    // Nothing if there is none.
+    // A random element, chosen by `chance`; nothing if there is none.
     [[nodiscard]] std::optional<redis_element> any(std::uint64_t chance) const;
-    // As SRANDMEMBER counts: so many different ones, or with a negative count ones that may repeat.
+    // Draws `count` different elements, as SRANDMEMBER does. With a negative count they may repeat.
     [[nodiscard]] std::vector<redis_element> draw(redis_call& c, std::int64_t count) const;
 
 private:

@@ -6,7 +6,7 @@
 namespace weft {
 namespace {
 
-// What a field holds, for as long as nothing is written.
+// The content of a field. It is valid until the next write.
 struct found_field {
     found_field(redis_database& in, std::string_view key, std::string_view name) {
         const child_entry* hash = in.find_as(key, redis_type::hash);

@@ -41,11 +41,11 @@ public:
     [[nodiscard]] std::string area_name(int database) const;
     // Opens the area, and keeps it in memory. Not inside a transaction.
     [[nodiscard]] result<std::shared_ptr<replica>> area(int database);
-    // Whether a command had better wait: the area's state is on its way from another member.
+    // Whether a command should wait, because the area's state is on its way from another member.
     [[nodiscard]] bool is_arriving(int database);
-    // Before each write. Not inside a transaction.
+    // Call it before each write, and not inside a transaction.
     [[nodiscard]] result<void> prepare_write(int database);
-    // An area that was released is opened anew by the next command.
+    // If the error means that an area was released, the next command opens that area anew.
     void note_failure(const error& why);
     // The databases whose areas this member holds. Not inside a transaction.
     [[nodiscard]] std::vector<int> used_databases() const;
@@ -53,20 +53,21 @@ public:
     // Gives the client the rights of that token. False if the token is not known.
     [[nodiscard]] bool admit(redis_client& who, std::string token_hash) const;
 
-    // Of notify-keyspace-events.
+    // The letters of the setting notify-keyspace-events.
     [[nodiscard]] std::string event_letters() const;
     void set_event_letters(std::string letters);
     [[nodiscard]] bool tells_events() const { return tells_events_; }
-    // The channel or pattern may be one of keyspace events, so its database is to be followed.
+    // If the channel or pattern is one of keyspace events, its database is followed from now on.
     void note_subscription(std::string_view name);
     // Sends the message once the transaction has ended, unless the transaction fails.
     void publish_later(std::string_view channel, std::string_view text) {
         unpublished_.emplace_back(channel, text);
     }
-    // Does what no transaction may do.
+    // Does what had to wait for the end of the transaction: publishes messages, and starts or ends following
+    // databases.
     void after_commands(bool succeeded);
 
-    // From any thread. A cursor of SCAN stands for the last name that was given.
+    // These three may be called from any thread. A cursor of SCAN stands for the last name that was answered.
     [[nodiscard]] std::uint64_t new_cursor(value behind);
     [[nodiscard]] std::optional<value> cursor(std::uint64_t number) const;
     [[nodiscard]] std::uint64_t chance();
@@ -83,7 +84,7 @@ private:
     void follow(int database);
     void tell(int database, const change_event& change);
 
-    mutable std::mutex mutex_; // of the next four
+    mutable std::mutex mutex_; // guards the next four
     std::string event_letters_;
     std::deque<value> cursors_;
     std::uint64_t first_cursor_ = 0;

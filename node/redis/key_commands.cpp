@@ -128,7 +128,7 @@ void move_key(redis_call& c) {
 
 // ---- all keys
 
-// Those that the client may see, and that the pattern may match.
+// The keys that the client may see, and that the pattern may match.
 redis_elements keys_for(redis_call& c, std::string_view pattern = {}) {
     std::string_view begin = beginning_of_pattern(pattern);
     return {c.db().root(),
@@ -173,7 +173,7 @@ void count_keys(redis_call& c) {
     c.out.count(count);
 }
 
-// Behind MULTI; else redis_session does it.
+// FLUSHDB behind MULTI. Outside of MULTI redis_session::flush does it.
 void flush_database(redis_call& c) {
     check_flush_words(c.words);
     std::string after;

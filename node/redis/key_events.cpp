@@ -40,7 +40,7 @@ redis_key_event event_of(const object_change& one, const change_event& change) {
 
 } // namespace
 
-// One command is several operations. Those that only make way for a write are no events of their own.
+// One command may be several operations. An operation that only clears the place for a write gives no event.
 std::vector<redis_key_event> key_events_of(const change_event& change) {
     std::vector<redis_key_event> out;
     for (const object_change& one : change.objects) {

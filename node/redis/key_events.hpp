@@ -17,7 +17,8 @@ struct redis_key_event {
 // What a change of any member means to a client of Redis.
 [[nodiscard]] std::vector<redis_key_event> key_events_of(const change_event& change);
 
-// The letters of notify-keyspace-events as Redis tells them again. Throws for a letter that Redis lacks.
+// The letters of notify-keyspace-events in the form that CONFIG GET of Redis shows. Throws for a letter that
+// Redis lacks.
 [[nodiscard]] std::string event_letters(std::string_view given);
 [[nodiscard]] bool wants_event(std::string_view letters, char group);
 

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-// Asks the processor for the memory that these commands will probably read, each given by its words. So the
+// Prefetches the memory that these commands will probably read. Each command is given by its words. So the
 // commands of a pipeline wait for memory together, and not one by one. It changes nothing.
 void look_ahead(const map_store& root, std::span<const std::span<const std::string_view>> commands);
 

@@ -6,8 +6,8 @@
 
 namespace weft {
 
-// What a command answers in the place of its result, such as "ERR syntax error". Commands throw it, because
-// nearly each of their lines may refuse; they do so before they write. redis_session catches it.
+// An error that a command answers, such as "ERR syntax error". It is an exception because nearly every line
+// of a command may refuse. Commands throw it before they write. redis_session catches it.
 struct redis_error {
     std::string text;
 };
@@ -23,7 +23,7 @@ struct redis_reply_writer {
     void integer(std::int64_t number) { line(':', number); }
     void count(std::size_t number) { integer(static_cast<std::int64_t>(number)); }
     void truth(bool is_so) { integer(is_so ? 1 : 0); }
-    // Throws where too much waits for the client.
+    // Throws redis_error if too many unread answers wait for the client.
     void bulk(std::string_view content);
     void bulk_or_null(const std::optional<std::string_view>& content) {
         content ? bulk(*content) : null();

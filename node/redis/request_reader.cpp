@@ -12,7 +12,7 @@ constexpr std::size_t length_line_bytes_max = 32;
 
 bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
-// The character behind a backslash in double quotes, at `at`, which moves behind it.
+// Decodes the escape at `at`, which follows a backslash in quotes. Advances `at` behind it.
 char unescaped_at(std::string_view line, std::size_t& at) {
     unsigned code = 0;
     if (line[at] == 'x' && at + 2 < line.size() &&
@@ -44,7 +44,7 @@ redis_request_reader::outcome redis_request_reader::read(std::span<char>& input,
     return out;
 }
 
-// The number behind the sign at `at_`, which moves behind its line.
+// Reads the number behind the '*' or '$' at `at_`, and advances `at_` to the next line.
 redis_request_reader::outcome
 redis_request_reader::read_length(std::string_view input, std::int64_t& length, bool of_array) {
     std::size_t end = at_ + 1;

@@ -17,12 +17,13 @@ class redis_request_reader {
 public:
     enum class outcome : std::uint8_t { whole, unfinished, wrong };
 
-    // `input` begins with the request; after `unfinished` the next call gives it again, with more behind it.
-    // Of a whole request the words are added to `words`, and `input` moves behind it. They lie in the input,
-    // whose quotes are rewritten. A request may have no words. Until `is_trusted` only small ones are taken.
+    // `input` begins with the request. After `unfinished`, call again with the same bytes and more behind
+    // them. After `whole`, the request's words are added to `words`, and `input` begins behind the request.
+    // The words point into the input, where quoted ones are rewritten in place. A request may have no words.
+    // Without `is_trusted` only small requests are taken.
     [[nodiscard]] outcome read(std::span<char>& input, bool is_trusted,
                                std::vector<std::string_view>& words);
-    // After `wrong`, as Redis says it. Nothing more can be read then.
+    // The error after `wrong`, in the words of Redis. Nothing more can be read then.
     [[nodiscard]] const std::string& problem() const { return problem_; }
 
 private:
@@ -31,9 +32,9 @@ private:
     [[nodiscard]] outcome read_line(std::span<char> input);
     [[nodiscard]] outcome refuse(std::string_view why);
 
-    std::size_t at_ = 0;           // in the request: all before is read
+    std::size_t at_ = 0;           // how many bytes of the request are read
     std::int64_t words_left_ = -1; // of an array whose length is read
-    std::vector<std::pair<std::uint32_t, std::uint32_t>> places_; // of its words, with their sizes
+    std::vector<std::pair<std::uint32_t, std::uint32_t>> places_; // offset and size of each word
     std::string problem_;
 };
 

@@ -153,7 +153,8 @@ void count_range(redis_call& c) {
     c.out.count(range.in(order_at(c.db(), c.key(1))).size());
 }
 
-// The order is let go before the first write, or its pages would be copied.
+// Gives a copy of the members. The order must be released before the first write, or its pages would be
+// copied.
 scored_members members_in(redis_database& in, std::string_view key,
                           const std::function<rank_span(const score_order&)>& which) {
     score_order order = order_at(in, key);

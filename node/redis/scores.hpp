@@ -11,10 +11,10 @@ using scored_members = std::vector<score_order::entry>;
 
 // Empty if the key is not there.
 [[nodiscard]] score_order order_at(redis_database& in, std::string_view key);
-// Each member alone, or with its score.
+// Answers the members, with or without their scores.
 void answer_members(redis_reply_writer& out, const scored_members& all, bool with_scores);
 void remove_scored(redis_database& in, std::string_view key, const scored_members& all);
-// In the place of whatever is there, and answers their number.
+// Replaces whatever the key holds with these members, and answers their number.
 void store_scored(redis_call& c, std::string_view key, const scored_members& all);
 
 } // namespace weft

@@ -33,8 +33,9 @@ struct redis_server::state {
     entrance door{"--redis"};
     refusals refused;
     std::string url;
-    std::size_t buffered_bytes = 0;                          // of all connections
-    std::array<char, redis_bounds::own_bytes> arriving = {}; // of the one that reads
+    std::size_t buffered_bytes = 0; // of all connections
+    // The read buffer that all connections share.
+    std::array<char, redis_bounds::own_bytes> arriving = {};
     net::io_context context{1};
     net::thread_pool aside{redis_bounds::readers};
     redis_hub hub;
@@ -138,8 +139,8 @@ private:
                                                                 : redis_bounds::stranger_bytes_max);
     }
 
-    // One share of work. Its answers leave once the other clients that are ready have had their shares: a
-    // program with many connections is then woken once, and not for each answer.
+    // Runs one share of the session's work. The answers are sent once the other clients that are ready have
+    // had their shares. A program with many connections is then woken once, and not for each answer.
     void go_on() try {
         has_more_work_ = is_held_up() || session_->work();
         if (std::exchange(answers_soon_, true)) return;
@@ -224,10 +225,10 @@ private:
     bool is_greeted_ = false;
     bool is_secured_ = false;
     bool may_hold_more_ = false;
-    bool input_ended_ = false; // the client
+    bool input_ended_ = false; // the client sends nothing more
     bool waits_to_read_ = false;
     bool waits_to_write_ = false;
-    bool has_more_work_ = false; // the session, perhaps
+    bool has_more_work_ = false; // the session may have more commands to run
     bool goes_on_soon_ = false;
     bool answers_soon_ = false;
     bool is_closed_ = false;

@@ -14,7 +14,7 @@ using named_texts = std::vector<std::pair<std::string, std::string>>;
 
 // ---- INFO
 
-// Nothing inside a transaction, which may use no other area.
+// Empty inside a transaction, because a transaction may use no other area.
 named_texts keyspace_info(redis_call& c, std::uint64_t& state_bytes) {
     named_texts out;
     if (c.hub.in_transaction || !c.client.prefix.empty()) return out;

@@ -25,7 +25,8 @@ public:
     redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_token);
     redis_session(const redis_session&) = delete;
     redis_session& operator=(const redis_session&) = delete;
-    // The client is gone. Call it before the session goes, which may be in another thread.
+    // Call it when the client is gone, before the session is destroyed. The destructor may run in another
+    // thread.
     void end();
 
     redis_client client;
@@ -53,7 +54,7 @@ private:
     void queue(const request& one);
     void run_together(std::size_t count);
     void perform(const request& one, const redis_databases& with, bool may_move_aside);
-    // Gives the change, if one was made.
+    // Runs `work` under the locks of these databases. Gives the change, if one was made.
     [[nodiscard]] result<std::optional<commit>> locked(database_set which, bool writes,
                                                        const locked_work& work);
     [[nodiscard]] database_set databases_of(const request& one, int selected) const;
@@ -65,10 +66,11 @@ private:
     void wait_for_members(const request& one);
     void count_members(const std::vector<commit>& changes, std::uint32_t known);
     void read_aside(const request& one);
-    // Keeps back the answers from `from` on, which are `count`, until the change is as safe as OK means.
+    // Holds back the `count` answers that begin at byte `from` of the output, until the change is as safe as
+    // `ack_` demands.
     void acknowledge(const std::optional<commit>& change, std::size_t from, std::size_t count);
-    // Ends the wait: `then` runs in the door's thread, unless the client is gone. Call the result from any
-    // thread.
+    // Begins a wait, and gives the function that ends it. Call that function from any thread. `then` runs in
+    // the door's thread afterwards, unless the client is gone.
     template <class Outcome>
     [[nodiscard]] std::function<void(Outcome)> wait_then(std::function<void(Outcome)> then);
 
@@ -77,11 +79,11 @@ private:
     redis_request_reader reader_;
     std::string input_;
     std::size_t read_ = 0; // of `input_`
-    std::string arrived_;  // while `requests_` lie in `input_`
+    std::string arrived_;  // bytes that came while `requests_` point into `input_`
     std::vector<std::string_view> words_;
     std::vector<request> requests_;
     std::size_t next_ = 0;          // of `requests_`
-    std::size_t unbatched_end_ = 0; // the same: those before it share no change
+    std::size_t unbatched_end_ = 0; // the requests before this index run one by one
     database_set written_;          // by this client
     bool waits_ = false;
     bool waits_for_others_ = false;

@@ -26,7 +26,7 @@ void when_all_reach(const std::vector<commit>& changes, std::uint32_t members,
     }
 }
 
-// Some keys in each change, so that other clients go on.
+// Removes only some keys in each change, so that other clients can go on.
 result<void> remove_all_keys(replica& area, const std::string& prefix,
                              const std::atomic<bool>& stops) {
     std::string after;
@@ -42,7 +42,7 @@ result<void> remove_all_keys(replica& area, const std::string& prefix,
             return {};
         });
         if (!made) return fail(made.error());
-        // Who waits for the lock has gone to sleep, and is to get it first.
+        // A thread that waits for the lock is asleep. The pause lets it get the lock first.
         if (more) std::this_thread::sleep_for(std::chrono::microseconds(50));
     }
     return {};

@@ -37,7 +37,7 @@ public:
         if (!element) refuse_type();
         check_value_size(element->content_bytes());
     }
-    // Also a member that is there is added, so that it survives a remove that has not seen this.
+    // A member that is there already is added again, so that it survives a concurrent remove.
     bool add(std::string_view raw) {
         value element = element_for(raw).value();
         bool is_new = !holds(element);

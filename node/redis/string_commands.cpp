@@ -6,7 +6,7 @@
 namespace weft {
 namespace {
 
-// What a string holds, for as long as nothing is written.
+// The content of a string. It is valid until the next write.
 class found_string {
 public:
     found_string(redis_database& in, std::string_view key)
@@ -30,7 +30,7 @@ public:
     const value* content;
 };
 
-// Takes the place of whatever is there, with another expiry.
+// Replaces whatever the key holds, and its expiry.
 void replace_key(redis_database& in, std::string_view key, const child_entry* there, value content,
                  std::int64_t moment_ms) {
     bool is_other = there != nullptr && there->key.type().kind != type_kind::lww_register;
@@ -168,7 +168,7 @@ void add_fraction(redis_call& c) {
 
 // ---- parts
 
-// A text of weft would lose what others type in it meanwhile.
+// Only registers are overwritten. A text of weft would lose what others type in it meanwhile.
 void write_over(redis_call& c, std::string_view key, found_string& now, std::size_t at,
                 std::string_view part) {
     check_value_size(at + part.size());

@@ -9,11 +9,11 @@
 // The words of Redis, which are any bytes, as weft's names, values and numbers; and back.
 namespace weft {
 
-// A name of weft is UTF-8. So each byte that is not becomes U+007F and two hexadecimal digits; so does U+007F
-// itself. The result lies in `raw`, or in `store`.
+// Names in weft are UTF-8. Each byte that is not valid UTF-8 becomes U+007F and two hexadecimal digits; so
+// does U+007F itself. The result lies in `raw`, or in `store`.
 [[nodiscard]] std::string_view escaped(std::string_view raw, std::string& store);
-// The same for a key, field or channel, which weft never has empty: the empty one is U+007F alone. The first
-// byte of weft's own keys is escaped, too.
+// The same for a key, field or channel. weft has no empty names, so the empty one becomes U+007F alone. If
+// the name begins like weft's own keys, its first byte is escaped, too.
 [[nodiscard]] std::string_view escaped_name(std::string_view raw, std::string& store);
 [[nodiscard]] std::string_view unescaped(std::string_view name, std::string& store);
 
@@ -22,9 +22,9 @@ namespace weft {
 // What Redis clients read of a value. The result lies in `content`, or in `store`.
 [[nodiscard]] std::string_view bytes_of(const value& content, std::string& store);
 
-// Only as Redis writes them: no '+', no spaces, no zeros in front.
+// Takes integers only as Redis writes them: no '+', no spaces, no zeros in front.
 [[nodiscard]] std::optional<std::int64_t> integer_in(std::string_view word);
-// Also "inf", never NaN.
+// These two also take "inf", but never NaN.
 [[nodiscard]] std::optional<long double> long_real_in(std::string_view word);
 [[nodiscard]] std::optional<double> real_in(std::string_view word);
 
