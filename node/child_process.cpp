@@ -64,10 +64,6 @@ result<pid_t> spawn(const program_words& what, int output) {
                 "'" + what.words.front() + "' cannot be run: " + std::strerror(failed));
 }
 
-int as_in_a_shell(int status) {
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
-
 bool has_ended(pid_t id) {
     siginfo_t what{};
     return ::waitid(P_PID, static_cast<id_t>(id), &what, WEXITED | WNOHANG | WNOWAIT) != 0 ||
@@ -75,6 +71,10 @@ bool has_ended(pid_t id) {
 }
 
 } // namespace
+
+int shell_status(int wait_status) {
+    return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
+}
 
 program_words own_program(const std::vector<std::string>& words, const std::string& dir) {
     program_words out{{path_of_program()}, {{"WEFT_DIR", dir}}};
@@ -125,7 +125,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
     for (int parts = 0; parts < parts_max && hears(0); ++parts) {
     }
     ::close(ends[0]);
-    out.status = as_in_a_shell(how);
+    out.status = shell_status(how);
     return out;
 }
 

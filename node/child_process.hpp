@@ -19,6 +19,9 @@ struct program_words {
 [[nodiscard]] program_words own_program(const std::vector<std::string>& words,
                                         const std::string& dir);
 
+// The exit status that a shell reports for a status from waitpid: 128 plus the number after a signal.
+[[nodiscard]] int shell_status(int wait_status);
+
 struct program_end {
     int status = 0;           // as a shell gives it
     std::string said;         // the end of its output and errors

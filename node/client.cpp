@@ -120,10 +120,6 @@ error told(std::string_view body, unsigned status, std::string_view location) {
     return {errc_named(code->get_string()), std::string(detail->get_string())};
 }
 
-} // namespace
-
-namespace {
-
 // Reads the next part of an answer. Beast 1.81 asserts that it sees the end of a body in chunks in one piece,
 // if there was no chunk before; a proxy may divide it.
 template <class Parser>

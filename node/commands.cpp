@@ -132,6 +132,21 @@ std::string plain_or_dash(const json::value& content) {
     return content.is_null() ? "-" : plain(content);
 }
 
+std::string plain_list(const json::value& array, const char* separator) {
+    std::string out;
+    for (const json::value& one : array.as_array())
+        out += (out.empty() ? "" : separator) + plain(one);
+    return out;
+}
+
+std::string conflict_place(const json::object& conflict) {
+    std::string out = plain(conflict.at("key"));
+    if (const json::value* fields = conflict.if_contains("field")) {
+        for (const json::value& field : fields->as_array()) out += "/" + plain(field);
+    }
+    return out;
+}
+
 void warn_of_exposed(const store_options& store) {
     warn_of_exposed(store.key_file);
     warn_of_exposed(store.credentials_file);
@@ -171,6 +186,8 @@ std::string area_option(const std::string& area) {
     return area.empty() ? "" : " --area " + word_for_shell(area);
 }
 
+std::string ms_parameter(double seconds) { return std::to_string(std::llround(seconds * 1000)); }
+
 result<client> connect_to_write(const write_options& to) {
     // The node answers by itself once the time is over, unless it hangs.
     constexpr std::chrono::milliseconds grace(2'000);
@@ -204,7 +221,7 @@ result<json::value> commit_operations(client& node, const write_options& to,
             "a key, field or value that was given is not UTF-8: set the terminal to UTF-8, or "
             "convert the text with iconv");
     }
-    std::string timeout_ms = std::to_string(std::llround(to.timeout_s * 1000));
+    std::string timeout_ms = ms_parameter(to.timeout_s);
     return node.ask("POST", target_of({"ops"}, {{"ack", to.ack}, {"timeout_ms", timeout_ms}}),
                     std::move(body));
 }

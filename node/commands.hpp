@@ -97,6 +97,10 @@ int complain(const error& why);
 // A value for people: text as it is, all else as JSON. `plain_or_dash` gives "-" for null.
 [[nodiscard]] std::string plain(const boost::json::value& content);
 [[nodiscard]] std::string plain_or_dash(const boost::json::value& content);
+// The values as `plain` gives them, with `separator` between them.
+[[nodiscard]] std::string plain_list(const boost::json::value& array, const char* separator = ", ");
+// "place:1/name": the key and the fields of a conflict, or of an entry of the audit trail.
+[[nodiscard]] std::string conflict_place(const boost::json::object& conflict);
 // What status and members say of a member for which new types of values are held back.
 [[nodiscard]] std::string held_back_for(const std::string& member);
 
@@ -116,6 +120,9 @@ void warn_of_exposed(const store_options& store);
                                      const std::function<void(const boost::json::object&)>& take);
 // " --area NAME" for a command that is suggested; empty for the common area.
 [[nodiscard]] std::string area_option(const std::string& area);
+
+// A number of seconds as the whole milliseconds that a parameter such as `timeout_ms` takes.
+[[nodiscard]] std::string ms_parameter(double seconds);
 
 // The node that a write goes to, which answers within the --timeout of the write.
 [[nodiscard]] result<client> connect_to_write(const write_options& to);

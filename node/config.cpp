@@ -237,12 +237,7 @@ void command_line::describe_serve() {
     serve
         .add_option_function<std::string>(
             "--sync",
-            [&o](const std::string& name) {
-                for (auto policy :
-                     {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
-                    if (to_string(policy) == name) o.sync = policy;
-                }
-            },
+            [&o](const std::string& name) { o.sync = parse_sync_policy(name).value_or(o.sync); },
             "when the log is made durable: commit (default), interval, none")
         ->type_name("POLICY")
         ->check(CLI::IsMember({"commit", "interval", "none"}).description(""));

@@ -166,6 +166,13 @@ public:
 
 } // namespace
 
+std::optional<sync_policy> parse_sync_policy(std::string_view name) {
+    for (auto policy : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
+        if (to_string(policy) == name) return policy;
+    }
+    return std::nullopt;
+}
+
 result<void> parse_config(std::string_view text, const std::string& file_name,
                           serve_command& into) {
     auto parsed = parse_toml(text, file_name);
@@ -241,12 +248,11 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"sync",
           [&](const toml::node& there) -> result<void> {
               auto name = there.value_exact<std::string>();
-              for (auto policy : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
-                  if (name != to_string(policy)) continue;
-                  o.sync = policy;
-                  return {};
-              }
-              return fail(reader.at(there, "\"commit\", \"interval\" or \"none\" belongs there"));
+              auto policy = name ? parse_sync_policy(*name) : std::nullopt;
+              if (!policy)
+                  return fail(reader.at(there, R"("commit", "interval" or "none" belongs there)"));
+              o.sync = *policy;
+              return {};
           }},
          {"codec",
           [&](const toml::node& there) -> result<void> {

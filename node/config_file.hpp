@@ -2,6 +2,7 @@
 #include "base/result.hpp"
 #include "node/config.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,9 @@ namespace weft {
                                         serve_command& into);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
+
+// "commit", "interval" or "none"; nothing for another name.
+[[nodiscard]] std::optional<sync_policy> parse_sync_policy(std::string_view name);
 
 // The options, by name, of which two files say different things.
 [[nodiscard]] result<std::vector<std::string>> changed_options(std::string_view before,

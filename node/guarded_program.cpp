@@ -2,6 +2,7 @@
 
 #include "base/one_line.hpp"
 #include "base/path_text.hpp"
+#include "node/child_process.hpp"
 
 #include <algorithm>
 #include <array>
@@ -140,8 +141,7 @@ private:
     void reap() {
         int how = 0;
         for (pid_t one = 0; (one = ::waitpid(-1, &how, WNOHANG)) > 0;) {
-            if (one == program_)
-                status_ = WIFSIGNALED(how) ? 128 + WTERMSIG(how) : WEXITSTATUS(how);
+            if (one == program_) status_ = shell_status(how);
         }
     }
     void end_within(milliseconds time) {

@@ -42,13 +42,13 @@ result<void> check_places(const serve_command& given) {
 
 live_config::live_config(const serve_command& started, replica& node, event_log& log)
     : node_(node), log_(log), file_(started.config_file), text_(started.config_text),
-      peers_(started.options.peers), areas_(started.options.hold), logs_(started.log),
+      peers_(started.options.peers), areas_(started.options.hold),
       insecure_listen_(started.insecure_listen) {
     serve_command said;
     if (file_.empty() || !parse_config(text_, file_, said)) return;
     own_peers_ = said.options.peers != peers_;
     own_areas_ = said.options.hold != areas_;
-    own_logs_ = said.log != logs_;
+    own_logs_ = said.log != started.log;
 }
 
 // An area that the list no longer names stays: only 'weft release' erases data.

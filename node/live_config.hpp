@@ -38,7 +38,6 @@ private:
     std::string text_;               // what the file said when it was last read
     std::vector<std::string> peers_; // now
     std::vector<std::string> areas_; // that the file named when it was last applied
-    log_settings logs_;
     // Given on the command line, which has the last word: the file does not change them.
     bool own_peers_ = false;
     bool own_areas_ = false;

@@ -37,6 +37,10 @@ void progress_line::show_bytes(const std::string& what, std::uint64_t done, std:
     show(text);
 }
 
+void progress_line::show_count(std::string_view what, std::uint64_t done, std::uint64_t all) {
+    if (due()) show(std::string(what) + ": " + std::to_string(done) + " of " + std::to_string(all));
+}
+
 void progress_line::clear() {
     if (std::exchange(said_, false)) std::fputs("\r\033[K", stderr);
 }

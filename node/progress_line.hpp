@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace weft {
 
@@ -20,6 +21,8 @@ public:
     void show(const std::string& text);
     // How much of how many bytes, the rate and the time left; `all` may be 0.
     void show_bytes(const std::string& what, std::uint64_t done, std::uint64_t all);
+    // "what: 3 of 10"
+    void show_count(std::string_view what, std::uint64_t done, std::uint64_t all);
     void clear();
     [[nodiscard]] double seconds() const; // since it was made
 

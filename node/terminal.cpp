@@ -88,6 +88,15 @@ std::string counted(std::uint64_t number, std::string_view one) {
     return std::to_string(number) + " " + std::string(one) + (number == 1 ? "" : "s");
 }
 
+std::string comma_list(const std::vector<std::string>& names, std::size_t shown_max) {
+    std::string out;
+    for (std::size_t at = 0; at < std::min(names.size(), shown_max); ++at)
+        out += (at == 0 ? "" : ", ") + names[at];
+    if (names.size() > shown_max)
+        out += " and " + std::to_string(names.size() - shown_max) + " more";
+    return out;
+}
+
 namespace {
 
 bool shows_people() {

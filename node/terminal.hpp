@@ -45,6 +45,10 @@ void say_as_is(std::string_view text);
 // "1 link", "3 links".
 [[nodiscard]] std::string counted(std::uint64_t number, std::string_view one);
 
+// "a, b, c". Beyond `shown_max` names, "a, b and 3 more".
+[[nodiscard]] std::string comma_list(const std::vector<std::string>& names,
+                                     std::size_t shown_max = SIZE_MAX);
+
 // Columns as wide as their widest cell; the first ones to the left, the rest to the right.
 void print_table(const std::vector<std::vector<std::string>>& rows, std::size_t to_the_left = 2);
 void print_table(const std::vector<std::vector<std::string>>& rows,

@@ -4,8 +4,6 @@
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
-#include <cmath>
-
 namespace weft {
 namespace json = boost::json;
 namespace {
@@ -22,7 +20,7 @@ struct move_tally {
 move_tally move_keys(client& node, const area_move_command& given, bool dry_run) {
     move_tally out;
     progress_line progress = progress_line::for_terminal();
-    std::string timeout_ms = std::to_string(std::llround(given.from.timeout_s * 1000));
+    std::string timeout_ms = ms_parameter(given.from.timeout_s);
     for (std::string after;;) {
         std::string target =
             target_of({"move"}, {{"prefix", given.prefix},

@@ -10,13 +10,9 @@ namespace {
 
 std::string holders_of(const json::object& area) {
     constexpr std::size_t holders_shown = 4;
-    const json::array& all = area.at("holders").as_array();
-    std::string out;
-    for (std::size_t at = 0; at < all.size() && at < holders_shown; ++at)
-        out += (at == 0 ? "" : ", ") + plain(all[at]);
-    if (all.size() > holders_shown)
-        out += " and " + std::to_string(all.size() - holders_shown) + " more";
-    return out;
+    std::vector<std::string> names;
+    for (const json::value& one : area.at("holders").as_array()) names.push_back(plain(one));
+    return comma_list(names, holders_shown);
 }
 
 } // namespace

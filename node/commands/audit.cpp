@@ -24,10 +24,6 @@ result<std::string> time_given(const std::string& given) {
 
 // "2026-11-22T22:40:11.123Z  place:1/name  write_write: "a" of berlin, "b" of oslo; priority(oslo) gives "b""
 void print_entry(const json::object& entry) {
-    std::string place = plain(entry.at("key"));
-    if (const json::value* fields = entry.if_contains("field")) {
-        for (const json::value& field : fields->as_array()) place += "/" + plain(field);
-    }
     bool clash = entry.at("kind") == "type_clash"; // of which siblings and result are types
     auto shown = [&](const json::value& v) { return clash ? plain(v) : to_text(v); };
     std::string siblings;
@@ -44,11 +40,8 @@ void print_entry(const json::object& entry) {
     std::string decided = plain(entry.at("strategy")) + " gives " + result;
     if (entry.at("outcome") == "waits") {
         decided = "waits for a person";
-        std::string why;
-        if (const json::value* failed = entry.if_contains("failed")) {
-            for (const json::value& one : failed->as_array())
-                why += (why.empty() ? "" : "; ") + plain(one);
-        }
+        const json::value* failed = entry.if_contains("failed");
+        std::string why = failed == nullptr ? "" : plain_list(*failed, "; ");
         if (!why.empty()) decided += " (" + why + ")";
     }
     if (entry.at("outcome") == "settled") {
@@ -58,8 +51,8 @@ void print_entry(const json::object& entry) {
         decided = "settled by " + who + ": " + result;
     }
     std::string at = plain(entry.at("at"));
-    say(at.substr(0, at.find('+')) + "  " + place + "  " + plain(entry.at("kind")) + ": " +
-        siblings + "; " + decided);
+    say(at.substr(0, at.find('+')) + "  " + conflict_place(entry) + "  " + plain(entry.at("kind")) +
+        ": " + siblings + "; " + decided);
 }
 
 } // namespace

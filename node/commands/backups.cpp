@@ -185,9 +185,7 @@ int show(const backups_command& given, object_store& store) {
 progress_function shown_in(progress_line& line, wait_notice& waiting) {
     return [&line, &waiting](std::string_view what, std::uint64_t done, std::uint64_t all) {
         waiting.moved();
-        if (line.due())
-            line.show(std::string(what) + ": " + std::to_string(done) + " of " +
-                      std::to_string(all));
+        line.show_count(what, done, all);
     };
 }
 

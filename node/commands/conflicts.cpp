@@ -6,7 +6,6 @@
 #include "node/terminal.hpp"
 
 #include <cerrno>
-#include <cmath>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
@@ -27,14 +26,6 @@ std::string age_of(const json::object& one) {
     return std::to_string(seconds / 86'400) + " d";
 }
 
-std::string place_of(const json::object& one) {
-    std::string out = plain_or_dash(one.at("key"));
-    if (const json::value* fields = one.if_contains("field")) {
-        for (const json::value& field : fields->as_array()) out += "/" + plain_or_dash(field);
-    }
-    return out;
-}
-
 void print_conflict(const json::object& one) {
     std::string decided = "waits";
     if (!one.at("waits").as_bool()) {
@@ -45,8 +36,8 @@ void print_conflict(const json::object& one) {
     }
     bool clash = one.at("kind") == "type_clash"; // of which siblings are types, and nobody's
     std::string what = clash ? "" : plain_or_dash(one.at("type")) + " ";
-    say(place_of(one) + "  " + what + plain_or_dash(one.at("kind")) + ", " + decided + " for " +
-        age_of(one) + ", id " + plain_or_dash(one.at("id")));
+    say(conflict_place(one) + "  " + what + plain_or_dash(one.at("kind")) + ", " + decided +
+        " for " + age_of(one) + ", id " + plain_or_dash(one.at("id")));
     for (const json::value& why : one.at("failed").as_array()) say("     " + plain_or_dash(why));
     for (const json::value& s : one.at("siblings").as_array()) {
         std::string number = plain_or_dash(s.at("n"));
@@ -116,7 +107,7 @@ int resolve(client& node, const conflicts_command& given) {
         }
         body["id"] = all.front().at("id");
     }
-    std::string timeout_ms = std::to_string(std::llround(given.to.timeout_s * 1000));
+    std::string timeout_ms = ms_parameter(given.to.timeout_s);
     auto answer = node.ask(
         "POST",
         target_of({"conflicts", given.to.key}, {{"ack", given.to.ack}, {"timeout_ms", timeout_ms}}),

@@ -28,12 +28,8 @@ void print_regions(const json::object& now) {
     std::vector<std::vector<std::string>> table{
         {"IF LOST NOW", "MEMBERS", "MISSING", "", "NOT KNOWN"}};
     for (const json::value& one : now.at("regions").as_array()) {
-        std::string members;
-        for (const json::value& name : one.at("members").as_array())
-            members += (members.empty() ? "" : ", ") + plain(name);
-        std::string unknown;
-        for (const json::value& name : one.at("unknown").as_array())
-            unknown += (unknown.empty() ? "" : ", ") + plain(name);
+        std::string members = plain_list(one.at("members"));
+        std::string unknown = plain_list(one.at("unknown"));
         const json::value& missing = one.at("missing");
         std::string region = plain(one.at("region"));
         table.push_back({region.empty() ? "(no region)" : region, members,

@@ -142,11 +142,10 @@ private:
         play_voters();
         if (given_.lose != "all" &&
             std::find(regions.begin(), regions.end(), given_.lose) == regions.end()) {
-            std::string all;
             std::sort(regions.begin(), regions.end());
             regions.erase(std::unique(regions.begin(), regions.end()), regions.end());
             std::erase(regions, "");
-            for (const std::string& one : regions) all += (all.empty() ? "" : ", ") + one;
+            std::string all = comma_list(regions);
             return fail(errc::not_found,
                         "no member is in region '" + given_.lose + "'; " +
                             (all.empty() ? "none has a region: 'weft member set NAME --region "
@@ -253,6 +252,11 @@ private:
         }
         lost_at_ = monotonic::now();
         return {};
+    }
+
+    [[nodiscard]] bool is_lost(const std::string& name) const {
+        return std::any_of(members_.begin(), members_.end(),
+                           [&](const played_member& one) { return one.lost && one.name == name; });
     }
 
     [[nodiscard]] played_member* survivor() {
@@ -381,9 +385,7 @@ private:
         std::size_t lost = 0;
         for (const json::value& one : primary_.at("voters").as_array()) {
             ++voters;
-            lost += std::any_of(members_.begin(), members_.end(), [&](const played_member& m) {
-                return m.lost && m.name == plain(one.at("name"));
-            });
+            lost += is_lost(plain(one.at("name")));
         }
         if (voters > 0 && voters - lost < voters / 2 + 1 && given_.lose != "all")
             out.push_back(json::string(std::to_string(lost) + " of the " + std::to_string(voters) +
@@ -399,9 +401,7 @@ private:
         // Of those elsewhere, the one that lacks the newest for the shortest time.
         std::optional<std::int64_t> least_ms;
         for (const json::value& one : status_.at("peers").as_array()) {
-            bool goes = std::any_of(members_.begin(), members_.end(), [&](const played_member& m) {
-                return m.lost && m.name == plain(one.at("name"));
-            });
+            bool goes = is_lost(plain(one.at("name")));
             std::int64_t lag_ms = one.at("lag_ms").to_number<std::int64_t>();
             if (!goes) least_ms = std::min(least_ms.value_or(lag_ms), lag_ms);
         }

@@ -68,9 +68,7 @@ int run(const get_command& given) {
         for (const json::value& one : siblings->as_array()) say(sibling_line(one.as_object()));
     } else if (const json::value* fields = answer->as_object().if_contains("field_siblings")) {
         for (const json::value& field : fields->as_array()) {
-            std::string place;
-            for (const json::value& name : field.at("field").as_array())
-                place += (place.empty() ? "" : "/") + plain(name);
+            std::string place = plain_list(field.at("field"), "/");
             say(place + "  " + plain(field.at("type")));
             for (const json::value& one : field.at("siblings").as_array())
                 say("   " + sibling_line(one.as_object()));

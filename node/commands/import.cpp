@@ -154,7 +154,7 @@ int run(const import_command& given) {
                        {"type", given.type},
                        {"expire_ms", given.expire_ms == 0 ? "" : std::to_string(given.expire_ms)},
                        {"ack", last ? given.ack : "memory"},
-                       {"timeout_ms", std::to_string(std::llround(given.timeout_s * 1000))}}),
+                       {"timeout_ms", ms_parameter(given.timeout_s)}}),
             std::move(batch->text));
         if (!answer) {
             if (!last) coming.wait();

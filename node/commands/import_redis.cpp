@@ -87,7 +87,7 @@ private:
                        {"line", "1"},
                        {"ack", ack},
                        {"expire_ms", given_.expire_ms == 0 ? "" : std::to_string(given_.expire_ms)},
-                       {"timeout_ms", std::to_string(std::llround(given_.timeout_s * 1000))}}),
+                       {"timeout_ms", ms_parameter(given_.timeout_s)}}),
             std::exchange(lines_, {}));
         if (!answer) return fail(answer.error());
         for (const json::value& one : answer->at("errors").as_array()) {

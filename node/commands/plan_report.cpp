@@ -93,14 +93,9 @@ void tell_sole_servers(const std::map<std::string, std::string>& servers) {
     std::map<std::string, std::vector<std::string>> served;
     for (const auto& [name, server] : servers) served[server].push_back(name);
     for (const auto& [server, names] : served) {
-        std::string line = counted(names.size(), "partial member") +
-                           (names.size() == 1 ? " depends on " : " depend on ") + server +
-                           " alone: ";
-        for (std::size_t i = 0; i < std::min(names.size(), names_max); ++i)
-            line += (i == 0 ? "" : ", ") + names[i];
-        if (names.size() > names_max)
-            line += " and " + std::to_string(names.size() - names_max) + " more";
-        say(line);
+        say(counted(names.size(), "partial member") +
+            (names.size() == 1 ? " depends on " : " depend on ") + server +
+            " alone: " + comma_list(names, names_max));
     }
 }
 

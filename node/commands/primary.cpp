@@ -51,9 +51,7 @@ void print_primary(const json::object& now) {
     line("why", plain(now.at("why")));
     line("token", plain(now.at("token")));
     line("voters", names_of(now.at("voters").as_array(), true));
-    std::string waiting;
-    for (const json::value& one : now.at("waiting").as_array())
-        waiting += (waiting.empty() ? "" : ", ") + plain(one);
+    std::string waiting = plain_list(now.at("waiting"));
     if (!waiting.empty())
         line("waiting", waiting + ": voters come in pairs, once they are linked and caught up");
     const json::object& how = now.at("settings").as_object();

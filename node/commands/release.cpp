@@ -3,14 +3,12 @@
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
 
-#include <cmath>
-
 namespace weft {
 
 int run(const release_command& given) {
     auto node = client::connect(given.dir);
     if (!node) return complain(node.error());
-    std::string timeout_ms = std::to_string(std::llround(given.timeout_s * 1000));
+    std::string timeout_ms = ms_parameter(given.timeout_s);
     int status = done;
     for (const std::string& area : given.areas) {
         wait_notice waiting("a full member, to confirm that it has all of " + area);

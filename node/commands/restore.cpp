@@ -94,9 +94,7 @@ int run(const restore_command& given) {
     auto made = restore(given.url, given.dir, options,
                         [&](std::string_view what, std::uint64_t done, std::uint64_t all) {
                             waiting->moved();
-                            if (line.due())
-                                line.show(std::string(what) + ": " + std::to_string(done) + " of " +
-                                          std::to_string(all));
+                            line.show_count(what, done, all);
                         });
     waiting.reset();
     line.clear();

@@ -13,12 +13,6 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-std::string joined(const json::array& texts) {
-    std::string out;
-    for (const json::value& one : texts) out += (out.empty() ? "" : ", ") + plain(one);
-    return out;
-}
-
 std::uint64_t number_in(const json::object& from, std::string_view name) {
     const json::value* there = from.if_contains(name); // not of an older node
     return there == nullptr ? 0 : there->to_number<std::uint64_t>();
@@ -47,7 +41,7 @@ void print_keys(const json::object& plan, std::size_t most) {
     for (const json::value& each : list) {
         if (table.size() > most) break;
         const json::object& one = each.as_object();
-        std::string who = joined(one.at("changed_by").as_array());
+        std::string who = plain_list(one.at("changed_by"));
         const json::value* way = one.if_contains("way");
         std::string would = way == nullptr      ? "-"
                             : *way == "returns" ? "come back"

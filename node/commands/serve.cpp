@@ -96,9 +96,8 @@ own_check check_of(std::vector<std::string> places) {
     auto look = [places = std::move(places)]() -> result<void> {
         auto missing = missing_places(places, place_names::looked_up);
         if (missing.empty()) return {};
-        std::string all;
-        for (const std::string& url : missing) all += (all.empty() ? "" : ", ") + url;
-        return fail(errc::unreachable, all + ": this machine does not have that address now");
+        return fail(errc::unreachable,
+                    comma_list(missing) + ": this machine does not have that address now");
     };
     return {.name = "listen", .look = look};
 }
@@ -204,9 +203,8 @@ int run(const serve_command& given) {
         redis = std::move(*door);
     }
 
-    std::string listening;
     std::vector<std::string> places = node.listening();
-    for (const std::string& url : places) listening += (listening.empty() ? "" : ", ") + url;
+    std::string listening = comma_list(places);
     std::string http = (*server)->tcp_url();
     if (!http.empty()) node.state_http(http);
     places.push_back(http);

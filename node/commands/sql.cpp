@@ -217,9 +217,7 @@ private:
         if (!answer) return complain(answer.error());
         if (const json::array& notes = answer->at("notes").as_array(); !notes.empty())
             return complain({errc::not_found, plain(notes.front())});
-        std::string columns;
-        for (const json::value& name : answer->at("columns").as_array())
-            columns += (columns.empty() ? "" : ", ") + plain(name);
+        std::string columns = plain_list(answer->at("columns"));
         say(table + " (" + columns + ")");
         auto indexes = node_.ask("GET", target_of({"indexes"}));
         if (!indexes) return done; // a token for a prefix is not told of them

@@ -75,6 +75,12 @@ std::string transfer_of(const json::object& transfer) {
            bytes_of(transfer.at("bytes_total"));
 }
 
+// The peer's name, or its URL while the name is not known.
+std::string peer_label(const json::object& peer) {
+    const json::value& name = peer.at("name");
+    return plain_or_dash(name.as_string().empty() ? peer.at("url") : name);
+}
+
 // A silent peer may not have been heard for long; it is not behind if it has confirmed all that is here.
 std::string lag_of(const json::object& peer) {
     const json::value& ms = peer.at("lag_ms");
@@ -90,9 +96,7 @@ void print_links(const json::array& peers) {
         const json::object& p = one.as_object();
         const json::value* over = p.if_contains("lag_over_ms"); // an older node does not say it
         if (over == nullptr) return;
-        const json::value& name = p.at("name");
-        std::vector<std::string> row{plain_or_dash(name.as_string().empty() ? p.at("url") : name),
-                                     bytes_of(p.at("bytes_in_per_s")),
+        std::vector<std::string> row{peer_label(p), bytes_of(p.at("bytes_in_per_s")),
                                      bytes_of(p.at("bytes_out_per_s")),
                                      plain_or_dash(p.at("compression")) + "x"};
         for (const char* span : {"minute", "hour", "day"}) {
@@ -329,12 +333,10 @@ void print_status(const json::object& status) {
         {"PEER", "STATE", "LAG ms", "LAG ops", "RTT us", "IN", "OUT", "CHANGES IN", "OUT"}};
     for (const json::value& one : peers) {
         const json::object& p = one.as_object();
-        const json::value& name = p.at("name");
-        table.push_back({plain_or_dash(name.as_string().empty() ? p.at("url") : name),
-                         plain_or_dash(p.at("state")), lag_of(p), plain_or_dash(p.at("lag_ops")),
-                         plain_or_dash(p.at("rtt_us")), bytes_of(p.at("bytes_in")),
-                         bytes_of(p.at("bytes_out")), plain_or_dash(p.at("changes_in")),
-                         plain_or_dash(p.at("changes_out"))});
+        table.push_back({peer_label(p), plain_or_dash(p.at("state")), lag_of(p),
+                         plain_or_dash(p.at("lag_ops")), plain_or_dash(p.at("rtt_us")),
+                         bytes_of(p.at("bytes_in")), bytes_of(p.at("bytes_out")),
+                         plain_or_dash(p.at("changes_in")), plain_or_dash(p.at("changes_out"))});
     }
     say("");
     print_table(table);

@@ -46,7 +46,7 @@ function news(take) {
 }
 
 // A text, a number, or any JSON.
-export function valuePart(label, place, value, type = "register") {
+function valuePart(label, place, value, type = "register") {
     const isMany = type === "mv_register"; // it is read as the array of what was written concurrently
     const onlyText = type === "text";
     const inside = all => isMany && Array.isArray(all) ? all[0] : all;

@@ -36,6 +36,13 @@ std::string last_words(std::string_view said) {
     return presentable(std::string(said), words_bytes_max);
 }
 
+void wait_for_a_moment(const std::stop_token& stop, std::chrono::milliseconds most) {
+    std::mutex lock;
+    std::condition_variable_any wake;
+    std::unique_lock hold(lock);
+    wake.wait_for(hold, stop, most, [] { return false; });
+}
+
 class book_worker {
 public:
     book_worker(const runbook& what, runbook_progress& progress, const runbook_surroundings& around,
@@ -111,8 +118,7 @@ private:
             auto holds = perform(step.after, step);
             bool late = clock::now() >= until;
             if (!holds && !late && !stop_.stop_requested()) {
-                std::unique_lock hold(lock_);
-                wake_.wait_for(hold, stop_, std::chrono::milliseconds(200), [] { return false; });
+                wait_for_a_moment(stop_, std::chrono::milliseconds(200));
                 continue;
             }
             now.state = holds ? step_state::done : step_state::failed;
@@ -182,8 +188,6 @@ private:
     const runbook_surroundings& around_;
     const std::stop_token& stop_;
     bool begun_ = false; // the action of the newest step, which may have done a part
-    std::mutex lock_;
-    std::condition_variable_any wake_;
 };
 
 } // namespace
@@ -295,13 +299,6 @@ result<void> keep_at_voters(replica& node, runbook_progress now) {
     node.note_runbook(std::move(text), runs && !failed,
                       [kept](result<void> how) { kept->set_value(std::move(how)); });
     return kept->get_future().get();
-}
-
-void wait_for_a_moment(const std::stop_token& stop, std::chrono::milliseconds most) {
-    std::mutex lock;
-    std::condition_variable_any wake;
-    std::unique_lock hold(lock);
-    wake.wait_for(hold, stop, most, [] { return false; });
 }
 
 // On the primary, until no runbook is under way.
