@@ -258,7 +258,8 @@ void archive_words(CLI::App& serve, archive_options& into) {
             [&into](double s) { into.interval_ms = static_cast<std::int64_t>(s * 1000); },
             "how often changes are copied there; 10 by default")
         ->type_name("SECONDS")
-        ->check(CLI::Range(0.1, 1e6).description(""));
+        ->check(CLI::Range(0.1, 1e6).description(""))
+        ->check(seconds(1e6)); // CLI::Range lets "nan" pass
     store_words(serve, into.store);
 }
 

@@ -17,6 +17,7 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string>
 #include <unistd.h>
@@ -145,6 +146,15 @@ std::string conflict_place(const json::object& conflict) {
         for (const json::value& field : fields->as_array()) out += "/" + plain(field);
     }
     return out;
+}
+
+result<void> write_file(const std::string& path, const std::string& text) {
+    errno = 0;
+    std::ofstream file(path, std::ios::binary);
+    file << text;
+    if (file.flush()) return {};
+    std::string why = std::strerror(errno == 0 ? EIO : errno);
+    return fail(errc::io_failed, path_text(path) + ": " + why);
 }
 
 void warn_of_exposed(const store_options& store) {

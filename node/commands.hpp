@@ -104,6 +104,8 @@ int complain(const error& why);
 // What status and members say of a member for which new types of values are held back.
 [[nodiscard]] std::string held_back_for(const std::string& member);
 
+// Writes `text` into a file, in the place of what it held. io_failed names the file and the reason.
+[[nodiscard]] result<void> write_file(const std::string& path, const std::string& text);
 // Writes `text` into a new file that only its owner may read.
 [[nodiscard]] result<void> write_secret(const std::string& file, std::string_view text);
 

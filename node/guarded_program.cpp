@@ -117,6 +117,12 @@ private:
         status_.reset();
         kill_at_.reset();
         program_ = ::fork();
+        if (program_ < 0) { // `look` reports it as ended
+            std::string why =
+                std::string("weft: no process can be started: ") + std::strerror(errno) + "\n";
+            (void)!::write(STDERR_FILENO, why.data(), why.size());
+            status_ = no_program;
+        }
         if (program_ != 0) return;
         ::setpgid(0, 0);
         ::setenv("WEFT_TOKEN", std::to_string(token).c_str(), 1);

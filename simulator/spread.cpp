@@ -236,6 +236,8 @@ result<spread> simulate_spread(const spread_scenario& what) {
                                           std::to_string(spread_members_max) + " members, not " +
                                           std::to_string(what.members.size()));
     }
+    if (what.megabytes_per_s == 0)
+        return fail(errc::invalid_argument, "megabytes_per_s is 0: no link would carry anything");
     return spreading(what).run();
 }
 

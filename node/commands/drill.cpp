@@ -502,17 +502,18 @@ int run_drill(const dr_command& given, const std::string& text) {
     result<json::object> report = drill(given, text).play();
     if (!report) return complain(report.error());
     std::string readable = text_of(*report);
-    fs::path place = place_of(given.dir);
-    for (const std::string& base : {(place / "last").string(), given.report}) {
-        if (base.empty()) continue;
-        std::ofstream(base + ".txt") << readable;
-        std::ofstream(base + ".json") << to_text(*report) << '\n';
-    }
+    auto write_report = [&](const std::string& base) {
+        auto saved = write_file(base + ".txt", readable);
+        return saved ? write_file(base + ".json", to_text(*report) + '\n') : saved;
+    };
+    (void)write_report((place_of(given.dir) / "last").string());
+    auto written = given.report.empty() ? result<void>() : write_report(given.report);
     if (given.json) {
         say_content(to_text(*report));
     } else {
         say_lines(readable);
     }
+    if (!written) return complain(written.error());
     return report->at("wrong").as_array().empty() ? done : data_problem;
 }
 

@@ -1,6 +1,5 @@
 #include "node/commands/plan_report.hpp"
 
-#include "base/path_text.hpp"
 #include "json/text.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
@@ -8,10 +7,7 @@
 #include "topology/picture.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
-#include <fstream>
 
 namespace weft {
 namespace json = boost::json;
@@ -99,15 +95,6 @@ void tell_sole_servers(const std::map<std::string, std::string>& servers) {
     }
 }
 
-result<void> save_picture(const std::string& path, const std::string& picture) {
-    errno = 0;
-    std::ofstream file(path, std::ios::binary);
-    file << picture;
-    if (file.flush()) return {};
-    std::string why = std::strerror(errno == 0 ? EIO : errno);
-    return fail(errc::io_failed, path_text(path) + ": " + why);
-}
-
 int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
                const plan_report& how) {
     auto made = planned(members, chosen);
@@ -129,7 +116,7 @@ int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
                             std::to_string(members.size()) + " members, a change of " + origin;
         std::string picture =
             picture_of(members, *made, title, colours, chosen.kind == plan_kind::regions);
-        if (auto saved = save_picture(how.svg, picture); !saved) return complain(saved.error());
+        if (auto saved = write_file(how.svg, picture); !saved) return complain(saved.error());
     }
     if (how.json) {
         json::array plans;

@@ -12,8 +12,6 @@ namespace weft {
 int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
                const plan_report& how);
 
-[[nodiscard]] result<void> save_picture(const std::string& path, const std::string& picture);
-
 // "star around berlin", "tree, 8 below each": a plan for people.
 [[nodiscard]] std::string describe(const plan_shape& shape);
 

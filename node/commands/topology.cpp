@@ -48,7 +48,7 @@ int simulate(scenario what, const plan_report& how) {
             picture_of(what.members, *made, title,
                        {.arrivals = came->arrivals_ms, .unit = "ms", .curve = true},
                        what.shape.kind == plan_kind::regions);
-        if (auto saved = save_picture(how.svg, picture); !saved) return complain(saved.error());
+        if (auto saved = write_file(how.svg, picture); !saved) return complain(saved.error());
     }
     if (how.json) {
         json::object arrivals;

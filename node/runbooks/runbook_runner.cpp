@@ -43,6 +43,10 @@ void wait_for_a_moment(const std::stop_token& stop, std::chrono::milliseconds mo
     wake.wait_for(hold, stop, most, [] { return false; });
 }
 
+bool reaches_outside(const runbook_action& action) {
+    return action.what == runbook_action::kind::http || action.what == runbook_action::kind::run;
+}
+
 class book_worker {
 public:
     book_worker(const runbook& what, runbook_progress& progress, const runbook_surroundings& around,
@@ -86,8 +90,7 @@ private:
             auto holds = perform(step.after, step);
             if (holds) return ends(was_begun ? step_state::done : step_state::held, *holds);
         }
-        bool outside = step.action.what == runbook_action::kind::http ||
-                       step.action.what == runbook_action::kind::run;
+        bool outside = reaches_outside(step.action);
         if (around_.only_weft && outside)
             return ends(step_state::left_out, "it reaches beyond the cluster");
         if (was_begun && outside && !step.repeat) {
@@ -134,6 +137,7 @@ private:
             const runbook_step& step = what_.steps[at];
             bool was = now.state == step_state::done || (at == from && begun_);
             if (!was || step.undo.what == runbook_action::kind::none) continue;
+            if (around_.only_weft && reaches_outside(step.undo)) continue;
             auto done = perform(step.undo, step);
             if (at == from && done) continue; // it stays the one that failed
             now.state = done ? step_state::undone : step_state::failed;

@@ -565,6 +565,20 @@ timeout = 20
         self.assertIn("1 copy removed", a.do("dr clean"))
         self.assertEqual(c.status()["version_vector"], before)
 
+    def test_a_drill_runs_no_program_to_undo_a_step_and_tells_of_an_unwritten_report(self):
+        a, c = self.cluster(["a", "c"], regions=self.north_and_south)
+        eventually("both are listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 2)
+        self.converged(a, c)
+        book, touched = self.place / "book.toml", self.place / "touched"
+        book.write_text('undo_on_failure = true\n'
+                        f'[[step]]\nname = "one"\nweft = "set one 1"\nundo = {{ run = ["touch", "{touched}"] }}\n'
+                        '[[step]]\nname = "two"\nweft = "get nothing"\n')
+        outcome = a.weft("dr drill", book, "--lose", "north", "--report", self.place / "nowhere" / "report")
+        self.assertEqual(outcome.returncode, DATA)
+        self.assertRegex(outcome.out, r"failed +two")
+        self.assertFalse(touched.exists())
+        self.assertIn("report.txt: No such file", outcome.err)
+
     def test_a_drill_says_what_took_too_long(self):  # GitLab 2017
         config = self.place / "node.toml"
         config.write_text("[dr]\nrto_s = 1\n")
