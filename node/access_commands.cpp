@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -84,7 +84,7 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
                    const char* does) -> std::pair<CLI::App&, token_command&> {
         auto [one, to] = new_command<token_command>(token, chosen, name, does);
         to.asked = asked;
-        directory(one, to.dir);
+        node_options(one, to.dir);
         if (asked != what::list) one.add_option("NAME", to.name, "of the token")->required();
         return {one, to};
     };

@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -21,7 +21,7 @@ void describe_backup(CLI::App& app, const chosen_command& chosen) {
     backup.footer(
         "Example:\n  weft backup /backups/shop\n  weft backup s3://backups/shop --incremental");
     repository_url(backup, to.url);
-    directory(backup, to.dir);
+    node_options(backup, to.dir);
     auto kind = [&](const char* name, backup_kind which, const char* what) {
         return backup.add_flag_callback(name, [&to, which] { to.options.kind = which; }, what);
     };
@@ -197,7 +197,7 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
         ->excludes("--before");
     revert.add_flag("--deleted", r.deleted,
                     "only bring back the objects that were deleted since; what is there stays");
-    unasked(revert, to.yes);
+    yes_option(revert, to.yes);
     revert
         .add_option("--archive", r.archive,
                     "where the past is if the node itself does not reach back so far; by default "

@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 #include "replica/area_status.hpp"
 
 #include <CLI/CLI.hpp>
@@ -19,7 +19,7 @@ std::string wrong_with_area_or_common(const std::string& name) {
 // The empty name has a meaning of its own, which CLI11's conversions would lose.
 void area_word(CLI::App& to, std::string& dir, const char* what,
                const std::function<void(const std::string&)>& take) {
-    directory(to, dir);
+    node_options(to, dir);
     CLI::callback_t read = [take](const CLI::results_t& words) {
         take(words.back());
         return true;
@@ -35,7 +35,7 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
                                                    "take one more area, and wait for its state");
     hold.footer("Example:\n  weft hold site:43\n\nThe node keeps the area over restarts. A full "
                 "member holds all areas already.");
-    directory(hold, taken.dir);
+    node_options(hold, taken.dir);
     hold.add_option("AREA", taken.areas, "one or more")->required()->check(wrong_with_area);
     auto* no_wait = hold.add_flag("--no-wait", taken.no_wait,
                                   "return at once; the state comes when a full member is linked");
@@ -49,7 +49,7 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "release", "give an area up: it is erased here, and deleted nowhere");
     release.footer("Example:\n  weft release site:43\n\nThe area is erased once a full member has "
                    "all of it on its disk. A start with --hold for that area takes it again.");
-    directory(release, given_up.dir);
+    node_options(release, given_up.dir);
     release.add_option("AREA", given_up.areas, "one or more")->required()->check(wrong_with_area);
     release
         .add_option("--timeout", given_up.timeout_s,
@@ -81,8 +81,8 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
                   "the keys lose the prefix; by default they stay as they are")
         ->needs(prefix);
     move.add_flag("--dry-run", given.dry_run, "say what would move, and move nothing");
-    unasked(move, given.yes);
-    acknowledged(move, given.from.ack, given.from.timeout_s);
+    yes_option(move, given.yes);
+    ack_options(move, given.from.ack, given.from.timeout_s);
     move.add_flag("--json", given.json, "one JSON object: what moved, and what was left");
     move.parse_complete_callback([prefix, all] {
         if (prefix->count() + all->count() == 0) throw CLI::RequiredError("--prefix P, or --all,");
@@ -123,7 +123,7 @@ void describe_areas(CLI::App& app, const chosen_command& chosen) {
     auto [areas, listed] = new_command<areas_command>(
         app, chosen, "areas", "list the areas that the node holds, and who else holds them");
     areas.footer("Example:\n  weft areas\n  weft areas site: --json | jq .name");
-    directory(areas, listed.dir);
+    node_options(areas, listed.dir);
     areas.add_option("PREFIX,--prefix", listed.prefix, "only areas whose names begin so");
     areas.add_flag("--json", listed.json, "a JSON line for each area");
     describe_holding(app, chosen);

@@ -43,12 +43,12 @@ result<pid_t> spawn(const program_words& what, int output) {
     posix_spawnattr_init(&how);
     posix_spawn_file_actions_init(&files);
     sigset_t none;
-    sigset_t usual;
+    sigset_t default_signals;
     sigemptyset(&none);
-    sigemptyset(&usual);
-    sigaddset(&usual, SIGPIPE);
+    sigemptyset(&default_signals);
+    sigaddset(&default_signals, SIGPIPE);
     posix_spawnattr_setsigmask(&how, &none);
-    posix_spawnattr_setsigdefault(&how, &usual);
+    posix_spawnattr_setsigdefault(&how, &default_signals);
     posix_spawnattr_setpgroup(&how, 0);
     posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
                                        POSIX_SPAWN_SETPGROUP);
@@ -96,7 +96,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
     program_end out;
     auto until = std::chrono::steady_clock::now() + patience;
     bool open = true;
-    auto hears = [&](int for_ms) {
+    auto read_output = [&](int for_ms) {
         pollfd heard{ends[0], POLLIN, 0};
         if (::poll(&heard, open ? 1 : 0, for_ms) <= 0) return false;
         std::array<char, 4'096> part{};
@@ -114,7 +114,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
             ::kill(-*id, SIGKILL);
         }
         constexpr int moment_ms = 20;
-        (void)hears(moment_ms);
+        (void)read_output(moment_ms);
     }
     ::kill(
         -*id,
@@ -122,7 +122,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
     int how = 0;
     ::waitpid(*id, &how, 0);
     constexpr int parts_max = 64;
-    for (int parts = 0; parts < parts_max && hears(0); ++parts) {
+    for (int parts = 0; parts < parts_max && read_output(0); ++parts) {
     }
     ::close(ends[0]);
     out.status = shell_status(how);

@@ -43,7 +43,7 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-constexpr auto start_usual =
+constexpr auto start_wait =
     std::chrono::milliseconds(800);           // until a node holds the lock of its directory
 constexpr std::chrono::seconds hello_max(10); // for a connection, and its keys
 constexpr std::chrono::seconds
@@ -73,19 +73,19 @@ result<std::string> read_token(const char* file) {
                                             "create NAME --file FILE' makes one");
 }
 
-std::string encoded(std::string_view text) {
+std::string percent_encoded(std::string_view text) {
     return boost::urls::encode(text, boost::urls::unreserved_chars);
 }
 
 // What goes to such an address does not leave this machine.
-bool stays_here(const net::ip::address& to) {
+bool is_this_machine(const net::ip::address& to) {
     if (to.is_v6() && to.to_v6().is_v4_mapped())
-        return stays_here(net::ip::make_address_v4(net::ip::v4_mapped, to.to_v6()));
+        return is_this_machine(net::ip::make_address_v4(net::ip::v4_mapped, to.to_v6()));
     return to.is_loopback() || to.is_unspecified();
 }
 
 // Whether somebody said that the network is private, or has a proxy that encrypts.
-bool may_be_plain() {
+bool plain_http_allowed() {
     const char* said = std::getenv("WEFT_INSECURE_HTTP");
     return said != nullptr && *said != '\0' && std::string_view(said) != "0";
 }
@@ -100,7 +100,7 @@ bool is_stuck(std::string_view said) {
     return silent_s >= stuck_s;
 }
 
-error told(std::string_view body, unsigned status, std::string_view location) {
+error error_in_answer(std::string_view body, unsigned status, std::string_view location) {
     auto answer = parse_json(body);
     const json::object* whole = answer ? answer->if_object() : nullptr;
     const json::value* found = whole == nullptr ? nullptr : whole->if_contains("error");
@@ -127,12 +127,12 @@ void read_part(beast_stream& from, beast::flat_buffer& buffer, Parser& parser,
                error_code& failure) {
     constexpr std::string_view end = "0\r\n\r\n";
     constexpr std::size_t read_bytes = 16'384;
-    auto is_begun = [&] {
+    auto has_part_of_end = [&] {
         auto arrived = buffer.cdata();
         std::string_view text(static_cast<const char*>(arrived.data()), arrived.size());
         return text.size() < end.size() && end.starts_with(text);
     };
-    while (!failure && parser.is_header_done() && parser.chunked() && is_begun())
+    while (!failure && parser.is_header_done() && parser.chunked() && has_part_of_end())
         buffer.commit(from.read_some(buffer.prepare(read_bytes), failure));
     if (!failure) http::read_some(from, buffer, parser, failure);
 }
@@ -142,11 +142,11 @@ void read_part(beast_stream& from, beast::flat_buffer& buffer, Parser& parser,
 std::string target_of(std::initializer_list<std::string_view> path,
                       std::initializer_list<std::pair<std::string_view, std::string_view>> query) {
     std::string out = "/v1";
-    for (std::string_view part : path) out += "/" + encoded(part);
+    for (std::string_view part : path) out += "/" + percent_encoded(part);
     char mark = '?';
     for (const auto& [name, content] : query) {
         if (content.empty()) continue;
-        out += std::exchange(mark, '&') + encoded(name) + "=" + encoded(content);
+        out += std::exchange(mark, '&') + percent_encoded(name) + "=" + percent_encoded(content);
     }
     return out;
 }
@@ -159,7 +159,7 @@ struct client::state {
     std::string token;
     std::string area;
     std::string authorities;
-    bool known_plain = false; // see asks_for_token
+    bool wants_plain_token = false; // see asks_for_token
     net::io_context context{1};
     std::unique_ptr<beast_stream> stream;
     beast::flat_buffer buffer;
@@ -172,9 +172,9 @@ struct client::state {
     result<void> connect() {
         buffer.clear();
         last_used = steady::now();
-        return is_url(where) ? connect_far() : connect_here();
+        return is_url(where) ? connect_to_url() : connect_to_socket();
     }
-    result<void> connect_here() {
+    result<void> connect_to_socket() {
         byte_stream::socket_type made(context);
         error_code failure = open_socket(made, {AF_UNIX, 0});
         // A node that hangs takes no more connections at some point.
@@ -204,7 +204,7 @@ struct client::state {
                     silent + "); start one with 'weft serve --dir DIR', or name the directory "
                              "of a running one with --dir or WEFT_DIR");
     }
-    result<void> connect_far() {
+    result<void> connect_to_url() {
         auto url = boost::urls::parse_uri(where);
         if (!url || url->host().empty())
             return fail(errc::invalid_argument,
@@ -218,9 +218,9 @@ struct client::state {
         std::string why = found.problem;
         bool refused = false;
         for (const auto& one : found.at) {
-            bool shown = !secured && !token.empty() && !stays_here(one.address()) &&
-                         !may_be_plain() && !known_plain;
-            if (shown && !pin_in_token(token).empty()) return unencrypted();
+            bool exposes_token = !secured && !token.empty() && !is_this_machine(one.address()) &&
+                                 !plain_http_allowed() && !wants_plain_token;
+            if (exposes_token && !pin_in_token(token).empty()) return refuse_unencrypted();
             byte_stream::socket_type made(context);
             error_code failure = open_socket(made, {one.protocol().family(), 0});
             if (!failure) {
@@ -237,8 +237,8 @@ struct client::state {
             auto plain = std::make_unique<plain_stream>(std::move(made));
             if (secured) return begin_tls(std::move(plain), url->host_address());
             stream = std::make_unique<beast_stream>(std::move(plain));
-            if (shown && !asks_for_token()) return unencrypted();
-            known_plain = known_plain || shown;
+            if (exposes_token && !asks_for_token()) return refuse_unencrypted();
+            wants_plain_token = wants_plain_token || exposes_token;
             return {};
         }
         return fail(errc::unreachable,
@@ -260,7 +260,7 @@ struct client::state {
         while (!failure && !answer.is_done()) read_part(*stream, buffer, answer, failure);
         return !failure && answer.get().result() == http::status::unauthorized;
     }
-    [[nodiscard]] result<void> unencrypted() const {
+    [[nodiscard]] result<void> refuse_unencrypted() const {
         return fail(errc::invalid_argument,
                     where + ": http: would send the token to another machine unencrypted" +
                         (pin_in_token(token).empty() ? "" : ", and this cluster speaks HTTPS") +
@@ -298,7 +298,7 @@ struct client::state {
         return {errc::unreachable, "the node at " + place() + " went away (" + failure.message() +
                                        "); whether it did what was asked is not known"};
     }
-    result<void> connect_again() {
+    result<void> reconnect_if_stale() {
         bool is_old = steady::now() - last_used > std::chrono::seconds(30) || is_closed();
         return is_old ? connect() : result<void>();
     }
@@ -315,7 +315,7 @@ struct client::state {
         state other(where);
         other.token = token;
         other.authorities = authorities;
-        other.known_plain = known_plain;
+        other.wants_plain_token = wants_plain_token;
         if (!other.connect()) return false;
         answer_deadline some([&other] { ::shutdown(other.socket(), SHUT_RDWR); }, sign_of_life_max);
         http::response_parser<http::string_body> answer;
@@ -328,7 +328,7 @@ struct client::state {
     result<void> send(std::string_view method, std::string_view target, std::string body) {
         std::string whole(target);
         if (!area.empty())
-            whole += (whole.find('?') == whole.npos ? "?area=" : "&area=") + encoded(area);
+            whole += (whole.find('?') == whole.npos ? "?area=" : "&area=") + percent_encoded(area);
         http::request<http::string_body> request{http::string_to_verb(method), whole, 11};
         request.set(http::field::host, host);
         if (!token.empty()) request.set(http::field::authorization, "Bearer " + token);
@@ -370,7 +370,7 @@ result<client> client::connect(const std::string& directory, std::chrono::millis
         auto connected = owned->connect();
         if (connected) return client(std::move(owned));
         // With the lock, it reads its log.
-        auto patience = is_locked(directory + "/lock") ? std::max(most, start_usual) : start_usual;
+        auto patience = is_locked(directory + "/lock") ? std::max(most, start_wait) : start_wait;
         if (steady::now() - began > patience) return fail(connected.error());
         std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
@@ -397,7 +397,7 @@ result<std::string> client::ask_text(std::string_view method, std::string_view t
                                      const std::string& body) {
     auto give_up = steady::now() + std::chrono::milliseconds(limits::first_answer_ms_max);
     for (;;) {
-        if (auto ready = state_->connect_again(); !ready) return fail(ready.error());
+        if (auto ready = state_->reconnect_if_stale(); !ready) return fail(ready.error());
         auto patience = state_->patience(method, pause_max);
         auto gave_up = [&](const error& lost) {
             error why = patience->explain(lost);
@@ -417,7 +417,8 @@ result<std::string> client::ask_text(std::string_view method, std::string_view t
         state_->last_used = steady::now();
         auto& response = parser.get();
         if (response.result() == http::status::ok) return std::move(response.body());
-        error why = told(response.body(), response.result_int(), response[http::field::location]);
+        error why = error_in_answer(response.body(), response.result_int(),
+                                    response[http::field::location]);
         // The node has not reached a peer of its own yet, perhaps because both have just started.
         if (why.code != errc::unreachable || steady::now() > give_up) return fail(std::move(why));
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
@@ -426,7 +427,7 @@ result<std::string> client::ask_text(std::string_view method, std::string_view t
 
 result<void> client::stream(std::string_view target,
                             const std::function<bool(std::string_view line)>& take) {
-    if (auto ready = state_->connect_again(); !ready) return ready;
+    if (auto ready = state_->reconnect_if_stale(); !ready) return ready;
     auto patience = state_->patience("GET", pause_max);
     if (auto sent = state_->send("GET", target, {}); !sent)
         return fail(patience->explain(sent.error()));
@@ -442,7 +443,8 @@ result<void> client::stream(std::string_view target,
             read_part(*state_->stream, state_->buffer, refused, failure);
         if (failure) return fail(state_->lost(failure));
         const auto& answer = refused.get();
-        return fail(told(answer.body(), answer.result_int(), answer[http::field::location]));
+        return fail(
+            error_in_answer(answer.body(), answer.result_int(), answer[http::field::location]));
     }
     http::response_parser<http::buffer_body> parser(std::move(header));
     std::string line;

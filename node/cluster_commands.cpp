@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -10,14 +10,14 @@
 
 namespace weft {
 
-void own_directory(CLI::App& to, std::string& dir) {
+void dir_option(CLI::App& to, std::string& dir) {
     to.add_option("--dir", dir, "the node's directory")
         ->envname("WEFT_DIR")
         ->type_name("DIR")
         ->required();
 }
 
-CLI::Option& directory(CLI::App& to, std::string& dir, bool also_url) {
+CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url) {
     CLI::Option* option =
         to.add_option(also_url ? "--dir,--url" : "--dir", dir,
                       "the node's directory; or https://HOST:PORT, where its --http is reached");
@@ -36,7 +36,7 @@ CLI::Option& directory(CLI::App& to, std::string& dir, bool also_url) {
     return *option;
 }
 
-void prefix(CLI::App& to, std::string& into) {
+void prefix_option(CLI::App& to, std::string& into) {
     to.add_option("PREFIX,--prefix", into, "only keys that begin so");
 }
 
@@ -55,7 +55,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
         to.add_flag("--json", how.json, "one JSON object, also with the links");
     };
     auto shown = std::make_shared<topology_command>();
-    directory(topology, shown->dir).required(false);
+    node_options(topology, shown->dir).required(false);
     report(topology, shown->how);
     topology.callback([chosen, shown, &topology] {
         if (!topology.get_subcommands().empty()) return;
@@ -82,7 +82,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
     auto [set, other] = new_command<topology_command>(topology, chosen, "set",
                                                       "have the cluster follow another plan");
     plan_shape& shape = other.set.emplace();
-    directory(set, other.dir);
+    node_options(set, other.dir);
     auto kind = [](plan_kind& into) {
         return [&into](const std::string& name) { into = parse_plan_kind(name).value_or(into); };
     };
@@ -130,7 +130,7 @@ void describe_members(CLI::App& app, const chosen_command& chosen) {
     auto [members, list] =
         new_command<members_command>(app, chosen, "members", "list the members of the cluster");
     members.footer("Example:\n  weft members --json");
-    directory(members, list.dir);
+    node_options(members, list.dir);
     members.add_flag("--json", list.json, "one JSON object, also with the plan");
     members.add_flag("--all", list.all, "also those that were removed");
 
@@ -142,7 +142,7 @@ void describe_members(CLI::App& app, const chosen_command& chosen) {
                    const char* does) -> std::pair<CLI::App&, members_command&> {
         auto [one, to] = new_command<members_command>(member, chosen, name, does);
         to.asked = asked;
-        directory(one, to.dir, asked == what::remove);
+        node_options(one, to.dir, asked == what::remove);
         one.add_option("NAME", to.name, "the member")->required();
         return {one, to};
     };

@@ -1,7 +1,7 @@
 #include "node/config.hpp"
 
 #include "base/known_names.hpp"
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 #include "node/config_file.hpp"
 #include "node/terminal.hpp"
 
@@ -191,7 +191,7 @@ void command_line::describe_serve() {
                                              "  weft serve --dir /var/lib/weft --listen "
                                              "tcp://127.0.0.1:7411 --peer tcp://127.0.0.1:7412");
     serve_ = &given;
-    own_directory(serve, given.dir);
+    dir_option(serve, given.dir);
     serve
         .add_option("--config", given.config_file,
                     "these options and more, in TOML; the command line has the last word")
@@ -311,7 +311,7 @@ void command_line::describe_repair() {
         "repair", "make a damaged directory open again, while nothing runs on it",
         "  weft repair --dir /var/lib/weft --dry-run\n\nWhat is good is kept, and the rest is put "
         "aside, in the same directory.");
-    own_directory(repair, given.dir);
+    dir_option(repair, given.dir);
     repair.add_option("--cluster", given.cluster, "by default the directory's own")
         ->type_name("NAME");
     repair.add_flag("--dry-run", given.dry_run, "say what it would do, and change nothing");
@@ -329,7 +329,7 @@ void command_line::describe_reading() {
                 pause ? "pause" : "resume",
                 pause ? "stop replication with PEER, until 'resume' or a restart of the node"
                       : "go on");
-            directory(*one, given->dir);
+            node_options(*one, given->dir);
             one->add_option("PEER", given->peer, "its name, URL or replica id")->required();
             one->callback([this, given] { make_ = [given] { return command(*given); }; });
         }
@@ -375,8 +375,8 @@ void command_line::describe_reading() {
         auto [get, given] = add<get_command>("get", "print an object", "  weft get user:42 --json");
         node_and_area(get, given.dir, given.area);
         get.add_option("KEY", given.key, "the object's key")->required();
-        below_key(get, given.fields);
-        typed(get, given.type);
+        field_option(get, given.fields);
+        type_option(get, given.type);
         get.add_flag("--siblings", given.siblings,
                      "print all that was written concurrently to a register, or to those in a map, "
                      "by whom and when");
@@ -386,7 +386,7 @@ void command_line::describe_reading() {
         auto [keys, given] =
             add<keys_command>("keys", "list keys, in order", "  weft keys user: --count");
         node_and_area(keys, given.dir, given.area);
-        prefix(keys, given.prefix);
+        prefix_option(keys, given.prefix);
         auto* count = keys.add_flag("--count", given.count, "print how many there are");
         keys.add_flag("--values", given.values, "print the values, too")->excludes(count);
         keys.add_flag("--json", given.json, "a JSON line for each object: key, type and value")
@@ -397,7 +397,7 @@ void command_line::describe_reading() {
             "export", "print every object with its type, a JSON line each, for 'weft import'",
             "  weft export > all.jsonl\n  weft export user: | gzip > users.jsonl.gz");
         node_and_area(objects, given.dir, given.area);
-        prefix(objects, given.prefix);
+        prefix_option(objects, given.prefix);
     }
 }
 
@@ -409,27 +409,27 @@ void command_line::describe_writing() {
                              "  weft set place --json '[59.91, 10.75]'\n"
                              "  weft set notes --file notes.txt\n"
                              "  weft set maintenance true --type flag");
-        writes(set, given.to);
-        below_key(set, given.to.fields);
+        one_key_options(set, given.to);
+        field_option(set, given.to.fields);
         value_or_file(set, given.value, given.to);
         as_string_or_json(set, given.to);
-        expiring(set, given.to.expire_ms);
+        expire_option(set, given.to.expire_ms);
     }
     {
         auto [incr, given] =
             add<incr_command>("incr", "add to a counter or a number, and print its value",
                               "  weft incr visits\n  weft incr visits -5\n"
                               "  weft incr stock 100 --at-least 0");
-        writes(incr, given.to);
-        below_key(incr, given.to.fields);
+        one_key_options(incr, given.to);
+        field_option(incr, given.to.fields);
         amount_and_bound(incr, given);
-        expiring(incr, given.to.expire_ms);
+        expire_option(incr, given.to.expire_ms);
     }
     {
         auto [transfer, given] =
             add<transfer_command>("transfer", "give rights on a bounded counter to another member",
                                   "  weft transfer stock 20 oslo");
-        writes(transfer, given.to);
+        one_key_options(transfer, given.to);
         transfer.add_option("N", given.amount, "how many, of those that are here")
             ->required()
             ->transform(whole(1, INT64_MAX));
@@ -438,21 +438,21 @@ void command_line::describe_writing() {
     {
         auto [add_members, given] =
             add<add_command>("add", "add members to a set", "  weft add tags red green");
-        writes(add_members, given.to);
-        below_key(add_members, given.to.fields);
+        one_key_options(add_members, given.to);
+        field_option(add_members, given.to.fields);
         members(add_members, given.members);
         as_string(add_members, given.to.as_string);
-        expiring(add_members, given.to.expire_ms);
+        expire_option(add_members, given.to.expire_ms);
     }
     {
         auto [remove, given] =
             add<remove_command>("remove", "remove members of a set, or elements of a list",
                                 "  weft remove tags red\n  weft remove shopping --at 2");
-        writes(remove, given.to);
-        below_key(remove, given.to.fields);
+        one_key_options(remove, given.to);
+        field_option(remove, given.to.fields);
         members(remove, given.members);
         as_string(remove, given.to.as_string);
-        at_position(remove, given.at, given.count);
+        position_options(remove, given.at, given.count);
     }
     {
         auto [insert, given] = add<insert_command>(
@@ -460,8 +460,8 @@ void command_line::describe_writing() {
             "  weft insert shopping bread milk\n  weft insert shopping eggs --at 0\n"
             "  weft insert todo --as map '{\"title\": \"Read\", \"done\": false}'\n"
             "  weft put todo done true --field 0");
-        writes(insert, given.to);
-        below_key(insert, given.to.fields);
+        one_key_options(insert, given.to);
+        field_option(insert, given.to.fields);
         members(insert, given.members, "VALUE");
         as_string_or_json(insert, given.to);
         insert
@@ -469,31 +469,31 @@ void command_line::describe_writing() {
                         "in front of position N, counted from 0; at the end by default")
             ->type_name("N")
             ->transform(whole(0, INT64_MAX));
-        as_objects(insert, given.as);
-        expiring(insert, given.to.expire_ms);
+        as_option(insert, given.as);
+        expire_option(insert, given.to.expire_ms);
     }
     {
         auto [put, given] = add<put_command>(
             "put", "write one field of a map, or element of a list",
             "  weft put user:42 name Ada\n  weft put shopping 0 butter\n"
             "  weft put note:7 '{\"title\": \"Shopping\"}' --type remove_wins_map");
-        writes(put, given.to);
-        below_key(put, given.to.fields);
+        one_key_options(put, given.to);
+        field_option(put, given.to.fields);
         put.add_option("FIELD", given.field, "the field's name, or the position in a list")
             ->required();
         value_or_file(put, given.value, given.to);
         as_string_or_json(put, given.to);
-        expiring(put, given.to.expire_ms);
+        expire_option(put, given.to.expire_ms);
     }
     {
         auto [erase, given] = add<delete_command>(
             "delete", "delete objects",
             "  weft delete tags\n  weft delete cart:17 cart:18 cart:42\n"
             "  weft delete --prefix cart: --dry-run\n  weft delete user:42 --field address");
-        writes_to_many(erase, given.to);
+        many_keys_options(erase, given.to);
         members(erase, given.members, "KEY", "one or more");
         CLI::Option* key = erase.get_option("KEY")->required(false);
-        below_key(erase, given.to.fields);
+        field_option(erase, given.to.fields);
         auto* prefix = erase
                            .add_option("--prefix", given.prefix,
                                        "all keys that begin so, 1,000 in each change")
@@ -504,7 +504,7 @@ void command_line::describe_writing() {
                         ->excludes(key)
                         ->excludes(prefix);
         erase.add_flag("--dry-run", given.dry_run, "say what would go, and delete nothing");
-        unasked(erase, given.yes);
+        yes_option(erase, given.yes);
         erase.add_flag("--json", given.json, "one JSON object: how many went");
         erase.parse_complete_callback([key, prefix, all] {
             if (key->count() + prefix->count() + all->count() == 0)
@@ -553,8 +553,8 @@ void command_line::describe_import() {
         ->type_name("KIND")
         ->check(CLI::IsMember({"value", "set", "list"}).description(""));
     type_of_records(lines, given.type);
-    expiring(lines, given.expire_ms);
-    acknowledged(lines, given.ack, given.timeout_s);
+    expire_option(lines, given.expire_ms);
+    ack_options(lines, given.ack, given.timeout_s);
     lines.add_flag("--progress", given.progress,
                    "show rate and time left, also if this is no terminal");
     lines.add_flag("--json", given.json, "one JSON object that says what was done");

@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -30,7 +30,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
     {
         auto [list, given] =
             sub(what::list, "list", "list what waits for a person, in order of keys");
-        prefix(*list, given->to.key);
+        prefix_option(*list, given->to.key);
         list->add_flag("--all", given->all, "also what a rule has resolved");
         list->add_option("--limit", given->limit, "no more than so many; all by default")
             ->type_name("N")
@@ -46,7 +46,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
     {
         auto [watch, given] =
             sub(what::watch, "watch", "print what opens, changes and closes, a JSON line each");
-        prefix(*watch, given->to.key);
+        prefix_option(*watch, given->to.key);
     }
     {
         auto [resolve, given] = sub(what::resolve, "resolve", "settle a conflict");
@@ -76,7 +76,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
         resolve->add_option("--who", given->who, "who decides; the user's name by default")
             ->type_name("NAME");
         as_string_or_json(*resolve, given->to);
-        acknowledged(*resolve, given->to.ack, given->to.timeout_s);
+        ack_options(*resolve, given->to.ack, given->to.timeout_s);
     }
 
     auto [audit, given] = new_command<audit_command>(

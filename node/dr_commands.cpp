@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -19,7 +19,7 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
                    const char* does) -> std::pair<CLI::App&, dr_command&> {
         auto [one, to] = new_command<dr_command>(dr, chosen, name, does);
         to.asked = asked;
-        if (asked != what::list && asked != what::show) directory(one, to.dir);
+        if (asked != what::list && asked != what::show) node_options(one, to.dir);
         return {one, to};
     };
     auto book = [](CLI::App& of, dr_command& to) {

@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 #include "node/duration_text.hpp"
 
 #include <CLI/CLI.hpp>
@@ -19,7 +19,7 @@ CLI::Validator duration() {
 
 } // namespace
 
-void expiring(CLI::App& to, std::int64_t& life_ms) {
+void expire_option(CLI::App& to, std::int64_t& life_ms) {
     to.add_option(
           "--expire", life_ms,
           "the whole object is gone after so long: 90s, 30m, 1h30m, 7d. Without this it keeps "
@@ -32,7 +32,7 @@ void describe_expiry(CLI::App& app, const chosen_command& chosen) {
     auto about_key = [](CLI::App& of, write_options& to) {
         node_and_area(of, to.dir, to.area);
         of.add_option("KEY", to.key, "the object's key")->required();
-        acknowledged(of, to.ack, to.timeout_s);
+        ack_options(of, to.ack, to.timeout_s);
     };
     auto [expire, expired] = new_command<expire_command>(
         app, chosen, "expire", "let an object go by itself after some time");

@@ -72,7 +72,7 @@ void signal_all(int signal) {
 class overseer {
 public:
     overseer(int link, const std::vector<std::string>& words, const sigset_t& before)
-        : link_(link), words_(words), before_(before) {}
+        : link_(link), words_(words), signal_mask_(before) {}
 
     [[noreturn]] void run() {
         ::prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -85,14 +85,14 @@ public:
         int deaths = ::signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
         for (;;) {
             std::array<pollfd, 2> heard{pollfd{link_, POLLIN, 0}, pollfd{deaths, POLLIN, 0}};
-            ::poll(heard.data(), alone_ ? 0 : heard.size(), patience_ms());
+            ::poll(heard.data(), parent_gone_ ? 0 : heard.size(), patience_ms());
             signalfd_siginfo ignored{};
             while (::read(deaths, &ignored, sizeof ignored) > 0) {
             }
             take_orders();
             reap();
-            look();
-            if (alone_ && program_ == 0) ::_exit(0);
+            enforce_deadlines();
+            if (parent_gone_ && program_ == 0) ::_exit(0);
         }
     }
 
@@ -101,7 +101,7 @@ private:
         order said;
         for (;;) {
             ssize_t size = ::recv(link_, &said, sizeof said, MSG_DONTWAIT);
-            if (size == 0) alone_ = true;
+            if (size == 0) parent_gone_ = true;
             if (size != sizeof said) return;
             milliseconds time(said.ms);
             if (said.what == order::kind::stop) {
@@ -109,7 +109,7 @@ private:
                 continue;
             }
             until_ = steady::time_point(std::chrono::nanoseconds(said.until_ns));
-            stop_ = time;
+            stop_time_ = time;
             if (said.what == order::kind::start && program_ == 0) start(said.token, said.again);
         }
     }
@@ -117,7 +117,7 @@ private:
         status_.reset();
         kill_at_.reset();
         program_ = ::fork();
-        if (program_ < 0) { // `look` reports it as ended
+        if (program_ < 0) { // `enforce_deadlines` reports it as ended
             std::string why =
                 std::string("weft: no process can be started: ") + std::strerror(errno) + "\n";
             (void)!::write(STDERR_FILENO, why.data(), why.size());
@@ -129,7 +129,7 @@ private:
         ::unsetenv("WEFT_AGAIN");
         if (again) ::setenv("WEFT_AGAIN", "1", 1);
         for (int one : {SIGPIPE, SIGHUP, SIGTERM, SIGINT}) std::signal(one, SIG_DFL);
-        ::sigprocmask(SIG_SETMASK, &before_, nullptr);
+        ::sigprocmask(SIG_SETMASK, &signal_mask_, nullptr);
         std::vector<char*> arguments;
         for (const std::string& word : words_) arguments.push_back(const_cast<char*>(word.c_str()));
         arguments.push_back(nullptr);
@@ -155,36 +155,36 @@ private:
         kill_at_ = steady::now() + time * 3 / 4;
         signal_all(SIGTERM);
     }
-    void look() {
+    void enforce_deadlines() {
         if (program_ == 0) return;
         bool nothing_left = status_ && descendants().empty();
         if (!nothing_left) {
-            if (alone_ || status_ || steady::now() >= until_) end_within(stop_);
+            if (parent_gone_ || status_ || steady::now() >= until_) end_within(stop_time_);
             // A longer time to end counts only as long as the primary is confirmed.
-            if (kill_at_ && steady::now() >= std::min(*kill_at_, until_ + stop_ * 3 / 4))
+            if (kill_at_ && steady::now() >= std::min(*kill_at_, until_ + stop_time_ * 3 / 4))
                 signal_all(SIGKILL);
             return;
         }
         program_ = 0;
         (void)::send(link_, &*status_, sizeof *status_, MSG_NOSIGNAL);
-        if (!alone_) ::kill(::getppid(), SIGUSR1);
+        if (!parent_gone_) ::kill(::getppid(), SIGUSR1);
     }
     [[nodiscard]] int patience_ms() const {
         constexpr int moment_ms = 20;
-        if (program_ == 0) return alone_ ? 0 : -1;
-        if (kill_at_ || status_ || alone_) return moment_ms;
+        if (program_ == 0) return parent_gone_ ? 0 : -1;
+        if (kill_at_ || status_ || parent_gone_) return moment_ms;
         auto left = std::chrono::duration_cast<milliseconds>(until_ - steady::now()).count();
         return static_cast<int>(std::clamp<std::int64_t>(left + 1, 0, 60'000));
     }
 
     int link_;
     const std::vector<std::string>& words_;
-    const sigset_t& before_;
-    bool alone_ = false; // who started this is gone
+    const sigset_t& signal_mask_;
+    bool parent_gone_ = false; // who started this is gone
     pid_t program_ = 0;
     std::optional<int> status_;
     steady::time_point until_;
-    milliseconds stop_{0};
+    milliseconds stop_time_{0};
     std::optional<steady::time_point> kill_at_;
 };
 
@@ -213,8 +213,8 @@ guarded_program::~guarded_program() {
 
 namespace {
 
-void tell(int link, order::kind what, std::uint64_t token, guarded_program::time until,
-          milliseconds time, bool again = false) {
+void send_order(int link, order::kind what, std::uint64_t token, guarded_program::time until,
+                milliseconds time, bool again = false) {
     auto until_ns = std::chrono::duration_cast<std::chrono::nanoseconds>(until.time_since_epoch());
     order all{what, token, until_ns.count(), time.count(), again};
     (void)::send(link, &all, sizeof all, MSG_NOSIGNAL);
@@ -223,14 +223,16 @@ void tell(int link, order::kind what, std::uint64_t token, guarded_program::time
 } // namespace
 
 void guarded_program::start(std::uint64_t token, time until, milliseconds stop, bool again) {
-    tell(link_, order::kind::start, token, until, stop, again);
+    send_order(link_, order::kind::start, token, until, stop, again);
 }
 
 void guarded_program::permit(time until, milliseconds stop) {
-    tell(link_, order::kind::permit, 0, until, stop);
+    send_order(link_, order::kind::permit, 0, until, stop);
 }
 
-void guarded_program::stop(milliseconds within) { tell(link_, order::kind::stop, 0, {}, within); }
+void guarded_program::stop(milliseconds within) {
+    send_order(link_, order::kind::stop, 0, {}, within);
+}
 
 std::optional<int> guarded_program::ended() {
     int status = 0;

@@ -44,11 +44,11 @@ live_config::live_config(const serve_command& started, replica& node, event_log&
     : node_(node), log_(log), file_(started.config_file), text_(started.config_text),
       peers_(started.options.peers), areas_(started.options.hold),
       insecure_listen_(started.insecure_listen) {
-    serve_command said;
-    if (file_.empty() || !parse_config(text_, file_, said)) return;
-    own_peers_ = said.options.peers != peers_;
-    own_areas_ = said.options.hold != areas_;
-    own_logs_ = said.log != started.log;
+    serve_command from_file;
+    if (file_.empty() || !parse_config(text_, file_, from_file)) return;
+    peers_overridden_ = from_file.options.peers != peers_;
+    areas_overridden_ = from_file.options.hold != areas_;
+    log_overridden_ = from_file.log != started.log;
 }
 
 // An area that the list no longer names stays: only 'weft release' erases data.
@@ -72,36 +72,37 @@ result<reloaded> live_config::reload() {
                                      "read again; files for TLS are read when they change");
     auto text = read_config_text(file_);
     if (!text) return fail(text.error());
-    serve_command said;
-    if (auto good = parse_config(*text, file_, said); !good) return fail(good.error());
+    serve_command from_file;
+    if (auto good = parse_config(*text, file_, from_file); !good) return fail(good.error());
     auto changed = changed_options(text_, *text);
     if (!changed) return fail(changed.error());
-    said.insecure_listen |= insecure_listen_; // which the command line may have said
+    from_file.insecure_listen |= insecure_listen_; // which the command line may have said
     if (has(*changed, "listen") || has(*changed, "http_name")) { // before a restart fails
-        if (auto good = check_places(said); !good) return fail(good.error());
+        if (auto good = check_places(from_file); !good) return fail(good.error());
     }
-    for (const std::string& url : said.options.peers) { // before anything changes
-        if (auto good = node_.check_peer(url); !good && !own_peers_) return fail(good.error());
+    for (const std::string& url : from_file.options.peers) { // before anything changes
+        if (auto good = node_.check_peer(url); !good && !peers_overridden_)
+            return fail(good.error());
     }
     reloaded out;
     for (const std::string& name : *changed) {
-        if (name == "peer" && !own_peers_) {
-            for (const std::string& url : said.options.peers) {
+        if (name == "peer" && !peers_overridden_) {
+            for (const std::string& url : from_file.options.peers) {
                 if (has(peers_, url)) continue;
                 if (auto added = node_.add_peer(url); !added) return fail(added.error());
             }
             for (const std::string& url : peers_) {
                 // Who is not known any more is gone already.
-                if (!has(said.options.peers, url)) (void)node_.remove_peer(url);
+                if (!has(from_file.options.peers, url)) (void)node_.remove_peer(url);
             }
-            peers_ = said.options.peers;
+            peers_ = from_file.options.peers;
             out.applied.push_back(name);
-        } else if (name == "hold" && !own_areas_) {
-            auto applied = hold_new(said.options.hold);
+        } else if (name == "hold" && !areas_overridden_) {
+            auto applied = hold_new(from_file.options.hold);
             if (!applied) return fail(applied.error());
             (*applied ? out.applied : out.need_restart).push_back(name);
-        } else if ((name == "log_level" || name == "log_format") && !own_logs_) {
-            log_.set(said.log);
+        } else if ((name == "log_level" || name == "log_format") && !log_overridden_) {
+            log_.set(from_file.log);
             out.applied.push_back(name);
         } else {
             out.need_restart.push_back(name);

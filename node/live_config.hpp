@@ -39,9 +39,9 @@ private:
     std::vector<std::string> peers_; // now
     std::vector<std::string> areas_; // that the file named when it was last applied
     // Given on the command line, which has the last word: the file does not change them.
-    bool own_peers_ = false;
-    bool own_areas_ = false;
-    bool own_logs_ = false;
+    bool peers_overridden_ = false;
+    bool areas_overridden_ = false;
+    bool log_overridden_ = false;
     bool insecure_listen_ = false;
 };
 

@@ -1,6 +1,6 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -102,7 +102,7 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "health", "show how the node is, and what it sees of others");
     health.footer("Example:\n  weft health --strict || echo somebody should look\n\nExit status: 0 "
                   "it can serve, 2 it cannot, 3 no node reached.");
-    directory(health, shown.dir);
+    node_options(health, shown.dir);
     health.add_flag("--json", shown.json, "one JSON object");
     health.add_flag("--strict", shown.strict, "exit status 2 for warnings, too");
 
@@ -111,7 +111,7 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
     stop.footer("Example:\n  weft stop --when-idle --after 60\n\nThe node says that it is not "
                 "ready, ends what it is doing, and hands over the role of the primary. An archive "
                 "may lack its last 20 seconds; 'weft backup' copies them before.");
-    directory(stop, given.dir);
+    node_options(stop, given.dir);
     stop.add_option("--after", given.after_s,
                     "give load balancers and clients so long; 0 by default")
         ->type_name("SECONDS")
@@ -125,7 +125,7 @@ void describe_reload(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "reload", "have the node read its configuration file again");
     reload.footer("Example:\n  weft reload\n\nIts peers and what it logs change at once; what "
                   "needs a restart is named. SIGHUP does the same.");
-    directory(reload, given.dir);
+    node_options(reload, given.dir);
 }
 
 void describe_primary(CLI::App& app, const chosen_command& chosen) {
@@ -137,7 +137,7 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
                    "  weft primary check \"$WEFT_TOKEN\"");
     primary.require_subcommand(0, 1);
     auto shown = std::make_shared<primary_command>();
-    directory(primary, shown->dir).required(false);
+    node_options(primary, shown->dir).required(false);
     primary.add_flag("--json", shown->json, "one JSON object");
     primary.callback([chosen, shown, &primary] {
         if (!primary.get_subcommands().empty()) return;
@@ -148,7 +148,7 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
                    const char* does) -> std::pair<CLI::App&, primary_command&> {
         auto [one, to] = new_command<primary_command>(primary, chosen, name, does);
         to.asked = asked;
-        directory(one, to.dir);
+        node_options(one, to.dir);
         if (asked != what::is && asked != what::check)
             one.add_flag("--json", to.json, "one JSON object");
         return {one, to};
@@ -187,7 +187,7 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
                "--job, for cron on every member: the primary runs the program, and the others end "
                "with 0 once it has ended. If the primary dies on the way, the next one runs it "
                "again, with WEFT_AGAIN=1.\nExit status: the program's own.");
-    directory(run, given.dir);
+    node_options(run, given.dir);
     run.add_flag("--once", given.once,
                  "end with status 2 when the role ends; else wait for it to come back");
     CLI::Option* job =

@@ -13,15 +13,15 @@ namespace weft {
 progress_line progress_line::for_terminal() { return progress_line(::isatty(STDERR_FILENO) == 1); }
 
 bool progress_line::due() const {
-    return wanted_ && steady::now() - shown_ >= std::chrono::milliseconds(200);
+    return wanted_ && steady::now() - shown_at_ >= std::chrono::milliseconds(200);
 }
 
 void progress_line::show(const std::string& text) {
     if (!due()) return;
-    shown_ = steady::now();
+    shown_at_ = steady::now();
     std::fprintf(stderr, "\r%s\033[K", one_line(text).c_str());
     std::fflush(stderr);
-    said_ = true;
+    on_screen_ = true;
 }
 
 void progress_line::show_bytes(const std::string& what, std::uint64_t done, std::uint64_t all) {
@@ -42,7 +42,7 @@ void progress_line::show_count(std::string_view what, std::uint64_t done, std::u
 }
 
 void progress_line::clear() {
-    if (std::exchange(said_, false)) std::fputs("\r\033[K", stderr);
+    if (std::exchange(on_screen_, false)) std::fputs("\r\033[K", stderr);
 }
 
 double progress_line::seconds() const {

@@ -29,9 +29,9 @@ public:
 private:
     using steady = std::chrono::steady_clock;
     bool wanted_;
-    bool said_ = false;
+    bool on_screen_ = false;
     steady::time_point began_ = steady::now();
-    steady::time_point shown_;
+    steady::time_point shown_at_;
 };
 
 // "12.3 MiB"

@@ -15,7 +15,7 @@ namespace weft {
 namespace {
 
 // The variable, which programs that the node starts are not to inherit.
-std::string taken(const char* name) {
+std::string take_variable(const char* name) {
     const char* text = std::getenv(name);
     std::string out = text == nullptr ? "" : text;
     ::unsetenv(name);
@@ -24,9 +24,9 @@ std::string taken(const char* name) {
 
 } // namespace
 
-service_state::service_state() : socket_(taken("NOTIFY_SOCKET")) {
-    std::string period_us = taken("WATCHDOG_USEC");
-    std::string whose = taken("WATCHDOG_PID");
+service_state::service_state() : socket_(take_variable("NOTIFY_SOCKET")) {
+    std::string period_us = take_variable("WATCHDOG_USEC");
+    std::string whose = take_variable("WATCHDOG_PID");
     bool ours = whose.empty() || whose == std::to_string(::getpid());
     long us = std::strtol(period_us.c_str(), nullptr, 10);
     if (ours && us > 0) watchdog_ = std::chrono::milliseconds(std::max(us / 3'000, 1L));
@@ -54,8 +54,8 @@ more_time::more_time(const service_state& service, std::function<bool()> lives,
     std::string lines = "EXTEND_TIMEOUT_USEC=" + std::to_string(more.count()) + "\nWATCHDOG=1";
     auto pause = std::min(usual, service.watchdog().value_or(usual));
     service.tell(lines);
-    tells_ = std::jthread([&service, lives = std::move(lives), most, pause,
-                           lines = std::move(lines)](const std::stop_token& end) {
+    reporter_ = std::jthread([&service, lives = std::move(lives), most, pause,
+                              lines = std::move(lines)](const std::stop_token& end) {
         auto until = std::chrono::steady_clock::now() + most;
         std::mutex lock;
         std::condition_variable_any wake;

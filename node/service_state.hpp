@@ -34,7 +34,7 @@ public:
               std::chrono::milliseconds most);
 
 private:
-    std::jthread tells_;
+    std::jthread reporter_;
 };
 
 } // namespace weft

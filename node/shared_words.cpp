@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 #include "node/http/api.hpp"
 
 #include <CLI/CLI.hpp>
@@ -51,32 +51,32 @@ CLI::App& new_command(CLI::App& of, const std::string& name, const std::string& 
     return made;
 }
 
-void typed(CLI::App& to, std::string& type) {
+void type_option(CLI::App& to, std::string& type) {
     to.add_option("--type", type, "the object's type, where several types have that key")
         ->type_name("TYPE")
         ->check(check_type);
 }
 
-void writes(CLI::App& to, write_options& how) {
+void one_key_options(CLI::App& to, write_options& how) {
     node_and_area(to, how.dir, how.area);
     to.add_option("KEY", how.key, "the object's key")->required();
-    typed(to, how.type);
+    type_option(to, how.type);
     to.add_flag("--document", how.in_document,
                 "refuse unless KEY is a remove_wins_map that is there");
-    acknowledged(to, how.ack, how.timeout_s);
+    ack_options(to, how.ack, how.timeout_s);
 }
 
-void writes_to_many(CLI::App& to, write_options& how) {
+void many_keys_options(CLI::App& to, write_options& how) {
     node_and_area(to, how.dir, how.area);
-    typed(to, how.type);
-    acknowledged(to, how.ack, how.timeout_s);
+    type_option(to, how.type);
+    ack_options(to, how.ack, how.timeout_s);
 }
 
-void unasked(CLI::App& to, bool& yes) {
+void yes_option(CLI::App& to, bool& yes) {
     to.add_flag("-y,--yes", yes, "ask nothing; without a terminal nothing is asked anyway");
 }
 
-void below_key(CLI::App& to, std::vector<std::string>& fields) {
+void field_option(CLI::App& to, std::vector<std::string>& fields) {
     to.add_option("--field", fields,
                   "a field of the map, or a position in the list, under KEY; given again, what "
                   "lies below that")
@@ -107,7 +107,7 @@ void type_of_records(CLI::App& lines, std::string& type) {
         ->check(CLI::IsMember({"map", "remove_wins_map"}).description(""));
 }
 
-void as_objects(CLI::App& to, std::string& type) {
+void as_option(CLI::App& to, std::string& type) {
     to.add_option("--as", type,
                   "make each VALUE an object of its own, whose parts several can change at once: "
                   "map, text, counter …; a map is given as a JSON object")
@@ -115,7 +115,7 @@ void as_objects(CLI::App& to, std::string& type) {
         ->check(check_type);
 }
 
-void at_position(CLI::App& to, std::optional<std::uint64_t>& at, std::uint64_t& count) {
+void position_options(CLI::App& to, std::optional<std::uint64_t>& at, std::uint64_t& count) {
     CLI::Option* member = to.get_option("MEMBER");
     member->required(false);
     auto* place =
@@ -176,7 +176,7 @@ CLI::Validator whole(std::int64_t least, std::int64_t most) {
     return {read, ""};
 }
 
-void acknowledged(CLI::App& to, std::string& ack, double& timeout_s) {
+void ack_options(CLI::App& to, std::string& ack, double& timeout_s) {
     to.add_option(
           "--ack", ack,
           "return once the change is so safe: memory, disk (default), replicated=K, majority")

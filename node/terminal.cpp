@@ -99,7 +99,7 @@ std::string comma_list(const std::vector<std::string>& names, std::size_t shown_
 
 namespace {
 
-bool shows_people() {
+bool output_is_terminal() {
     static const bool terminal = ::isatty(STDOUT_FILENO) == 1;
     return terminal;
 }
@@ -114,7 +114,7 @@ std::string line_with_tabs(std::string_view text) {
 } // namespace
 
 void say_content(std::string_view content) {
-    if (shows_people()) return say(content);
+    if (output_is_terminal()) return say(content);
     say_as_is(content);
 }
 
@@ -122,7 +122,7 @@ void say_lines(std::string_view text) {
     while (!text.empty()) {
         std::size_t end = std::min(text.find('\n'), text.size());
         std::string_view line = text.substr(0, end);
-        say_as_is(shows_people() ? line_with_tabs(line) : std::string(line));
+        say_as_is(output_is_terminal() ? line_with_tabs(line) : std::string(line));
         text.remove_prefix(std::min(end + 1, text.size()));
     }
 }

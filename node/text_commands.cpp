@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -12,14 +12,14 @@ void describe_texts(CLI::App& app, const chosen_command& chosen) {
     convert.footer(
         "Example:\n  weft convert user:42\n  weft convert notes --type text\n\nKEY is a register, "
         "or a map with such registers. Do it at one member: two would write everything twice.");
-    writes(convert, converted.to);
-    below_key(convert, converted.to.fields);
+    one_key_options(convert, converted.to);
+    field_option(convert, converted.to.fields);
 
     auto [edit, edited] = new_command<edit_command>(
         app, chosen, "edit", "edit a text in $VISUAL or $EDITOR, while others write");
     edit.footer("Example:\n  EDITOR=nano weft edit notes");
-    writes(edit, edited.to);
-    below_key(edit, edited.to.fields);
+    one_key_options(edit, edited.to);
+    field_option(edit, edited.to.fields);
 }
 
 } // namespace weft

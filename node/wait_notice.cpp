@@ -18,7 +18,7 @@ wait_notice::wait_notice(std::string what) : what_(std::move(what)), thread_([th
 wait_notice::~wait_notice() {
     {
         std::lock_guard hold(lock_);
-        ends_ = true;
+        stopping_ = true;
         changed_.notify_one();
     }
     thread_.join();
@@ -28,7 +28,7 @@ void wait_notice::moved() {
     std::lock_guard hold(lock_);
     since_ = steady::now();
     reason_.clear();
-    said_ = false;
+    reported_ = false;
 }
 
 void wait_notice::moved_on(std::string what) {
@@ -44,14 +44,15 @@ void wait_notice::is_hindered_by(const std::string& reason) {
 
 void wait_notice::watch() {
     std::unique_lock hold(lock_);
-    while (!ends_) {
+    while (!stopping_) {
         changed_.wait_for(hold, std::chrono::seconds(1));
         auto now = steady::now();
-        bool is_new = !said_ || (!gave_reason_ && !reason_.empty());
-        if (ends_ || now - since_ < silence_max || (!is_new && now - said_at_ < between_lines))
+        bool is_new = !reported_ || (!gave_reason_ && !reason_.empty());
+        if (stopping_ || now - since_ < silence_max ||
+            (!is_new && now - reported_at_ < between_lines))
             continue;
-        said_ = true;
-        said_at_ = now;
+        reported_ = true;
+        reported_at_ = now;
         gave_reason_ = !reason_.empty();
         auto waited = std::chrono::duration_cast<std::chrono::seconds>(now - since_).count();
         std::string line = "weft: waiting for " + what_ + ", for " + std::to_string(waited) +

@@ -30,10 +30,10 @@ private:
     std::string what_;
     std::string reason_;
     steady::time_point since_ = steady::now();
-    steady::time_point said_at_;
-    bool said_ = false;
+    steady::time_point reported_at_;
+    bool reported_ = false;
     bool gave_reason_ = false; // in that line
-    bool ends_ = false;
+    bool stopping_ = false;
     std::thread thread_;
 };
 

@@ -1,4 +1,4 @@
-#include "node/cluster_commands.hpp"
+#include "node/command_words.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -17,7 +17,7 @@ void describe_watch(CLI::App& app, const chosen_command& chosen) {
                  "The last line of a change has its \"position\": with --from another watch goes "
                  "on behind it, here or at another member.");
     node_and_area(watch, given.dir, given.area);
-    prefix(watch, given.prefix);
+    prefix_option(watch, given.prefix);
     auto* from = watch
                      .add_option("--from", given.from,
                                  "where to begin: state (all that there is), now, or a position. "

@@ -286,7 +286,7 @@ public:
     result<void> sync() override {
         ++disk_.on_.waits_;
         if (auto good = begin_sync(); !good) return good;
-        if (!disk_.on_.lies_) sim_directory::make_durable(*what_, writes());
+        if (!disk_.on_.ignores_syncs_) sim_directory::make_durable(*what_, writes());
         disk_.on_.changed();
         return {};
     }
@@ -294,7 +294,7 @@ public:
     void sync_later(std::function<void(result<void>)> done) override {
         auto good = begin_sync();
         auto finish = [&on = disk_.on_, what = what_, end = writes(), good]() -> result<void> {
-            if (good && !on.lies_) sim_directory::make_durable(*what, end);
+            if (good && !on.ignores_syncs_) sim_directory::make_durable(*what, end);
             if (good) on.changed();
             return good;
         };

@@ -66,7 +66,7 @@ public:
     // the directory itself stay.
     void restore_in_place(const sim_directory& backup);
     // From now on syncs of files do nothing, and report success.
-    void lie_about_syncs() { lies_ = true; }
+    void lie_about_syncs() { ignores_syncs_ = true; }
     [[nodiscard]] std::vector<std::string> names() const;
     [[nodiscard]] const directory_facts& facts() const { return facts_; }
     // Contents of removed files, for checkers that need what a replica has dropped. Of files with numbered
@@ -135,7 +135,7 @@ private:
     std::uint64_t waits_ = 0;
     std::uint64_t changes_ = 0;
     std::uint64_t size_ = 0; // of the disk; 0 for no limit
-    bool lies_ = false;
+    bool ignores_syncs_ = false;
 };
 
 // One process's view of a `sim_directory`. After a crash or kill of the directory it answers

@@ -115,7 +115,7 @@ public:
 
     // The connection breaks: nothing that is under way arrives any more.
     void cut() {
-        ++broken_;
+        ++cuts_;
         drop_queue();
         hung_up_ = true;
         std::int64_t when_ns = net_.all_.now().ns + 1000 * net_.random_.between(0, latency_us_);
@@ -153,7 +153,7 @@ private:
     enum class parcel_kind : std::uint8_t { frame, part, goodbye };
     struct parcel { // what goes to the other end
         parcel_kind kind;
-        std::uint64_t broken; // how often the way was cut before
+        std::uint64_t cuts; // how often the way was cut before
         std::shared_ptr<bytes> body;
     };
 
@@ -231,14 +231,14 @@ private:
             latency_us += std::max(retransmission_us_min, 2 * latency_us_);
         last_arrival_ = std::max(last_arrival_, instant{net_.all_.now().ns + latency_us * 1000});
         net_.all_.at(last_arrival_,
-                     [self = shared_from_this(), what = parcel{kind, broken_, std::move(body)}] {
+                     [self = shared_from_this(), what = parcel{kind, cuts_, std::move(body)}] {
                          self->arrive_there(what);
                      });
     }
 
     void arrive_there(const parcel& what) {
         auto there = other_.lock();
-        if (!there || broken_ != what.broken || silent_) return;
+        if (!there || cuts_ != what.cuts || silent_) return;
         auto again = [&] {
             return [self = shared_from_this(), what] { self->arrive_there(what); };
         };
@@ -302,8 +302,8 @@ private:
 
     void was_taken(std::size_t size, std::int64_t latency_us) {
         net_.all_.at({net_.all_.now().ns + latency_us * 1000},
-                     [self = shared_from_this(), size, broken = broken_] {
-                         if (self->broken_ != broken) return;
+                     [self = shared_from_this(), size, cuts = cuts_] {
+                         if (self->cuts_ != cuts) return;
                          self->under_way_bytes_ -= size;
                          self->transmit();
                      });
@@ -348,7 +348,7 @@ private:
     std::size_t under_way_bytes_ = 0;
     instant last_arrival_;
     std::shared_ptr<bytes> leaving_; // the frame that leaves now
-    std::uint64_t broken_ = 0; // how often it was cut: frames that left before a cut never arrive
+    std::uint64_t cuts_ = 0; // how often it was cut: frames that left before a cut never arrive
     bool silent_ = false;
     std::optional<std::vector<std::function<void()>>> late_; // deliveries of a link closed late
     bool goodbye_wanted_ = false;

@@ -74,8 +74,8 @@ private:
         if (what_.members[origin].name == what_.dies)
             return fail(errc::invalid_argument, "who writes cannot be the one that dies");
         world_.network().traits_of = [this](const std::string& from, const std::string& to) {
-            bool near = by_name_.at(from)->region == by_name_.at(to)->region;
-            double delay_ms = near ? what_.delay_ms : what_.region_delay_ms;
+            bool same_region = by_name_.at(from)->region == by_name_.at(to)->region;
+            double delay_ms = same_region ? what_.delay_ms : what_.region_delay_ms;
             return sim_network::link_traits{static_cast<std::int64_t>(delay_ms * 1000),
                                             std::int64_t{what_.megabytes_per_s} * 1000};
         };
@@ -172,14 +172,15 @@ private:
 
     void watch() {
         for (const auto& one : world_.all()) {
-            std::size_t place = places_.size();
-            places_[one->name()] = place;
+            std::size_t place = index_of_.size();
+            index_of_[one->name()] = place;
             (void)(*one)->subscribe_key(key, [this, place](const change_event&) {
-                came_[place] = static_cast<double>((world_.timeline().now().ns - wrote_.ns)) / 1e6;
+                arrivals_ms_[place] =
+                    static_cast<double>((world_.timeline().now().ns - written_at_.ns)) / 1e6;
                 ++arrived_;
             });
         }
-        came_.resize(places_.size());
+        arrivals_ms_.resize(index_of_.size());
         world_.network().on_frame = [this](const std::string& from, const std::string& to,
                                            byte_view body) {
             auto decoded = decode_message(shared_bytes(bytes(body.begin(), body.end())));
@@ -187,15 +188,15 @@ private:
             ++messages_;
             ++sent_[from].messages;
             sent_[from].bytes += body.size();
-            if (came_[places_.at(to)] >= 0) ++duplicates_;
+            if (arrivals_ms_[index_of_.at(to)] >= 0) ++duplicates_;
         };
     }
 
     // When a change came to each member, in the order of the scenario.
     result<std::vector<double>> spread_one(std::size_t origin) {
-        std::fill(came_.begin(), came_.end(), -1);
+        std::fill(arrivals_ms_.begin(), arrivals_ms_.end(), -1);
         arrived_ = 0;
-        wrote_ = world_.timeline().now();
+        written_at_ = world_.timeline().now();
         auto done = world_.at(what_.members[origin].name)->counter(key).increment();
         if (!done) return fail(done.error());
         std::size_t living = 0;
@@ -206,7 +207,7 @@ private:
                                              " of " + std::to_string(living) + " members");
         }
         std::vector<double> out;
-        for (const member& m : what_.members) out.push_back(came_[places_.at(m.name)]);
+        for (const member& m : what_.members) out.push_back(arrivals_ms_[index_of_.at(m.name)]);
         return out;
     }
 
@@ -215,10 +216,10 @@ private:
     simulation world_;
     std::size_t joined_ = 0; // of the hosts, from the first on …
     std::size_t linked_ = 0; // … and as planned
-    std::map<std::string, std::size_t> places_;
-    std::vector<double> came_;
+    std::map<std::string, std::size_t> index_of_;
+    std::vector<double> arrivals_ms_;
     std::size_t arrived_ = 0;
-    instant wrote_;
+    instant written_at_;
     struct traffic {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;

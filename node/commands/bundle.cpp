@@ -31,7 +31,7 @@ std::string position_in(const std::string& file) {
     return all ? position_text(all->back().has) : std::string();
 }
 
-struct closed_file {
+struct file_closer {
     void operator()(std::FILE* file) const {
         if (file != stdout) (void)std::fclose(file);
     }
@@ -58,7 +58,7 @@ int run(const bundle_command& given) {
     if (!node) return complain(node.error());
     std::string since = given.since.empty() ? std::string() : position_in(given.since);
     if (since.empty()) since = given.since;
-    std::unique_ptr<std::FILE, closed_file> out(prints ? stdout : nullptr);
+    std::unique_ptr<std::FILE, file_closer> out(prints ? stdout : nullptr);
     std::uint64_t runs = 0;
     std::uint64_t size = 0;
     auto unwritten = [&] {

@@ -28,7 +28,7 @@ std::vector<std::string> each_once(const std::vector<std::string>& keys) {
 }
 
 // Whether a refusal concerns one key only, so that the other keys can still be deleted.
-bool is_of_one_key(errc why) {
+bool concerns_one_key(errc why) {
     return why == errc::not_found || why == errc::wrong_type || why == errc::invalid_argument ||
            why == errc::forbidden;
 }
@@ -37,13 +37,14 @@ class deletion {
 public:
     deletion(client& node, const delete_command& given) : node_(node), given_(given) {}
 
-    int go() {
+    int perform() {
         std::optional<error> failed;
         if (given_.prefix) {
             auto all = count();
             if (!all) return complain(all.error());
             if (*all > 0 && !given_.dry_run && !given_.yes &&
-                !confirm("Delete " + part() + counted(*all, "key") + which() + "?")) {
+                !confirm("Delete " + part_phrase() + counted(*all, "key") + prefix_phrase() +
+                         "?")) {
                 say_error("weft: nothing was deleted");
                 return data_problem;
             }
@@ -68,12 +69,12 @@ public:
     }
 
 private:
-    [[nodiscard]] std::string which() const {
+    [[nodiscard]] std::string prefix_phrase() const {
         return given_.prefix->empty() ? "" : " that begin with '" + *given_.prefix + "'";
     }
 
     // What --field and --type leave of "delete the key".
-    [[nodiscard]] std::string part() const {
+    [[nodiscard]] std::string part_phrase() const {
         if (!given_.to.fields.empty()) return "a field of ";
         return given_.to.type.empty() ? "" : "each " + given_.to.type + " among ";
     }
@@ -113,7 +114,7 @@ private:
             // A key that was just listed is there. Asking for each one would take long.
             bool is_listed = given_.prefix && given_.to.type.empty() && given_.to.fields.empty();
             if (auto refusal = is_listed ? std::nullopt : refusal_of(key)) {
-                if (!is_of_one_key(refusal->code)) return refusal;
+                if (!concerns_one_key(refusal->code)) return refusal;
                 refuse(key, *refusal);
                 continue;
             }
@@ -150,10 +151,10 @@ private:
             keys_ += keys.size();
             if (answer->at("change").is_null()) return std::nullopt;
             ++changes_;
-            if (first_.empty()) first_ = plain(answer->at("change"));
+            if (first_change_.empty()) first_change_ = plain(answer->at("change"));
             return std::nullopt;
         }
-        if (!is_of_one_key(answer.error().code)) return answer.error();
+        if (!concerns_one_key(answer.error().code)) return answer.error();
         if (keys.size() == 1) {
             refuse(keys.front(), answer.error());
             return std::nullopt;
@@ -172,11 +173,12 @@ private:
     }
 
     [[nodiscard]] json::object summary() const {
-        return {{"keys", keys_},
-                {"changes", changes_},
-                {"first_change", first_.empty() ? json::value() : json::value(first_)},
-                {"refused", refused_},
-                {"dry_run", given_.dry_run}};
+        return {
+            {"keys", keys_},
+            {"changes", changes_},
+            {"first_change", first_change_.empty() ? json::value() : json::value(first_change_)},
+            {"refused", refused_},
+            {"dry_run", given_.dry_run}};
     }
 
     void say_summary() const {
@@ -187,11 +189,11 @@ private:
         if (given_.dry_run) return say(what + counted(keys_, "key") + " would be deleted");
         say(what + counted(keys_, "key") + " deleted" +
             (changes_ > 1 ? ", in " + counted(changes_, "change") : ""));
-        if (given_.prefix && !first_.empty()) {
+        if (given_.prefix && !first_change_.empty()) {
             say("to bring them back: weft revert " +
                 (given_.prefix->empty() ? std::string("--all")
                                         : "--prefix " + word_for_shell(*given_.prefix)) +
-                " --deleted --before " + first_ + area_option(given_.to.area));
+                " --deleted --before " + first_change_ + area_option(given_.to.area));
         }
     }
 
@@ -200,7 +202,7 @@ private:
     progress_line progress_ = progress_line::for_terminal();
     std::uint64_t keys_ = 0; // that went, or would
     std::uint64_t changes_ = 0;
-    std::string first_; // of these changes
+    std::string first_change_; // of these changes
     std::vector<std::string> shown_;
     json::array refused_;
 };
@@ -210,7 +212,7 @@ private:
 int run(const delete_command& given) {
     auto node = connect_to_write(given.to);
     if (!node) return complain(node.error());
-    return deletion(*node, given).go();
+    return deletion(*node, given).perform();
 }
 
 } // namespace weft

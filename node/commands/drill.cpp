@@ -33,7 +33,7 @@ namespace {
 using monotonic = std::chrono::steady_clock;
 constexpr std::chrono::seconds patience(60); // for the copy to be as the real cluster is
 
-fs::path place_of(const std::string& dir) {
+fs::path drills_folder(const std::string& dir) {
     fs::path whole = fs::absolute(dir).lexically_normal();
     if (!whole.has_filename()) whole = whole.parent_path();
     return whole.string() + ".drills";
@@ -100,7 +100,7 @@ public:
     ~drill() {
         for (played_member& one : members_) one.close();
         std::error_code ignored;
-        if (!given_.keep && !work_.empty()) fs::remove_all(work_, ignored);
+        if (!given_.keep && !work_dir_.empty()) fs::remove_all(work_dir_, ignored);
     }
     drill(const drill&) = delete;
     drill& operator=(const drill&) = delete;
@@ -125,21 +125,21 @@ private:
         auto node = client::connect(given_.dir);
         if (!node) return fail(node.error());
         for (auto [name, into] : {std::pair{"status", &status_},
-                                  {"members", &listed_},
+                                  {"members", &member_list_},
                                   {"primary", &primary_},
-                                  {"dr", &wanted_}}) {
+                                  {"dr", &dr_status_}}) {
             auto answer = node->ask("GET", target_of({name}));
             if (!answer) return fail(answer.error());
             *into = answer->as_object();
         }
         std::vector<std::string> regions;
-        for (const json::value& one : listed_.at("members").as_array()) {
+        for (const json::value& one : member_list_.at("members").as_array()) {
             if (one.at("state") == "removed") continue;
             members_.push_back({plain(one.at("name")), plain(one.at("region")), ""});
             regions.push_back(members_.back().region);
         }
         if (members_.empty()) members_.push_back({plain(status_.at("name")), "", ""});
-        play_voters();
+        keep_voters_and_one_per_region();
         if (given_.lose != "all" &&
             std::find(regions.begin(), regions.end(), given_.lose) == regions.end()) {
             std::sort(regions.begin(), regions.end());
@@ -152,17 +152,17 @@ private:
                                            "REGION' gives it one"
                                          : "there are " + all));
         }
-        work_ = place_of(given_.dir) / ("copy-" + std::to_string(::getpid()));
+        work_dir_ = drills_folder(given_.dir) / ("copy-" + std::to_string(::getpid()));
         std::error_code failure;
-        fs::create_directories(work_, failure);
-        if (failure) return fail(errc::io_failed, work_.string() + ": " + failure.message());
+        fs::create_directories(work_dir_, failure);
+        if (failure) return fail(errc::io_failed, work_dir_.string() + ": " + failure.message());
         cluster_ = "drill-" + std::to_string(::getpid()) + "-" + std::to_string(std::time(nullptr));
-        for (played_member& one : members_) one.dir = work_ / one.name;
+        for (played_member& one : members_) one.dir = work_dir_ / one.name;
         return {};
     }
 
     // Of many members, those that elect the primary, and one of each region.
-    void play_voters() {
+    void keep_voters_and_one_per_region() {
         std::vector<std::string> names;
         for (const json::value& one : primary_.at("voters").as_array())
             names.push_back(plain(one.at("name")));
@@ -180,7 +180,7 @@ private:
         if (status_.at("archive").is_object()) from = plain(status_.at("archive").at("url"));
         if (from.empty()) {
             doing("copying the data");
-            from = work_ / "backup";
+            from = work_dir_ / "backup";
             auto node = client::connect(given_.dir);
             if (!node) return fail(node.error());
             auto made =
@@ -275,7 +275,7 @@ private:
         offer("archive", archive_);
         offer("cluster", cluster_ + "-restored");
         if (text_.find("${into}") != std::string::npos)
-            out["into"] = work_ / "restored"; // nowhere else
+            out["into"] = work_dir_ / "restored"; // nowhere else
         if (played_member* one = survivor()) offer("to", one->name);
         for (const played_member& one : members_) {
             if (one.lost && out.contains("to") && out["to"] == one.name)
@@ -292,7 +292,8 @@ private:
         if (!parsed) return fail(parsed.error());
         book_ = std::move(*parsed);
         progress_ = {given_.book, text_, with, {}, "the drill"};
-        std::string dir = survivor() == nullptr ? (work_ / "restored").string() : survivor()->dir;
+        std::string dir =
+            survivor() == nullptr ? (work_dir_ / "restored").string() : survivor()->dir;
         runbook_surroundings around{dir,
                                     [this](const runbook_progress& now) -> result<void> {
                                         for (std::size_t i = 0; i < now.steps.size(); ++i) {
@@ -308,14 +309,14 @@ private:
     // Until a write is accepted, all who are left are equal, and there is a primary where one is wanted.
     result<void> wait_for_work_to_go_on() {
         if (survivor() == nullptr) {
-            if (!fs::exists(work_ / "restored")) {
+            if (!fs::exists(work_dir_ / "restored")) {
                 goes_on_ = fail(errc::not_found,
                                 "nobody is left, and the runbook restored nothing into ${into}");
                 return {};
             }
             played_member& fresh = members_.emplace_back();
             fresh.name = members_.front().name;
-            fresh.dir = work_ / "restored";
+            fresh.dir = work_dir_ / "restored";
             auto opened = fresh.open(cluster_of(fresh.dir), "");
             if (!opened) {
                 goes_on_ = fail(opened.error());
@@ -367,10 +368,10 @@ private:
     }
 
     // What stands in the region, by [dr] of the configuration.
-    [[nodiscard]] json::array needed() const {
+    [[nodiscard]] json::array needs_in_lost_region() const {
         json::array out;
         auto look = [&](const std::string& what, const std::string& address) {
-            for (const auto& [place, region] : wanted_.at("places").as_object()) {
+            for (const auto& [place, region] : dr_status_.at("places").as_object()) {
                 bool there =
                     !address.empty() && address.find(std::string_view(place)) != std::string::npos;
                 if (there && (plain(region) == given_.lose || given_.lose == "all"))
@@ -395,15 +396,15 @@ private:
 
     json::object report() {
         json::object exposed;
-        for (const json::value& one : wanted_.at("regions").as_array()) {
+        for (const json::value& one : dr_status_.at("regions").as_array()) {
             if (plain(one.at("region")) == given_.lose) exposed = one.as_object();
         }
         // Of those elsewhere, the one that lacks the newest for the shortest time.
         std::optional<std::int64_t> least_ms;
         for (const json::value& one : status_.at("peers").as_array()) {
-            bool goes = is_lost(plain(one.at("name")));
+            bool lost_peer = is_lost(plain(one.at("name")));
             std::int64_t lag_ms = one.at("lag_ms").to_number<std::int64_t>();
-            if (!goes) least_ms = std::min(least_ms.value_or(lag_ms), lag_ms);
+            if (!lost_peer) least_ms = std::min(least_ms.value_or(lag_ms), lag_ms);
         }
         std::int64_t behind_ms = least_ms.value_or(0);
         bool missing = !exposed.empty() &&
@@ -412,8 +413,8 @@ private:
         auto seconds = [](const json::value& of) {
             return of.is_null() ? 0 : of.to_number<std::int64_t>();
         };
-        std::int64_t rto_s = seconds(wanted_.at("rto_s"));
-        std::int64_t rpo_s = seconds(wanted_.at("rpo_s"));
+        std::int64_t rto_s = seconds(dr_status_.at("rto_s"));
+        std::int64_t rpo_s = seconds(dr_status_.at("rpo_s"));
         if (!progress_.is_done()) wrong.push_back("the runbook did not come to its end");
         if (!goes_on_) wrong.push_back(json::string(goes_on_.error().detail));
         if (rto_s > 0 && rto_ms_ > rto_s * 1'000)
@@ -423,7 +424,7 @@ private:
             wrong.push_back(json::string("changes of the last " + std::to_string(behind_ms) +
                                          " ms would be missing, and " + std::to_string(rpo_s) +
                                          " s are wanted"));
-        json::array needs = needed();
+        json::array needs = needs_in_lost_region();
         if (!needs.empty()) wrong.push_back("something that the others need stands in that region");
         return {{"at", time_text(static_cast<std::uint64_t>(std::time(nullptr)) * 1'000)},
                 {"runbook", json_of(progress_, book_)},
@@ -432,8 +433,8 @@ private:
                 {"objects", objects_},
                 {"restored_ms", restored_ms_},
                 {"rto_ms", goes_on_ ? json::value(rto_ms_) : json::value()},
-                {"wanted_rto_s", wanted_.at("rto_s")},
-                {"wanted_rpo_s", wanted_.at("rpo_s")},
+                {"wanted_rto_s", dr_status_.at("rto_s")},
+                {"wanted_rpo_s", dr_status_.at("rpo_s")},
                 {"missing", exposed.empty() ? json::value() : json::value(exposed)},
                 {"needed", std::move(needs)},
                 {"verdict", wrong.empty() ? "good" : "not good enough"},
@@ -445,10 +446,10 @@ private:
     progress_line line_;
     wait_notice waiting_{"the drill"};
     json::object status_;
-    json::object listed_;
+    json::object member_list_;
     json::object primary_;
-    json::object wanted_;
-    fs::path work_;
+    json::object dr_status_;
+    fs::path work_dir_;
     std::string cluster_;
     std::string archive_;
     std::vector<played_member> members_;
@@ -506,7 +507,7 @@ int run_drill(const dr_command& given, const std::string& text) {
         auto saved = write_file(base + ".txt", readable);
         return saved ? write_file(base + ".json", to_text(*report) + '\n') : saved;
     };
-    (void)write_report((place_of(given.dir) / "last").string());
+    (void)write_report((drills_folder(given.dir) / "last").string());
     auto written = given.report.empty() ? result<void>() : write_report(given.report);
     if (given.json) {
         say_content(to_text(*report));
@@ -518,7 +519,7 @@ int run_drill(const dr_command& given, const std::string& text) {
 }
 
 std::optional<json::object> last_drill(const std::string& dir) {
-    std::ifstream file(place_of(dir) / "last.json");
+    std::ifstream file(drills_folder(dir) / "last.json");
     std::string text((std::istreambuf_iterator<char>(file)), {});
     auto parsed = parse_json(text);
     if (!parsed || !parsed->is_object()) return std::nullopt;
@@ -528,7 +529,7 @@ std::optional<json::object> last_drill(const std::string& dir) {
 result<std::size_t> clean_drills(const std::string& dir) {
     std::size_t removed = 0;
     std::error_code failure;
-    for (const auto& one : fs::directory_iterator(place_of(dir), failure)) {
+    for (const auto& one : fs::directory_iterator(drills_folder(dir), failure)) {
         std::string name = one.path().filename().string();
         constexpr std::string_view copy = "copy-";
         if (!name.starts_with(copy)) continue;

@@ -25,7 +25,7 @@ public:
         : given_(given), node_(node), all_keys_(all_keys),
           progress_(given.progress || ::isatty(STDERR_FILENO) == 1) {}
 
-    result<void> bring(redis_link& from, int database, const std::string& area) {
+    result<void> import_database(redis_link& from, int database, const std::string& area) {
         database_ = database;
         last_key_.reset();
         refused_.clear();
@@ -33,7 +33,7 @@ public:
         redis_record_sink to{
             [this](const std::string& key, const std::string& line) { return take(key, line); },
             [this](const std::string& key, const std::string& why) {
-                meet(key);
+                count_key(key);
                 leave_out(key, why);
             }};
         // The last request holds no lines: it waits for the acknowledgement of all before.
@@ -47,7 +47,7 @@ public:
         say_error("weft: database " + std::to_string(database) + " is left out with its " +
                   counted(keys, "key") + ": weft has " + std::to_string(redis_bounds::databases) +
                   " databases. Name it in the URL, and give it an --area");
-        met_ += keys;
+        keys_seen_ += keys;
         left_out_ += keys;
     }
 
@@ -65,14 +65,16 @@ public:
     }
 
 private:
-    void meet(const std::string& key) { met_ += std::exchange(last_key_, key) == key ? 0 : 1; }
+    void count_key(const std::string& key) {
+        keys_seen_ += std::exchange(last_key_, key) == key ? 0 : 1;
+    }
 
     result<void> take(const std::string& key, const std::string& line) {
         constexpr std::size_t bytes_at_once = 1U << 20U;
         if (keys_.size() == given_.batch_lines || lines_.size() + line.size() > bytes_at_once) {
             if (auto sent = send("memory"); !sent) return sent;
         }
-        meet(key);
+        count_key(key);
         lines_.append(line).append("\n");
         keys_.push_back(key);
         return {};
@@ -95,12 +97,12 @@ private:
             leave_out(key, std::string(one.at("detail").as_string()));
         }
         keys_.clear();
-        imported_ = met_ - left_out_;
+        imported_ = keys_seen_ - left_out_;
         if (progress_.due()) {
-            progress_.show(
-                std::to_string(met_) + " of " + counted(all_keys_, "key") + ", " +
-                std::to_string(std::llround(static_cast<double>(met_) / progress_.seconds())) +
-                "/s");
+            progress_.show(std::to_string(keys_seen_) + " of " + counted(all_keys_, "key") + ", " +
+                           std::to_string(std::llround(static_cast<double>(keys_seen_) /
+                                                       progress_.seconds())) +
+                           "/s");
         }
         return {};
     }
@@ -125,7 +127,7 @@ private:
     std::string lines_;
     std::vector<std::string> keys_; // of each line
     std::set<std::string> refused_; // of this database
-    std::uint64_t met_ = 0;         // keys, as the next two
+    std::uint64_t keys_seen_ = 0;   // keys, as the next two
     std::uint64_t imported_ = 0;
     std::uint64_t left_out_ = 0;
     json::array errors_;
@@ -149,7 +151,7 @@ int import_from_redis(const import_command& given) {
             work.leave_out_database(database, keys);
             continue;
         }
-        auto brought = work.bring(
+        auto brought = work.import_database(
             *from, database,
             is_named ? given.area : std::string(redis_area_prefix) + std::to_string(database));
         if (brought) continue;

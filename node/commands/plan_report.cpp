@@ -35,7 +35,7 @@ result<link_plan> planned(const std::vector<member>& members, const plan_shape& 
     return plan(members, shape, 1);
 }
 
-std::string number(double what) {
+std::string fixed_number(double what) {
     char out[32];
     std::snprintf(out, sizeof out, "%.*f", what < 10 ? 1 : 0, what);
     return out;
@@ -62,9 +62,10 @@ void print(const std::vector<costed>& all) {
         const plan_cost& c = one.cost;
         say((&one == &all.front() ? "> " : "  ") +
             padded(std::string(to_string(one.shape.kind)), 9) + padded(std::to_string(c.links), 8) +
-            padded(number(c.hops_mean) + ", " + std::to_string(c.hops_max), 18) +
-            padded(number(c.copies), 21) + padded(number(c.copies_between_regions), 18) +
-            c.busiest + ", " + counted(c.links_of_busiest, "link"));
+            padded(fixed_number(c.hops_mean) + ", " + std::to_string(c.hops_max), 18) +
+            padded(fixed_number(c.copies), 21) +
+            padded(fixed_number(c.copies_between_regions), 18) + c.busiest + ", " +
+            counted(c.links_of_busiest, "link"));
         if (c.cut_off > 0)
             say("    cut off, for no way leads there: " + counted(c.cut_off, "member"));
     }

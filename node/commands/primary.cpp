@@ -21,7 +21,7 @@ std::string names_of(const json::array& voters, bool all) {
     return out;
 }
 
-std::string after(const json::value& ms) { return ms.is_null() ? "-" : plain(ms) + " ms"; }
+std::string ms_or_dash(const json::value& ms) { return ms.is_null() ? "-" : plain(ms) + " ms"; }
 
 // What an operator should know before it matters.
 std::string weakness(const json::object& now) {
@@ -69,9 +69,9 @@ void print_primary(const json::object& now) {
     for (const json::value& one : past) {
         table.push_back({plain_or_dash(one.at("elected")),
                          one.at("from").as_string().empty() ? "-" : plain(one.at("from")),
-                         plain(one.at("to")), after(one.at("elected_after_ms")),
-                         after(one.at("caught_up_after_ms")), plain(one.at("missing_operations")),
-                         plain(one.at("why"))});
+                         plain(one.at("to")), ms_or_dash(one.at("elected_after_ms")),
+                         ms_or_dash(one.at("caught_up_after_ms")),
+                         plain(one.at("missing_operations")), plain(one.at("why"))});
     }
     say("");
     print_table(table, 7);
@@ -116,12 +116,13 @@ int run(const primary_command& given) {
     if (given.asked == what::transfer)
         body = {{"transfer", given.name}, {"drain_s", given.drain_s}};
     if (!settings.empty()) body["settings"] = std::move(settings);
-    std::optional<answer_deadline> some;
-    if (body.empty() && given.asked != what::disable) some.emplace(*node, std::chrono::seconds(10));
+    std::optional<answer_deadline> deadline;
+    if (body.empty() && given.asked != what::disable)
+        deadline.emplace(*node, std::chrono::seconds(10));
     auto answer = body.empty() ? node->ask(given.asked == what::disable ? "DELETE" : "GET",
                                            target_of({"primary"}))
                                : node->ask("POST", target_of({"primary"}), to_text(body));
-    if (!answer) return complain(some ? some->explain(answer.error()) : answer.error());
+    if (!answer) return complain(deadline ? deadline->explain(answer.error()) : answer.error());
     // Others join the first voter within a moment.
     for (int looks = 0; given.asked == what::enable && looks < 40; ++looks) {
         const json::object& begun = answer->as_object();

@@ -23,8 +23,8 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 constexpr std::chrono::seconds
-    first_word(2); // until the node has said for how long a program may run
-constexpr std::chrono::milliseconds again(500);
+    first_permit(2); // until the node has said for how long a program may run
+constexpr std::chrono::milliseconds retry_pause(500);
 
 // What the node says, heard in a thread of its own. News come as SIGUSR1.
 class permission {
@@ -67,7 +67,7 @@ public:
                 node_.reset();
             }
             tell();
-            std::this_thread::sleep_for(node ? std::chrono::milliseconds(0) : again);
+            std::this_thread::sleep_for(node ? std::chrono::milliseconds(0) : retry_pause);
             auto fresh = client::connect(directory);
             std::lock_guard hold(lock_);
             if (fresh) node_ = std::make_shared<client>(std::move(*fresh));
@@ -82,7 +82,7 @@ private:
         {
             std::lock_guard hold(lock_);
             if (const json::value* token = what->if_contains("run")) {
-                now_ = {token->to_number<std::uint64_t>(), steady::now() + first_word,
+                now_ = {token->to_number<std::uint64_t>(), steady::now() + first_permit,
                         stop_of(*what), stop_of(*what)};
             } else if (const json::value* ms = what->if_contains("for_ms")) {
                 now_.until =
@@ -119,30 +119,30 @@ public:
     }
 
     struct turn {
-        bool begins = false;       // the program
-        bool again = false;        // somebody began it before, and it did not come to its end
-        std::optional<int> leaves; // with that status, for there is nothing to do
+        bool begins = false; // the program
+        bool again = false;  // somebody began it before, and it did not come to its end
+        std::optional<int> ends_with_status; // with that status, for there is nothing to do
     };
     // `token`: as long as this node is the primary; else 0.
     turn next(std::uint64_t token) {
-        if (steady::now() < look_at_ && token == asked_with_) return {};
-        asked_with_ = token;
-        look_at_ = steady::now() + (token == 0 ? std::chrono::seconds(1) : again);
+        if (steady::now() < look_at_ && token == asked_token_) return {};
+        asked_token_ = token;
+        look_at_ = steady::now() + (token == 0 ? std::chrono::seconds(1) : retry_pause);
         auto answer =
             ask({{"name", given_.job}, {"run", id_}, {"token", token}, {"once", given_.once}});
         if (!answer) {
             if (answer.error().code == errc::invalid_argument) {
                 say_error("weft: the node at " + given_.dir +
                           " is of a release that knows no --job: restart it with this one");
-                return {.leaves = data_problem};
+                return {.ends_with_status = data_problem};
             }
-            return is_over() ? turn{.leaves = complain(answer.error())} : turn{};
+            return waited_too_long() ? turn{.ends_with_status = complain(answer.error())} : turn{};
         }
         const json::object* job = answer->at("job").if_object();
         if (answer->at("begins").as_bool()) return {true, answer->at("again").as_bool(), {}};
         if (job != nullptr && !job->at("ended").is_null()) {
             tell_end(*job);
-            return {.leaves = done};
+            return {.ends_with_status = done};
         }
         std::string begun = job == nullptr
                                 ? ""
@@ -152,13 +152,13 @@ public:
             waits_since_ = steady::now();
             if (waits_since_ < began_ + std::chrono::hours(24)) return {};
             say_error("weft: " + begun + ", and has not ended for a day");
-            return {.leaves = data_problem};
+            return {.ends_with_status = data_problem};
         }
         if (job != nullptr && given_.once) {
             say_error("weft: " + begun + ", and did not come to its end");
-            return {.leaves = data_problem};
+            return {.ends_with_status = data_problem};
         }
-        if (!is_over()) return {};
+        if (!waited_too_long()) return {};
         const json::value& primary = answer->at("primary");
         say_error(
             "weft: " +
@@ -168,7 +168,7 @@ public:
             (primary.is_null() ? "Nobody is the primary: " + plain(answer->at("why"))
                                : "'" + plain(primary) +
                                      "' is the primary: the same command has to run there, too"));
-        return {.leaves = data_problem};
+        return {.ends_with_status = data_problem};
     }
     void ended(std::uint64_t token, int status) {
         auto noted =
@@ -194,7 +194,7 @@ private:
         if (!answer) node_.reset();
         return answer;
     }
-    [[nodiscard]] bool is_over() const {
+    [[nodiscard]] bool waited_too_long() const {
         return steady::now() - waits_since_ >= std::chrono::duration<double>(given_.wait_s);
     }
     // Cron mails what a command says: so it says only what somebody should know.
@@ -217,7 +217,7 @@ private:
     steady::time_point began_ = steady::now();
     steady::time_point waits_since_ = began_; // for somebody to begin it
     steady::time_point look_at_;
-    std::uint64_t asked_with_ = 0;
+    std::uint64_t asked_token_ = 0;
 };
 
 } // namespace
@@ -261,21 +261,23 @@ int run(const primary_run_command& given) {
         allowed->listen(dir, target);
     }).detach();
 
-    std::uint64_t runs = 0; // the token that the program was started with; 0: it does not run
-    steady::time_point told_until;
-    bool told = false; // to stop
+    std::uint64_t running_token =
+        0; // the token that the program was started with; 0: it does not run
+    steady::time_point permitted_until;
+    bool told_to_stop = false; // to stop
     bool leaving = false;
     for (;;) {
         permission::state now = allowed->now();
-        bool may = now.token != 0 && steady::now() < now.until && !leaving;
-        if (runs != 0) {
-            if (std::exchange(told_until, now.until) != now.until)
+        bool may_run = now.token != 0 && steady::now() < now.until && !leaving;
+        if (running_token != 0) {
+            if (std::exchange(permitted_until, now.until) != now.until)
                 program.permit(now.until, now.stop);
-            if ((!may || now.token != runs) && !std::exchange(told, true)) program.stop(now.within);
+            if ((!may_run || now.token != running_token) && !std::exchange(told_to_stop, true))
+                program.stop(now.within);
             if (auto status = program.ended()) {
-                std::uint64_t ran = std::exchange(runs, 0);
-                if (job && !told) job->ended(ran, *status);
-                if (!told || leaving) return *status;
+                std::uint64_t ran = std::exchange(running_token, 0);
+                if (job && !told_to_stop) job->ended(ran, *status);
+                if (!told_to_stop || leaving) return *status;
                 say_error("weft: this node is the primary no more, and the program has ended");
                 if (given.once) return data_problem;
                 allowed->ended();
@@ -285,19 +287,19 @@ int run(const primary_run_command& given) {
             return done;
         } else {
             named_run::turn turn;
-            turn.begins = may;
+            turn.begins = may_run;
             if (job) {
-                turn = job->next(may ? now.token : 0);
-                if (turn.leaves) return *turn.leaves;
+                turn = job->next(may_run ? now.token : 0);
+                if (turn.ends_with_status) return *turn.ends_with_status;
                 // The answer may have taken a while.
                 std::uint64_t asked = now.token;
                 now = allowed->now();
-                may = now.token == asked && steady::now() < now.until;
+                may_run = now.token == asked && steady::now() < now.until;
             }
-            if (turn.begins && may) {
-                runs = now.token;
-                told = false;
-                program.start(runs, now.until, now.stop, turn.again);
+            if (turn.begins && may_run) {
+                running_token = now.token;
+                told_to_stop = false;
+                program.start(running_token, now.until, now.stop, turn.again);
             }
         }
         // News wake it; so does time, for a node that says nothing more.

@@ -140,8 +140,8 @@ int run(const serve_command& given) {
     if (auto fits = check_socket_path(control); !fits) return refuse(fits.error());
 
     // A large log takes a while.
-    std::optional<more_time> starts;
-    starts.emplace(service, [] { return true; }, std::chrono::hours(1));
+    std::optional<more_time> start_notice;
+    start_notice.emplace(service, [] { return true; }, std::chrono::hours(1));
     if (given.must_exist) {
         auto there = check_replica_in(given.dir);
         if (!there) return refuse({there.error().code, there.error().detail + how_to_begin_anew()});
@@ -222,7 +222,7 @@ int run(const serve_command& given) {
                  options.cluster + ", listening on " + (listening.empty() ? "nothing" : listening) +
                  ", control socket " + control + (http.empty() ? "" : ", ") + http);
     offer_line(STDOUT_FILENO, ready);
-    starts.reset();
+    start_notice.reset();
     service.tell("READY=1\nSTATUS=" + ready);
 
     memory_watch memory(node, [&](const std::function<void()>& what) {
@@ -247,27 +247,27 @@ int run(const serve_command& given) {
     print_event(
         {severity::info, "node.stopping", "it was asked to stop; a signal stops it at once"});
     how.drain("it is stopping");
-    stop_request how_to;
+    stop_request stop_asked;
     {
         std::lock_guard hold(asking);
-        how_to = asked;
+        stop_asked = asked;
     }
     auto lives = [&how] { return how.alive().has_value(); };
     bool hurry = false;
     {
-        more_time told(service, lives, std::chrono::hours(24 * 365));
+        more_time stop_notice(service, lives, std::chrono::hours(24 * 365));
         auto clients = [&] { return (*server)->clients() + (redis ? redis->clients() : 0); };
-        hurry = !wait_for_clients(clients, how_to, stops);
+        hurry = !wait_for_clients(clients, stop_asked, stops);
     }
     // Another one does not wait for a clean stop.
     std::signal(SIGTERM, SIG_DFL);
     std::signal(SIGINT, SIG_DFL);
     pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);
     // What follows ends by itself.
-    more_time told(service, lives,
-                   std::chrono::minutes(5) +
-                       std::chrono::milliseconds(node.primary().settings.stop_ms) +
-                       std::chrono::milliseconds(options.close_ms_max));
+    more_time stop_notice(service, lives,
+                          std::chrono::minutes(5) +
+                              std::chrono::milliseconds(node.primary().settings.stop_ms) +
+                              std::chrono::milliseconds(options.close_ms_max));
     if (!hurry) {
         std::promise<void> left;
         node.leave_primary([&left](const result<void>&) { left.set_value(); });

@@ -110,7 +110,7 @@ public:
     }
 
     // Without a person the first error ends it.
-    int converse() {
+    int read_statements() {
         const prompt input("sql_history");
         if (input.is_for_person()) say("A query ends with ';'. .help lists the commands.");
         std::string begun;
@@ -121,7 +121,7 @@ public:
             if (begun.empty() && words.starts_with('.')) {
                 if (words == ".quit" || words == ".exit") return done;
                 input.remember(std::string(words));
-                status = obey(words);
+                status = run_dot_command(words);
             } else {
                 if (line->ends_with('\r')) line->pop_back();
                 begun += *line + '\n';
@@ -135,7 +135,7 @@ public:
         return first_statement(begun).has_words ? ask(begun, given_.plan) : done;
     }
 
-    int obey(std::string_view line) {
+    int run_dot_command(std::string_view line) {
         std::string_view word = line.substr(0, line.find_first_of(" \t;"));
         std::string_view rest = without_blanks(line.substr(word.size()));
         if (rest.ends_with(';')) rest = without_blanks(rest.substr(0, rest.size() - 1));
@@ -238,9 +238,9 @@ int run(const sql_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
     sql_talk talk(*node, given);
-    if (!given.query) return talk.converse();
+    if (!given.query) return talk.read_statements();
     if (given.watch) return talk.watch();
-    return given.query->starts_with('.') ? talk.obey(*given.query)
+    return given.query->starts_with('.') ? talk.run_dot_command(*given.query)
                                          : talk.ask(*given.query, given.plan);
 }
 

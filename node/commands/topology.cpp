@@ -17,7 +17,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-std::string ms(double time) {
+std::string ms_text(double time) {
     char out[32];
     std::snprintf(out, sizeof out, time < 100 ? "%.1f ms" : "%.0f ms", time);
     return out;
@@ -76,8 +76,8 @@ int simulate(scenario what, const plan_report& how) {
         return done;
     }
     say(describe(what.shape) + " of " + std::to_string(what.members.size()) + " members");
-    say("a change is at half of them after  " + ms(p50));
-    say("at 99 %, and at all, after         " + ms(p99) + ", " + ms(most));
+    say("a change is at half of them after  " + ms_text(p50));
+    say("at 99 %, and at all, after         " + ms_text(p99) + ", " + ms_text(most));
     char hops[64];
     std::snprintf(hops, sizeof hops, "%.1f, %u", cost.hops_mean, cost.hops_max);
     say("links on its way, mean and most    " + std::string(hops));
@@ -87,7 +87,7 @@ int simulate(scenario what, const plan_report& how) {
     say("came twice                         " + counted(came->duplicates, "time"));
     if (came->recovered_ms) {
         say("once " + what.dies + " was killed, the next change was at all others after " +
-            ms(*came->recovered_ms));
+            ms_text(*came->recovered_ms));
     }
     return done;
 }

@@ -15,8 +15,8 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr std::size_t telling_bytes = 65'536;
-constexpr std::size_t telling_lines = 10;
+constexpr std::size_t sample_bytes = 65'536;
+constexpr std::size_t sample_lines = 10;
 
 std::string_view trimmed(std::string_view text) {
     std::size_t from = std::min(text.find_first_not_of(json_blank), text.size());
@@ -29,13 +29,13 @@ std::vector<std::string_view> first_lines(text_window& from) {
     auto enough = [&] {
         std::string_view rest = from.rest();
         return rest.size() > limits::import_line_bytes_max ||
-               (rest.size() > telling_bytes && rest.find('\n') != std::string_view::npos);
+               (rest.size() > sample_bytes && rest.find('\n') != std::string_view::npos);
     };
     bool at_end = false;
     while (!at_end && !enough()) at_end = !from.more();
     std::vector<std::string_view> out;
     std::string_view rest = from.rest();
-    while (!rest.empty() && out.size() < telling_lines) {
+    while (!rest.empty() && out.size() < sample_lines) {
         std::size_t end = rest.find('\n');
         if (end == std::string_view::npos && !at_end && !out.empty()) break;
         std::string_view line = rest.substr(0, end);
@@ -127,8 +127,7 @@ std::vector<header_row> possible_headers(std::string_view text, std::string_view
         if (!trimmed(text.substr(at, end - at)).empty()) {
             ++rows;
             for (char one : delimiters) {
-                auto row =
-                    row_at_start(text.substr(at, std::max(telling_bytes, end + 1 - at)), one);
+                auto row = row_at_start(text.substr(at, std::max(sample_bytes, end + 1 - at)), one);
                 if (row) out.push_back({row->row.fields(), at, at + row->size, one});
             }
         }
@@ -164,8 +163,8 @@ const header_row* header_with(const std::vector<header_row>& possible, std::stri
 
 // A title with as many cells as the header cannot be told from a header.
 // Names the line that the user may mean.
-std::string other_reading(const text_window& from, const std::vector<header_row>& possible,
-                          const std::string& name) {
+std::string other_header_hint(const text_window& from, const std::vector<header_row>& possible,
+                              const std::string& name) {
     for (const header_row& one : possible) {
         if (one.names.size() < 2 || !column_named(one.names, name)) continue;
         std::string_view above = from.rest().substr(0, one.begins);
@@ -259,12 +258,12 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
         return refused(from, "is a table without a column '" + out.key_field +
                                  "': say with --key which one holds the key, of " +
                                  presentable(columns_listed(widest->names), 1'000) +
-                                 other_reading(from, possible, out.key_field));
+                                 other_header_hint(from, possible, out.key_field));
     }
     out.what = record_shape::kind::table;
     out.delimiter = found->delimiter;
     std::string_view rest = text.substr(found->ends);
-    for (std::size_t rows = 0; rows < telling_lines && !rest.empty(); ++rows) {
+    for (std::size_t rows = 0; rows < sample_lines && !rest.empty(); ++rows) {
         auto row = row_at_start(rest, out.delimiter);
         if (!row || out.delimiter == ',') break;
         const auto& fields = row->row.fields();

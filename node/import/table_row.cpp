@@ -7,7 +7,7 @@ namespace weft {
 void table_row::clear() {
     fields_.assign(1, {});
     quoted_.assign(1, false);
-    kept_ = 0;
+    quoted_size_ = 0;
     in_quotes_ = false;
     was_quote_ = false;
     lines_ = 0;
@@ -23,7 +23,7 @@ std::size_t table_row::read(std::string_view text) {
             // A quote is written twice inside of quotes: the second one opens them again.
             in_quotes_ = c != '"';
             if (in_quotes_) field += c;
-            if (!in_quotes_) kept_ = field.size();
+            if (!in_quotes_) quoted_size_ = field.size();
             was_quote_ = !in_quotes_;
             continue;
         }
@@ -36,7 +36,7 @@ std::size_t table_row::read(std::string_view text) {
             end_field();
             fields_.emplace_back();
             quoted_.push_back(false);
-            kept_ = 0;
+            quoted_size_ = 0;
         } else if (c == '\n') {
             end_field();
             return at;
@@ -53,7 +53,7 @@ void table_row::end() { end_field(); }
 void table_row::end_field() {
     std::string& field = fields_.back();
     std::size_t last = field.find_last_not_of(" \t");
-    field.resize(std::max(kept_, last == std::string::npos ? 0 : last + 1));
+    field.resize(std::max(quoted_size_, last == std::string::npos ? 0 : last + 1));
 }
 
 bool table_row::is_blank() const {

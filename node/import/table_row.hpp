@@ -35,7 +35,7 @@ private:
     char delimiter_;
     std::vector<std::string> fields_;
     std::vector<bool> quoted_;
-    std::size_t kept_ = 0; // so much of the newest field stood in quotes, or before them
+    std::size_t quoted_size_ = 0; // so much of the newest field stood in quotes, or before them
     bool in_quotes_ = false;
     bool was_quote_ = false;  // the last letter closed quotes
     std::uint64_t lines_ = 0; // line ends in quotes, so far

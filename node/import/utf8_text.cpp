@@ -72,16 +72,16 @@ result<void> utf8_text::recognise(std::string_view first) {
     }
     auto zero = [&](std::size_t at) { return first.size() > at && first[at] == '\0'; };
     if (first.starts_with("\xff\xfe") || (!zero(0) && zero(1))) {
-        is_ = encoding::utf16_little;
+        encoding_ = encoding::utf16_little;
     } else if (first.starts_with("\xfe\xff") || (zero(0) && !zero(1) && first.size() > 1)) {
-        is_ = encoding::utf16_big;
+        encoding_ = encoding::utf16_big;
     } else if (is_legacy(first)) {
         return fail(errc::invalid_argument,
                     file_ +
                         " is not UTF-8, but in an older encoding: iconv -f WINDOWS-1252 -t UTF-8 " +
                         word_of_file(file_) + " | weft import -");
     } else {
-        is_ = encoding::utf8;
+        encoding_ = encoding::utf8;
     }
     return {};
 }
@@ -89,13 +89,14 @@ result<void> utf8_text::recognise(std::string_view first) {
 result<void> utf8_text::put(std::string_view raw, std::string& to) {
     if (raw.empty()) return {};
     std::size_t from = to.size();
-    if (is_ == encoding::unknown) {
+    if (encoding_ == encoding::unknown) {
         if (auto known = recognise(raw); !known) return known;
         if (raw.starts_with("\xef\xbb\xbf")) raw.remove_prefix(3);
-        if (is_ != encoding::utf8 && (raw.starts_with("\xff\xfe") || raw.starts_with("\xfe\xff")))
+        if (encoding_ != encoding::utf8 &&
+            (raw.starts_with("\xff\xfe") || raw.starts_with("\xfe\xff")))
             raw.remove_prefix(2);
     }
-    if (is_ == encoding::utf8) {
+    if (encoding_ == encoding::utf8) {
         to += raw;
     } else {
         put_utf16(raw, to);
@@ -105,29 +106,29 @@ result<void> utf8_text::put(std::string_view raw, std::string& to) {
 }
 
 void utf8_text::put_utf16(std::string_view raw, std::string& to) {
-    half_ += raw;
+    pending_bytes_ += raw;
     std::size_t at = 0;
-    for (; at + 1 < half_.size(); at += 2) {
-        auto one = static_cast<unsigned char>(half_[at]);
-        auto two = static_cast<unsigned char>(half_[at + 1]);
-        bool little = is_ == encoding::utf16_little;
+    for (; at + 1 < pending_bytes_.size(); at += 2) {
+        auto one = static_cast<unsigned char>(pending_bytes_[at]);
+        auto two = static_cast<unsigned char>(pending_bytes_[at + 1]);
+        bool little = encoding_ == encoding::utf16_little;
         put_unit(static_cast<std::uint16_t>(little ? two << 8U | one : one << 8U | two), to);
     }
-    half_.erase(0, at);
+    pending_bytes_.erase(0, at);
 }
 
 void utf8_text::put_unit(std::uint16_t unit, std::string& to) {
     std::uint32_t letter = unit;
     bool low = unit >= 0xdc00U && unit < 0xe000U;
-    if (high_ != 0 && low) {
-        letter = 0x10000U + ((high_ - 0xd800U) << 10U) + (unit - 0xdc00U);
+    if (high_surrogate_ != 0 && low) {
+        letter = 0x10000U + ((high_surrogate_ - 0xd800U) << 10U) + (unit - 0xdc00U);
     } else if (unit >= 0xd800U && unit < 0xdc00U) {
-        high_ = unit;
+        high_surrogate_ = unit;
         return;
     } else if (low) {
         letter = 0xfffdU; // half a letter
     }
-    high_ = 0;
+    high_surrogate_ = 0;
     auto add = [&](std::uint32_t byte) { to += static_cast<char>(byte); };
     if (letter < 0x80U) {
         add(letter);
@@ -150,11 +151,11 @@ void utf8_text::put_unit(std::uint16_t unit, std::string& to) {
 void utf8_text::end_lines(std::string& text, std::size_t from) {
     if (return_waits_) {
         return_waits_ = false;
-        ends_known_ = true;
+        line_ends_known_ = true;
         returns_alone_ = from < text.size() && text[from] != '\n';
         text.insert(from, 1, returns_alone_ ? '\n' : '\r');
     }
-    if (!ends_known_) {
+    if (!line_ends_known_) {
         std::size_t end = text.find_first_of("\r\n", from);
         if (end == std::string::npos) return;
         if (text[end] == '\r' && end + 1 == text.size()) {
@@ -162,7 +163,7 @@ void utf8_text::end_lines(std::string& text, std::size_t from) {
             text.pop_back();
             return;
         }
-        ends_known_ = true;
+        line_ends_known_ = true;
         returns_alone_ = text[end] == '\r' && text[end + 1] != '\n';
     }
     if (returns_alone_)

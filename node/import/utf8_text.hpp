@@ -27,12 +27,12 @@ private:
     void end_lines(std::string& text, std::size_t from);
 
     std::string file_;
-    encoding is_ = encoding::unknown;
-    std::string half_;           // of a unit of UTF-16
-    std::uint16_t high_ = 0;     // the first of two units
-    bool return_waits_ = false;  // a carriage return was last
-    bool returns_alone_ = false; // they end lines
-    bool ends_known_ = false;
+    encoding encoding_ = encoding::unknown;
+    std::string pending_bytes_;        // of a unit of UTF-16
+    std::uint16_t high_surrogate_ = 0; // the first of two units
+    bool return_waits_ = false;        // a carriage return was last
+    bool returns_alone_ = false;       // they end lines
+    bool line_ends_known_ = false;
 };
 
 } // namespace weft

@@ -67,11 +67,14 @@ public:
                 if (auto done = fill(there, word); !done) return done;
             }
             if (all.empty()) return fail(at(there, "words belong there"));
-            bool two = what != runbook_action::kind::http || (all.size() > 1 && all.size() < 4);
+            bool well_formed =
+                what != runbook_action::kind::http || (all.size() > 1 && all.size() < 4);
             constexpr std::array methods = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"};
-            two = two && (what != runbook_action::kind::http ||
-                          std::find(methods.begin(), methods.end(), all[0]) != methods.end());
-            if (!two) return fail(at(there, "a method and a URL belong there: \"POST http://…\""));
+            well_formed =
+                well_formed && (what != runbook_action::kind::http ||
+                                std::find(methods.begin(), methods.end(), all[0]) != methods.end());
+            if (!well_formed)
+                return fail(at(there, "a method and a URL belong there: \"POST http://…\""));
             into.words = std::move(all);
             return {};
         };

@@ -60,10 +60,10 @@ void primary_words(CLI::App& serve, serve_command& into);
 void store_words(CLI::App& to, store_options& store);
 
 // --dir for commands that work on the directory itself …
-void own_directory(CLI::App& to, std::string& dir);
+void dir_option(CLI::App& to, std::string& dir);
 // … and for commands that talk to a node, which may run on another machine: --dir takes its URL, too. So does
 // --url, unless the command has a --url of its own (`also_url` is false).
-CLI::Option& directory(CLI::App& to, std::string& dir, bool also_url = true);
+CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url = true);
 // --dir, and --area with WEFT_AREA, for commands about one area. Without an area the first form means the
 // common one, and the second form all that the node holds.
 void node_and_area(CLI::App& to, std::string& dir, std::string& area);
@@ -71,31 +71,31 @@ void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& a
 // --hold of 'serve'.
 void hold_words(CLI::App& serve, std::vector<std::string>& into);
 // The keys that a command is about, as an argument or by --prefix.
-void prefix(CLI::App& to, std::string& into);
+void prefix_option(CLI::App& to, std::string& into);
 // The options of 'serve' for TLS, and for what it logs.
 void tls_words(CLI::App& serve, tls_files& into);
 void log_words(CLI::App& serve, log_settings& into);
 // --type.
-void typed(CLI::App& to, std::string& type);
+void type_option(CLI::App& to, std::string& type);
 // What all commands share that write to one object: KEY, --type, --dir, --area, --ack and --timeout.
-void writes(CLI::App& to, write_options& how);
+void one_key_options(CLI::App& to, write_options& how);
 // The same without KEY, and --yes of a command that asks.
-void writes_to_many(CLI::App& to, write_options& how);
-void unasked(CLI::App& to, bool& yes);
+void many_keys_options(CLI::App& to, write_options& how);
+void yes_option(CLI::App& to, bool& yes);
 // --field: what lies below the key.
-void below_key(CLI::App& to, std::vector<std::string>& fields);
+void field_option(CLI::App& to, std::vector<std::string>& fields);
 // --as: the type of objects that are put into a list.
-void as_objects(CLI::App& to, std::string& type);
+void as_option(CLI::App& to, std::string& type);
 // --at and --count, instead of MEMBER.
-void at_position(CLI::App& to, std::optional<std::uint64_t>& at, std::uint64_t& count);
+void position_options(CLI::App& to, std::optional<std::uint64_t>& at, std::uint64_t& count);
 // --expire.
-void expiring(CLI::App& to, std::int64_t& life_ms);
+void expire_option(CLI::App& to, std::int64_t& life_ms);
 // N, --at-least and --at-most of 'incr'.
 void amount_and_bound(CLI::App& incr, incr_command& given);
 // --type of 'import'.
 void type_of_records(CLI::App& lines, std::string& type);
 // --ack and --timeout of a write.
-void acknowledged(CLI::App& to, std::string& ack, double& timeout_s);
+void ack_options(CLI::App& to, std::string& ack, double& timeout_s);
 // --string, and --json beside it for one value.
 void as_string(CLI::App& to, bool& flag);
 void as_string_or_json(CLI::App& to, write_options& how);
