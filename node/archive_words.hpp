@@ -15,7 +15,7 @@ struct backup_command {
     std::string url;
     std::string area; // only that one
     backup_options options;
-    bool new_archive = false; // in the place of one that is gone for good
+    bool new_archive = false; // replaces an archive that is gone for good
     bool json = false;
 };
 
@@ -45,7 +45,7 @@ struct revert_command {
     std::string dir;
     std::string area;
     revert_request what;
-    bool forget = false; // one that a lost member left unfinished
+    bool forget = false; // forgets a revert that a lost member left unfinished
     bool json = false;
 };
 

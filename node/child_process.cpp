@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t said_bytes_max = 4'096;
 
-// Starts it in a process group of its own, with its output and errors at `output`.
+// Starts the program in a process group of its own. Its output and errors go to the descriptor `output`.
 result<pid_t> spawn(const program_words& what, int output) {
     std::vector<std::string> variables;
     for (char** one = environ; *one != nullptr; ++one) {
@@ -106,7 +106,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
         if (out.said.size() > said_bytes_max) out.said.erase(0, out.said.size() - said_bytes_max);
         return open;
     };
-    // Its own end counts: what it left running, a service for one, may keep the pipe.
+    // Waits for the program, not for the end of the pipe: a service that it started may keep the pipe open.
     while (!has_ended(*id)) {
         if (!out.interrupted &&
             (stop.stop_requested() || std::chrono::steady_clock::now() >= until)) {
@@ -116,9 +116,8 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
         constexpr int moment_ms = 20;
         (void)read_output(moment_ms);
     }
-    ::kill(
-        -*id,
-        SIGKILL); // the rest of its group, whose number is free only once the child is waited for
+    // Kills the rest of the group before waitpid, after which another process may get the group's number.
+    ::kill(-*id, SIGKILL);
     int how = 0;
     ::waitpid(*id, &how, 0);
     constexpr int parts_max = 64;

@@ -10,12 +10,12 @@
 
 namespace weft {
 
-// A program with its arguments, found like a shell does.
+// A program with its arguments. The program is looked up in PATH, as a shell does.
 struct program_words {
     std::vector<std::string> words;
     std::map<std::string, std::string> environment = {}; // beside what this process has
 };
-// This program itself, with that command.
+// The `weft` program itself, with `words` as its command and `dir` as WEFT_DIR.
 [[nodiscard]] program_words own_program(const std::vector<std::string>& words,
                                         const std::string& dir);
 
@@ -25,7 +25,7 @@ struct program_words {
 struct program_end {
     int status = 0;           // as a shell gives it
     std::string said;         // the end of its output and errors
-    bool interrupted = false; // it was killed, for it took too long or was to stop
+    bool interrupted = false; // it was killed, after a timeout or on request
 };
 // Runs a program to its end. After `patience`, or when `stop` is requested, the program and all that it
 // started are killed. io_failed: the program cannot be run.
@@ -44,7 +44,7 @@ public:
         return *this;
     }
     ~background_program() { kill(); }
-    void kill(); // at once, and waits for it
+    void kill(); // sends SIGKILL, and waits for the end
 
 private:
     explicit background_program(int id) : id_(id) {}

@@ -43,13 +43,15 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-constexpr auto start_wait =
-    std::chrono::milliseconds(800);           // until a node holds the lock of its directory
+// How long a node that has just been started takes to lock its directory.
+constexpr std::chrono::milliseconds start_wait(800);
 constexpr std::chrono::seconds hello_max(10); // for a connection, and its keys
+// After so long a pause in an answer, the node is asked whether it lives.
+constexpr std::chrono::seconds pause_max(5);
+// How long the node has to answer that question. It answers from a thread of its own.
+constexpr std::chrono::seconds sign_of_life_max(5);
 constexpr std::chrono::seconds
-    pause_max(5); // in an answer, before the node is asked whether it lives …
-constexpr std::chrono::seconds sign_of_life_max(5); // … which it says from a thread of its own
-constexpr std::chrono::seconds quiet_stream(30);    // the same pause where an answer has no end
+    quiet_stream(30); // in the place of pause_max, for an answer without end
 constexpr std::chrono::minutes reading_max(10);
 constexpr std::chrono::hours for_ever(24 * 365);
 
@@ -77,20 +79,20 @@ std::string percent_encoded(std::string_view text) {
     return boost::urls::encode(text, boost::urls::unreserved_chars);
 }
 
-// What goes to such an address does not leave this machine.
+// Whether packets to that address stay on this machine.
 bool is_this_machine(const net::ip::address& to) {
     if (to.is_v6() && to.to_v6().is_v4_mapped())
         return is_this_machine(net::ip::make_address_v4(net::ip::v4_mapped, to.to_v6()));
     return to.is_loopback() || to.is_unspecified();
 }
 
-// Whether somebody said that the network is private, or has a proxy that encrypts.
+// Whether the user gave --insecure-http: the network is private, or a proxy encrypts.
 bool plain_http_allowed() {
     const char* said = std::getenv("WEFT_INSECURE_HTTP");
     return said != nullptr && *said != '\0' && std::string_view(said) != "0";
 }
 
-// What a node says whose loop has not turned for so long that it never will.
+// Whether an answer to /livez says that the node's loop has stood still for so long that it will not recover.
 bool is_stuck(std::string_view said) {
     constexpr std::string_view begin = "the loop has not turned for ";
     constexpr int stuck_s = 60;
@@ -108,7 +110,7 @@ error error_in_answer(std::string_view body, unsigned status, std::string_view l
     const json::value* code = why == nullptr ? nullptr : why->if_contains("code");
     const json::value* detail = why == nullptr ? nullptr : why->if_contains("detail");
     if (code == nullptr || detail == nullptr || !code->is_string() || !detail->is_string()) {
-        constexpr std::size_t plain_bytes_max = 200; // what is longer is a page, and no reason
+        constexpr std::size_t plain_bytes_max = 200; // a longer body is a page, not a reason
         while (body.ends_with('\n') || body.ends_with('\r')) body.remove_suffix(1);
         bool is_reason =
             !answer && !body.empty() && body.size() <= plain_bytes_max && !body.starts_with('<');
@@ -120,8 +122,8 @@ error error_in_answer(std::string_view body, unsigned status, std::string_view l
     return {errc_named(code->get_string()), std::string(detail->get_string())};
 }
 
-// Reads the next part of an answer. Beast 1.81 asserts that it sees the end of a body in chunks in one piece,
-// if there was no chunk before; a proxy may divide it.
+// Reads the next part of an answer. If a chunked body has no chunks, Beast 1.81 asserts that its end marker
+// arrives in one piece. A proxy may divide the marker, so this waits until it is whole.
 template <class Parser>
 void read_part(beast_stream& from, beast::flat_buffer& buffer, Parser& parser,
                error_code& failure) {
@@ -245,8 +247,8 @@ struct client::state {
                     where + ": " + why +
                         (refused ? "; a node listens there if it was started with --http" : ""));
     }
-    // Whether a node that was started with --insecure-listen is there: it wants a token over http:. Only such
-    // a node is given one that names no key of the cluster's HTTPS.
+    // Whether the node asks for a token over http:, as one that was started with --insecure-listen does. Only
+    // such a node is sent a token in the clear, and only a token without the pin of a cluster's HTTPS key.
     bool asks_for_token() {
         http::request<http::empty_body> request{http::verb::get, "/v1/status", 11};
         request.set(http::field::host, host);
@@ -271,7 +273,7 @@ struct client::state {
         auto how = client_context(authorities);
         if (!how) return fail(how.error());
         auto made = std::make_unique<tls_stream>(std::move(plain), *how, true);
-        // Who names authorities wants them asked, whatever the token says.
+        // If the user named authorities, they decide, and the token's pin is ignored.
         made->expect(name, authorities.empty() ? pin_in_token(token) : std::string());
         int handle = made->socket().native_handle();
         answer_deadline patience([handle] { ::shutdown(handle, SHUT_RDWR); }, hello_max);
@@ -286,9 +288,9 @@ struct client::state {
         stream = std::make_unique<beast_stream>(std::move(made));
         return {};
     }
-    // The node closes connections that were idle for long, and sooner where it has many. What a node says
-    // before it closes is still to be read.
-    // A node says nothing before it is asked, so over TLS whatever came is its goodbye.
+    // Whether the node has closed the connection. It closes idle ones, and sooner when it has many. A node
+    // sends nothing unasked, so over TLS any waiting bytes are its goodbye. Without TLS, bytes that it sent
+    // before closing are left to be read.
     [[nodiscard]] bool is_closed() {
         char next = 0;
         auto size = ::recv(socket(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
@@ -302,7 +304,7 @@ struct client::state {
         bool is_old = steady::now() - last_used > std::chrono::seconds(30) || is_closed();
         return is_old ? connect() : result<void>();
     }
-    // Ends a call once the node hangs, or after its time.
+    // A deadline that ends the call when the node hangs, or when the call's time is over.
     [[nodiscard]] std::unique_ptr<answer_deadline> patience(std::string_view method,
                                                             std::chrono::seconds pause) {
         auto usual = method == "GET" && pause == pause_max ? reading_max : for_ever;
@@ -310,7 +312,8 @@ struct client::state {
                                                  answers_within.value_or(usual), pause,
                                                  [this] { return lives(); });
     }
-    // Asks on another connection. Whatever the node says there, it does not hang, unless it says so itself.
+    // Asks /livez on another connection. Any answer shows that the node lives, except one that says it is
+    // stuck.
     [[nodiscard]] bool lives() const {
         state other(where);
         other.token = token;
@@ -369,7 +372,7 @@ result<client> client::connect(const std::string& directory, std::chrono::millis
     for (;;) {
         auto connected = owned->connect();
         if (connected) return client(std::move(owned));
-        // With the lock, it reads its log.
+        // A node that holds the lock may still be reading its log, so it gets more time.
         auto patience = is_locked(directory + "/lock") ? std::max(most, start_wait) : start_wait;
         if (steady::now() - began > patience) return fail(connected.error());
         std::this_thread::sleep_for(std::chrono::milliseconds(20));

@@ -21,7 +21,7 @@ namespace weft {
 target_of(std::initializer_list<std::string_view> path,
           std::initializer_list<std::pair<std::string_view, std::string_view>> query = {});
 
-// The code that an answer names; bad_message for one that this program does not know.
+// The error code of that name in an answer; bad_message for a name that this program does not know.
 [[nodiscard]] errc errc_named(std::string_view name);
 
 // Talks to the node that runs in a directory, through its control socket; or to one on another machine, by
@@ -46,7 +46,7 @@ public:
 
     [[nodiscard]] result<boost::json::value> ask(std::string_view method, std::string_view target,
                                                  const std::string& body = {});
-    // The same answer as the node wrote it.
+    // Like `ask`, but gives the answer's text as the node wrote it.
     [[nodiscard]] result<std::string> ask_text(std::string_view method, std::string_view target,
                                                const std::string& body = {});
     // GET; gives each line to `take` as it comes, until the node ends the answer or `take` says false.
@@ -54,8 +54,8 @@ public:
                                       const std::function<bool(std::string_view line)>& take);
     // Ends a call that waits for the node; from any thread.
     void interrupt();
-    // How long each call from here on may wait for its answer. By default a call that only reads has ten
-    // minutes, and others, such as a backup, end once the node hangs.
+    // Sets how long each later call may wait for its answer. By default a call that only reads has ten
+    // minutes. Other calls, such as a backup, have no limit: they end only if the node hangs.
     void answers_within(std::chrono::milliseconds most);
 
 private:
@@ -64,18 +64,18 @@ private:
     std::unique_ptr<state> state_;
 };
 
-// Ends what waits for a node: one that hangs accepts connections and says nothing.
+// Ends a call that waits for a node that hangs. Such a node accepts connections and says nothing.
 class answer_deadline {
 public:
     using milliseconds = std::chrono::milliseconds;
-    // Calls `end` after `most` of silence; also when `lives`, which is asked after each `pause` of it, says
-    // no.
+    // Calls `end` after `most` of silence. If `lives` is given, it is asked after each `pause` of silence,
+    // and `end` is called as soon as it answers false.
     answer_deadline(std::function<void()> end, milliseconds most, milliseconds pause = {},
                     std::function<bool()> lives = {});
-    // Interrupts the call.
+    // Interrupts the client's call after `most` of silence.
     answer_deadline(client& with, milliseconds most)
         : answer_deadline([&with] { with.interrupt(); }, most) {}
-    // The node said something: it has as long again.
+    // The node said something, so the silence counts from now.
     void heard() { heard_at_ = std::chrono::steady_clock::now(); }
     // The error of a failed call. If the call was ended here, it says that the node does not answer.
     [[nodiscard]] error explain(error why) const;
@@ -87,7 +87,8 @@ private:
     std::function<void()> end_;
     std::function<bool()> lives_;
     milliseconds most_;
-    std::atomic<std::int64_t> silent_s_ = -1; // when it was ended here
+    // Seconds of silence after which `end` was called; -1 before that.
+    std::atomic<std::int64_t> silent_s_ = -1;
     std::atomic<std::chrono::steady_clock::time_point> heard_at_ = std::chrono::steady_clock::now();
     std::jthread watch_;
 };

@@ -17,13 +17,13 @@ class Validator;
 // The words of the command line, by what they are about.
 namespace weft {
 
-// Called once the command line was read, with the function that makes the chosen command.
+// Called once the command line was read. Its argument is a function that makes the chosen command.
 using chosen_command = std::function<void(std::function<command()>)>;
 
 // Adds a command below `of`, which calls `when_given` once its words were read.
 CLI::App& new_command(CLI::App& of, const std::string& name, const std::string& does,
                       std::function<void()> when_given);
-// The same for a command whose words fill a `Command`. What is returned lives as long as `of`.
+// The same for a command whose options fill a `Command`. Both returned objects live as long as `of`.
 template <class Command>
 std::pair<CLI::App&, Command&> new_command(CLI::App& of, const chosen_command& chosen,
                                            const std::string& name, const std::string& does) {
@@ -33,7 +33,7 @@ std::pair<CLI::App&, Command&> new_command(CLI::App& of, const chosen_command& c
     return {made, *given};
 }
 
-// A command below another one begins with the examples of that one. It keeps those that show it.
+// A subcommand inherits the examples of its parent. This keeps only those that show the subcommand itself.
 void keep_own_examples(CLI::App& all);
 
 void describe_topology(CLI::App& app, const chosen_command& chosen);
@@ -59,10 +59,11 @@ void primary_words(CLI::App& serve, serve_command& into);
 // The options that say how a store of objects is reached.
 void store_words(CLI::App& to, store_options& store);
 
-// --dir for commands that work on the directory itself …
+// --dir, for commands that work on the directory itself.
 void dir_option(CLI::App& to, std::string& dir);
-// … and for commands that talk to a node, which may run on another machine: --dir takes its URL, too. So does
-// --url, unless the command has a --url of its own (`also_url` is false).
+// --dir, --token-file, --tls-ca and --insecure-http, for commands that talk to a node. The node may run on
+// another machine, so --dir also takes its URL. --url is another name for --dir, unless `also_url` is false
+// because the command has a --url of its own.
 CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url = true);
 // --dir, and --area with WEFT_AREA, for commands about one area. Without an area the first form means the
 // common one, and the second form all that the node holds.
@@ -77,10 +78,11 @@ void tls_words(CLI::App& serve, tls_files& into);
 void log_words(CLI::App& serve, log_settings& into);
 // --type.
 void type_option(CLI::App& to, std::string& type);
-// What all commands share that write to one object: KEY, --type, --dir, --area, --ack and --timeout.
+// For commands that write to one object: KEY, --type, --document, --dir, --area, --ack and --timeout.
 void one_key_options(CLI::App& to, write_options& how);
-// The same without KEY, and --yes of a command that asks.
+// The same without KEY and --document.
 void many_keys_options(CLI::App& to, write_options& how);
+// --yes, for a command that asks before it acts.
 void yes_option(CLI::App& to, bool& yes);
 // --field: what lies below the key.
 void field_option(CLI::App& to, std::vector<std::string>& fields);

@@ -32,7 +32,7 @@ int complain(const error& why) {
 
 namespace {
 
-// No more than any value may have.
+// The file's content, or standard input's for "-". over_limit if it is longer than a value may be.
 result<std::string> content_of_file(const std::string& name) {
     std::FILE* file = name == "-" ? stdin : std::fopen(name.c_str(), "rb");
     if (file == nullptr)
@@ -49,7 +49,7 @@ result<std::string> content_of_file(const std::string& name) {
                                       " bytes; a text may have more, see 'weft edit --help'");
 }
 
-// What is no scalar is text; but the node is to refuse an integer that is too large for one.
+// A JSON scalar, or else text. An integer that is too large stays a number, so that the node refuses it.
 json::value scalar_given(const std::string& text) {
     auto parsed = parse_json(text);
     if (parsed && (scalar_of(*parsed) || verbatim_text(*parsed))) return *parsed;
@@ -255,8 +255,8 @@ int follow(client& node, std::string_view target) { return follow(node, target, 
 
 int follow(client& node, std::string_view target,
            const std::function<void(std::string_view line)>& print) {
-    // A node that hangs, or that the network no longer reaches, ends no connection. Older nodes give no sign
-    // of life, so silence counts from the first one on.
+    // The connection stays open if the node hangs or the network fails, so the node is asked for signs of
+    // life. Older nodes send none, so silence counts only after the first one.
     constexpr std::chrono::seconds silence_max{20};
     std::optional<answer_deadline> patience;
     bool dropped = false;

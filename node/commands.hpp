@@ -80,14 +80,14 @@ int complain(const error& why);
 // The name of a member without --name: made of the host's name and the directory's.
 [[nodiscard]] std::string default_member_name(const std::string& dir);
 
-// What is below a key, as a parameter of GET /v1/objects/KEY; empty for the key itself.
+// The parameter `field` of GET /v1/objects/KEY for that path of fields; empty for the key itself.
 [[nodiscard]] std::string field_parameter(const std::vector<std::string>& fields);
-// A value of the command line, or of the file that `how` names, without the newline at its end: a JSON scalar
-// if it is one, else text, and of a file that is no UTF-8 its bytes. `how` may ask for text, or for JSON, and
-// then invalid_argument says where it is none.
+// The value that `text` gives, or else the file that `how` names, without the newline at the file's end. It
+// is a JSON scalar if it reads as one, and text otherwise. A file that is not UTF-8 gives its bytes. `how`
+// may demand text, or JSON; invalid_argument then says where the value is not JSON.
 [[nodiscard]] result<boost::json::value> value_given(const std::optional<std::string>& text,
                                                      const write_options& how);
-// Members of a set: the same, but never JSON.
+// The members of a set: each is a JSON scalar or text, never an array or an object.
 [[nodiscard]] boost::json::array members_given(const std::vector<std::string>& texts,
                                                bool as_string);
 
@@ -101,7 +101,7 @@ int complain(const error& why);
 [[nodiscard]] std::string plain_list(const boost::json::value& array, const char* separator = ", ");
 // "place:1/name": the key and the fields of a conflict, or of an entry of the audit trail.
 [[nodiscard]] std::string conflict_place(const boost::json::object& conflict);
-// What status and members say of a member for which new types of values are held back.
+// The warning that `status` and `members` print when new types of values are held back because of `member`.
 [[nodiscard]] std::string held_back_for(const std::string& member);
 
 // Writes `text` into a file, in the place of what it held. io_failed names the file and the reason.
@@ -109,7 +109,7 @@ int complain(const error& why);
 // Writes `text` into a new file that only its owner may read.
 [[nodiscard]] result<void> write_secret(const std::string& file, std::string_view text);
 
-// Of the files that say how an archive is reached: its key, and the credentials.
+// Warns if every user of this machine can read or change the store's key file or its credentials.
 void warn_of_exposed(const store_options& store);
 
 // What a node answers to GET /v1/`what`. unreachable also if it says nothing for 10 s.
@@ -132,7 +132,7 @@ void warn_of_exposed(const store_options& store);
 [[nodiscard]] boost::json::object operation_on(const std::string& key, const write_options& to,
                                                std::string_view op,
                                                boost::json::object operation = {});
-// Commits them as one change; gives the whole answer.
+// Commits the operations as one change; gives the node's whole answer.
 [[nodiscard]] result<boost::json::value> commit_operations(client& node, const write_options& to,
                                                            boost::json::array operations);
 // Has the node commit one operation of POST /v1/ops, to which key and type are added; gives its result.

@@ -151,8 +151,8 @@ private:
         });
         return {*one, *given};
     }
-    // One or more words. CLI11 would take a list option's "[a,b]" apart, so the second and later words are
-    // what it leaves over.
+    // An argument of one or more words. CLI11 would split "[a,b]" if this were a list option. So the option
+    // takes only the first word, and take_rest collects the words that CLI11 leaves over.
     static void members(CLI::App& to, std::vector<std::string>& into, const char* name = "MEMBER",
                         const char* what = "one or more: JSON scalars, else text") {
         to.add_option_function<std::string>(
@@ -638,7 +638,7 @@ complete -F _weft weft)";
 } // namespace
 
 std::variant<command, int> parse_command_line(int count, const char* const* words) {
-    // Where the node is may stand before the command, too: then it is said as by the environment.
+    // Options that name the node may also stand before the command. They then set the environment variables.
     std::vector<const char*> all(words, words + count);
     const std::map<std::string_view, const char*> places = {{"--dir", "WEFT_DIR"},
                                                             {"--url", "WEFT_DIR"},

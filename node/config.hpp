@@ -19,9 +19,9 @@ namespace weft {
 // The table [dr] of the configuration: what a disaster may cost, and in which region other services are.
 struct dr_settings {
     bool given = false;
-    std::uint64_t rto_s = 0;    // until work goes on; 0: nobody said
-    std::uint64_t rpo_s = 0;    // how old the oldest change may be that is missing; 0: nobody said
-    bool primary_moves = false; // to another region, by itself
+    std::uint64_t rto_s = 0;                        // the time until work goes on; 0: not set
+    std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
+    bool primary_moves = false;                     // the role may move to another region by itself
     std::map<std::string, std::string> places = {}; // the region of each address
 };
 
@@ -30,7 +30,7 @@ struct serve_command {
     replica_options options;                  // an empty name means the default one
     std::string http;                         // HOST:PORT, empty for none
     std::string probe;                        // the same, for probes alone
-    std::vector<std::string> http_names = {}; // by which proxies ask for `http`
+    std::vector<std::string> http_names = {}; // host names under which proxies ask for `http`
     std::vector<configured_check> checks = {};
     dr_settings dr = {};
     bool insecure_listen = false;
@@ -79,7 +79,7 @@ struct write_options {
     std::string ack;
     double timeout_s = 30;
     bool as_string = false;     // values are text, whatever they look like
-    bool as_json = false;       // they are JSON, and an array or object is one value
+    bool as_json = false;       // values are JSON; an array or object is one value
     std::string file;           // that holds the value; "-" for standard input
     bool in_document = false;   // the key must be a remove_wins_map that is there
     std::int64_t expire_ms = 0; // the object's life from now on; 0: its expiry stays as it is
@@ -143,8 +143,8 @@ struct put_command {
 
 struct delete_command {
     write_options to;                       // without a key
-    std::vector<std::string> members = {};  // the keys …
-    std::optional<std::string> prefix = {}; // … or all that begin so
+    std::vector<std::string> members = {};  // the keys to delete
+    std::optional<std::string> prefix = {}; // instead of `members`: all keys that begin so
     bool dry_run = false;
     bool yes = false; // nobody is asked
     bool json = false;
@@ -165,14 +165,14 @@ struct conflicts_command {
     enum class what : std::uint8_t { list, show, resolve, watch };
     what asked = what::list;
     write_options to;        // where; its key is the prefix of list and watch
-    bool all = false;        // those that a rule resolved, too
+    bool all = false;        // also conflicts that a rule resolved
     std::uint64_t limit = 0; // of list: no more than that; 0: all
     bool json = false;
     std::uint64_t take = 0; // the number of a sibling
     std::optional<std::string> value;
     std::string merge_file; // "-" for standard input
     bool remove = false;
-    std::string seen; // the id of the conflict that it was decided on
+    std::string seen; // the conflict's id when the decision was made
     std::string who;
 };
 
@@ -247,8 +247,8 @@ struct dr_command {
     bool dry_run = false;
     bool here = false;  // run: by this command, and not by the primary
     std::string lose;   // drill: the region
-    std::string report; // drill: where it goes, too
-    bool keep = false;  // drill: the copy
+    std::string report; // drill: a second place for the report
+    bool keep = false;  // drill: keep the copy of the data
     bool json = false;
 };
 
@@ -270,7 +270,7 @@ struct primary_run_command {
     std::vector<std::string> program; // and its arguments
     bool once = false;                // ends with the role
     std::string job;                  // if not empty, it runs once in the cluster under that name
-    double wait_s = 3'600;            // for somebody to begin that job
+    double wait_s = 3'600;            // how long to wait for somebody to begin that job
 };
 
 struct keys_command {
@@ -359,7 +359,7 @@ struct import_command {
     bool json = false;
 };
 
-// Changes as a file, and the other way.
+// 'weft bundle' writes changes into a file, and 'weft apply' takes them from files.
 struct bundle_command {
     std::string dir;
     std::string area;
@@ -448,8 +448,8 @@ using command =
                  edit_command, hold_command, release_command, areas_command, area_move_command,
                  presence_command, publish_command, listen_command, sql_command, index_command>;
 
-// The command, or the exit status if help was asked for (0) or the usage is wrong (1); then all is
-// said.
+// Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
+// exit status instead.
 [[nodiscard]] std::variant<command, int> parse_command_line(int count, const char* const* words);
 
 } // namespace weft

@@ -284,7 +284,7 @@ result<std::vector<std::string>> changed_options(std::string_view before, std::s
     if (!old) return fail(old.error());
     auto fresh = parse_toml(now, "the configuration");
     if (!fresh) return fail(fresh.error());
-    // As text, for two tables may say the same in other words.
+    // Compares options as the library prints them, because two files may spell the same value differently.
     auto said = [](const toml::table& all, std::string_view name) {
         std::ostringstream out;
         if (const toml::node* there = all.get(name)) out << toml::table{{"it", *there}};

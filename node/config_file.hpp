@@ -21,7 +21,7 @@ namespace weft {
 // "commit", "interval" or "none"; nothing for another name.
 [[nodiscard]] std::optional<sync_policy> parse_sync_policy(std::string_view name);
 
-// The options, by name, of which two files say different things.
+// The names of the options that differ between two configuration texts.
 [[nodiscard]] result<std::vector<std::string>> changed_options(std::string_view before,
                                                                std::string_view now);
 

@@ -7,7 +7,7 @@
 
 namespace weft {
 
-// How a node tells what happens: which events, and whether people or programs read them.
+// Which events a node logs, and whether as text or as JSON.
 struct log_settings {
     severity least = severity::info;
     bool json = false;

@@ -28,7 +28,7 @@ using std::chrono::milliseconds;
 
 constexpr int no_program = 127;
 
-// To the watching process, which answers with an exit status.
+// A message to the watching process. The only message back is an exit status.
 struct order {
     enum class kind : std::uint8_t { start, permit, stop };
     kind what{};
@@ -38,7 +38,7 @@ struct order {
     bool again = false;
 };
 
-// Of this process, at whatever depth: what lost its parent became a child of this one.
+// All descendants of this process. It is a subreaper, so orphans among them became its children.
 std::vector<pid_t> descendants() {
     std::multimap<pid_t, pid_t> children;
     DIR* all = ::opendir("/proc");
@@ -77,7 +77,7 @@ public:
     [[noreturn]] void run() {
         ::prctl(PR_SET_CHILD_SUBREAPER, 1);
         sigset_t all;
-        sigfillset(&all); // those of a terminal are for the other process, which says what follows
+        sigfillset(&all); // the parent handles a terminal's signals, and sends orders
         sigprocmask(SIG_SETMASK, &all, nullptr);
         sigset_t ends;
         sigemptyset(&ends);
@@ -180,7 +180,7 @@ private:
     int link_;
     const std::vector<std::string>& words_;
     const sigset_t& signal_mask_;
-    bool parent_gone_ = false; // who started this is gone
+    bool parent_gone_ = false; // the process that forked this one has ended
     pid_t program_ = 0;
     std::optional<int> status_;
     steady::time_point until_;
@@ -191,8 +191,8 @@ private:
 } // namespace
 
 guarded_program::guarded_program(const std::vector<std::string>& words, const sigset_t& before) {
-    ::prctl(PR_SET_CHILD_SUBREAPER,
-            1); // where the watching process is killed, this one ends the rest
+    // If the watching process is killed, this process inherits its descendants, and ends them.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
     overseer_ = ::fork();

@@ -8,27 +8,30 @@
 
 namespace weft {
 
-// A program that may run only for a while, and all that it starts, in whatever process group or session. A
-// process of its own watches them: so they end in time also when who started this is killed or stopped.
+// A program that may run only until a deadline, which its caller extends. The deadline also holds for all
+// processes that the program starts, in whatever process group or session. A separate process watches them,
+// so they end in time even if the caller is killed or stopped.
 class guarded_program {
 public:
     using time = std::chrono::steady_clock::time_point;
 
-    // Forks the watching process: before there are threads. `before` is the program's signal mask.
+    // Forks the watching process, so it must be called before any thread exists. `before` is the signal mask
+    // that the program gets.
     guarded_program(const std::vector<std::string>& words, const sigset_t& before);
     ~guarded_program();
     guarded_program(const guarded_program&) = delete;
     guarded_program& operator=(const guarded_program&) = delete;
 
-    // Once the one before has ended. WEFT_TOKEN holds the token; WEFT_AGAIN is 1 if it runs `again`, else
-    // not there.
+    // Starts the program; an earlier run must have ended. WEFT_TOKEN holds `token`. WEFT_AGAIN is 1 if
+    // `again`, and unset otherwise.
     void start(std::uint64_t token, time until, std::chrono::milliseconds stop, bool again);
-    // Nobody says that it may go on after `until`; then it has `stop` to end.
+    // Moves the deadline to `until`. If no later call moves it again, the program then has `stop` to end.
     void permit(time until, std::chrono::milliseconds stop);
     // SIGTERM at once, and SIGKILL for what is left after three quarters of the time.
     void stop(std::chrono::milliseconds within);
 
-    // The exit status of the program, as a shell gives it, once all of it has ended. SIGUSR1 tells.
+    // The program's exit status, as a shell gives it, once all its processes have ended. The caller gets
+    // SIGUSR1 at that moment.
     [[nodiscard]] std::optional<int> ended();
 
 private:

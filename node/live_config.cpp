@@ -14,7 +14,7 @@ bool has(const std::vector<std::string>& all, const std::string& one) {
     return std::find(all.begin(), all.end(), one) != all.end();
 }
 
-// What others reach needs TLS.
+// An address that other machines reach needs TLS.
 result<void> check_listen(const std::string& url) {
     std::string scheme(url_scheme(url));
     if ((scheme != "tcp" && scheme != "ws") || names_loopback(url_rest(url))) return {};
@@ -92,7 +92,7 @@ result<reloaded> live_config::reload() {
                 if (auto added = node_.add_peer(url); !added) return fail(added.error());
             }
             for (const std::string& url : peers_) {
-                // Who is not known any more is gone already.
+                // The error is ignored: a peer that the node does not know is gone already.
                 if (!has(from_file.options.peers, url)) (void)node_.remove_peer(url);
             }
             peers_ = from_file.options.peers;

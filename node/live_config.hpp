@@ -16,7 +16,7 @@ struct reloaded {
     std::vector<std::string> need_restart;
 };
 
-// invalid_argument if the node may not listen where `given` says, or a name for its HTTP is none.
+// invalid_argument if the node may not listen where `given` says, or if an --http-name is not a valid name.
 [[nodiscard]] result<void> check_places(const serve_command& given);
 
 // Applies what can change while a node runs: its peers, more areas to hold, and what it logs. Any thread.
@@ -28,7 +28,7 @@ public:
     [[nodiscard]] result<reloaded> reload();
 
 private:
-    // False if only a restart can do what the list says.
+    // Holds the areas that are new in the list. False if the list needs a restart instead.
     [[nodiscard]] result<bool> hold_new(const std::vector<std::string>& areas);
 
     std::mutex one_at_a_time_;
@@ -38,7 +38,7 @@ private:
     std::string text_;               // what the file said when it was last read
     std::vector<std::string> peers_; // now
     std::vector<std::string> areas_; // that the file named when it was last applied
-    // Given on the command line, which has the last word: the file does not change them.
+    // True for options that the command line set. It has the last word, so the file does not change them.
     bool peers_overridden_ = false;
     bool areas_overridden_ = false;
     bool log_overridden_ = false;

@@ -8,9 +8,10 @@
 #include <openssl/crypto.h>
 
 int main(int count, char** words) try {
-    weft::streams_reserved until_the_end; // of those that the program was started without
-    std::signal(SIGPIPE, SIG_IGN);        // writes answer instead
-    // A thread that asks an archive may use OpenSSL while the program ends, so the end frees nothing of it.
+    weft::streams_reserved until_the_end; // keeps 0 to 2 taken, even if they were closed
+    std::signal(SIGPIPE, SIG_IGN);        // a write fails with EPIPE instead
+    // A thread that talks to an archive may use OpenSSL while the program ends, so OpenSSL must not clean up
+    // at exit.
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     auto given = weft::parse_command_line(count, words);
     const int* ended = std::get_if<int>(&given);

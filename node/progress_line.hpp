@@ -10,16 +10,16 @@ namespace weft {
 class progress_line {
 public:
     explicit progress_line(bool wanted) : wanted_(wanted) {}
-    // If standard error is a terminal.
+    // A line that is shown only if standard error is a terminal.
     [[nodiscard]] static progress_line for_terminal();
     ~progress_line() { clear(); }
     progress_line(const progress_line&) = delete;
     progress_line& operator=(const progress_line&) = delete;
 
-    // Whether it is wanted, and the last one is some time ago.
+    // Whether `show` would print now: the line is wanted, and was last printed some time ago.
     [[nodiscard]] bool due() const;
     void show(const std::string& text);
-    // How much of how many bytes, the rate and the time left; `all` may be 0.
+    // Shows the bytes done, the total, the rate and the time left. `all` is 0 if the total is not known.
     void show_bytes(const std::string& what, std::uint64_t done, std::uint64_t all);
     // "what: 3 of 10"
     void show_count(std::string_view what, std::uint64_t done, std::uint64_t all);

@@ -14,7 +14,7 @@
 namespace weft {
 namespace {
 
-// The variable, which programs that the node starts are not to inherit.
+// Reads an environment variable and unsets it, so that programs that the node starts do not inherit it.
 std::string take_variable(const char* name) {
     const char* text = std::getenv(name);
     std::string out = text == nullptr ? "" : text;
@@ -37,7 +37,7 @@ void service_state::tell(const std::string& lines) const {
     to.sun_family = AF_UNIX;
     if (socket_.empty() || socket_.size() >= sizeof to.sun_path) return;
     std::memcpy(to.sun_path, socket_.data(), socket_.size());
-    if (socket_[0] == '@') to.sun_path[0] = '\0'; // a name that is no file
+    if (socket_[0] == '@') to.sun_path[0] = '\0'; // the abstract namespace
     int out = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (out < 0) return;
     auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_.size());

@@ -16,7 +16,7 @@ public:
 
     // Lines such as "READY=1" and "STATUS=…". Never waits.
     void tell(const std::string& lines) const;
-    // How often it wants to hear "WATCHDOG=1", with some room; nothing if it does not.
+    // How often to send "WATCHDOG=1", with a margin; nothing if the service manager has no watchdog.
     [[nodiscard]] std::optional<std::chrono::milliseconds> watchdog() const { return watchdog_; }
     [[nodiscard]] bool is_heard() const { return !socket_.empty(); }
 
@@ -25,11 +25,12 @@ private:
     std::optional<std::chrono::milliseconds> watchdog_;
 };
 
-// While this lives, and the node does, the service manager hears that the start or the stop goes on. It would
-// kill the node otherwise, once the unit's TimeoutStartSec, TimeoutStopSec or WatchdogSec is over.
+// Tells the service manager again and again that a start or a stop is still under way, for as long as this
+// object exists and `lives` answers true. The manager would otherwise kill the node once the unit's
+// TimeoutStartSec, TimeoutStopSec or WatchdogSec is over.
 class more_time {
 public:
-    //   most    after this time it is told nothing more, whatever hinders the node
+    // After `most` the manager is told nothing more, whatever holds the node up.
     more_time(const service_state& service, std::function<bool()> lives,
               std::chrono::milliseconds most);
 

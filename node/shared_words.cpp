@@ -25,7 +25,7 @@ std::string check_type(const std::string& name) {
            "they hold: 'set<string>'";
 }
 
-// Makes a JSON number of it. What has only digits must be an integer of 64 bits.
+// Rewrites the argument as a JSON number. An argument of digits alone must fit an integer of 64 bits.
 CLI::Validator whole_or_fraction() {
     auto read = [](std::string& text) -> std::string {
         if (text.find_first_of(".eE,") == text.npos) return whole(INT64_MIN, INT64_MAX)(text);
@@ -156,8 +156,8 @@ CLI::Validator size_in_bytes() {
     return {read, ""};
 }
 
-// 0100 is one hundred, where CLI11 by itself reads octal, and what is beyond the range is refused, where it
-// would cut it down. CLI11 puts the argument's name before the message.
+// CLI11 by itself reads 0100 as octal, and cuts a number beyond the range down. This reads decimal, and
+// refuses such a number. CLI11 puts the argument's name before the message.
 CLI::Validator whole(std::int64_t least, std::int64_t most) {
     auto read = [least, most](std::string& text) -> std::string {
         std::string_view digits = text;

@@ -15,7 +15,7 @@
 namespace weft {
 namespace {
 
-// At once: other threads have lines, too.
+// Writes the line with a single call, so that lines of other threads do not mix with it.
 bool write_line(std::FILE* to, std::string line) {
     line += '\n';
     return std::fwrite(line.data(), 1, line.size(), to) == line.size();

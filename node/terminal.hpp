@@ -8,17 +8,17 @@
 #include <string_view>
 #include <vector>
 
-// All that the program says as text. What others wrote, keys, names and values, goes through here, so that it
-// can neither make a line of its own nor steer a terminal.
+// All text output of the program. Keys, names and values that others wrote are printed through these
+// functions, so that they can neither forge a line nor steer a terminal.
 namespace weft {
 
-// Standard output cannot be written. Thrown by what says something there, and by flush_output; main ends the
-// command with it. A standard error that cannot be written ends nothing.
+// Thrown by flush_output and by the functions that print, when standard output cannot be written. main then
+// ends the command. A failure to write standard error ends nothing.
 class output_lost : public std::runtime_error {
 public:
     explicit output_lost(int code); // an errno
-    // On standard error. If the reader ended early, as in `weft watch | head`, the process ends here instead,
-    // by SIGPIPE and without a word, like other tools.
+    // Prints the reason on standard error. If the reader ended early, as in `weft watch | head`, the process
+    // ends here instead: by SIGPIPE and without a message, like other tools.
     void explain() const;
 
 private:
@@ -26,20 +26,20 @@ private:
 };
 void flush_output();
 
-// A line on standard output, and one on standard error: one_line of it.
+// `say` prints a line on standard output, `say_error` on standard error. Both escape it with one_line.
 void say(std::string_view line);
 void say_error(std::string_view line);
-// The latter, if that file holds a secret that every user of this machine can read or change.
+// Warns on standard error if every user of this machine can read or change that file.
 void warn_of_exposed(const std::string& secret_file);
 
 // Asks a person whether to do what is hard to undo. Without a terminal nothing is asked, and the answer is
 // yes.
 [[nodiscard]] bool confirm(std::string_view question);
 
-// Text that nobody else wrote a part of, as it is, and a newline.
+// Prints the text unescaped, and a newline. Only for text that contains nothing that others wrote.
 void say_as_is(std::string_view text);
 
-// With spaces behind it, up to that many letters.
+// The text with spaces appended, until it fills `width` columns of a terminal.
 [[nodiscard]] std::string padded(std::string text, std::size_t width);
 
 // "1 link", "3 links".
@@ -54,8 +54,8 @@ void print_table(const std::vector<std::vector<std::string>>& rows, std::size_t 
 void print_table(const std::vector<std::vector<std::string>>& rows,
                  const std::vector<bool>& to_the_right);
 
-// Content that was asked for, or JSON, and a newline: one_line of it for a terminal, as it is for a pipe or a
-// file.
+// Prints content that the user asked for, or JSON, and a newline. It is escaped with one_line for a terminal,
+// and left as it is for a pipe or a file.
 void say_content(std::string_view content);
 // The same for text of several lines, which stay lines.
 void say_lines(std::string_view text);

@@ -22,7 +22,7 @@ std::string new_token(std::string_view pin) {
     return pin.empty() ? out : out + "_" + std::string(pin);
 }
 
-// It is all chance, so one round of SHA-256 keeps it: there is nothing to guess.
+// A token is random and cannot be guessed, so one round of SHA-256 is enough.
 std::string hash_of_token(std::string_view token) {
     if (!token.starts_with(mark) || token.size() < mark.size() + digits) return {};
     std::string_view secret = token.substr(mark.size(), digits);

@@ -15,9 +15,8 @@ namespace {
 constexpr std::size_t file_bytes_max = 1U << 20U;
 constexpr std::size_t name_parts_max = 100;
 
-// The line of a name such as a.b.c that has too many parts, or 0. The library makes a table of each part
-// inside that of the part before, and calls itself once for each when it frees them: the stack would not be
-// enough.
+// The line of the first name such as a.b.c that has too many parts, or 0. The library nests one table for
+// each part, and frees them recursively. Too many parts would overflow the stack.
 std::size_t line_of_long_name(std::string_view text) {
     std::size_t line = 1;
     std::size_t dots = 0;

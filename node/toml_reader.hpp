@@ -19,7 +19,7 @@ class toml_reader {
 public:
     explicit toml_reader(const std::string& file_name) : file_name_(file_name) {}
 
-    // Where it stands in the file, then what is wrong.
+    // An error that names the file and the line of `there`, and then says `why`.
     [[nodiscard]] error at(const toml::node& there, const std::string& why) const {
         return {errc::invalid_argument,
                 file_name_ + ":" + std::to_string(there.source().begin.line) + ": " + why};

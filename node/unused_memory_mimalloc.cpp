@@ -21,10 +21,11 @@ void give_back_unused(unsigned round) {
 
 #else
 
-// Version 2.0 has its memory in segments, each of which belongs to one thread. What is freed in a segment
-// goes back to the system when more is freed there, 50 ms later or after that: see large_pages.cpp. After a
-// peak nothing more is. So each round takes blocks, at least one in each segment, and the next round frees
-// them. Large blocks find the large gaps. They hold gaps back themselves, which smaller blocks find then.
+// Version 2.0 keeps its memory in segments, each of which belongs to one thread. Memory that was freed in a
+// segment goes back to the system only when more is freed there, at least 50 ms later (see large_pages.cpp).
+// After a peak that does not happen. So each round allocates blocks, at least one in each segment, and the
+// next round frees them. Large blocks reach the large gaps, but keep some gaps from going back. The smaller
+// blocks of later rounds reach those.
 namespace {
 
 using segment = std::uintptr_t;
@@ -36,7 +37,8 @@ constexpr std::array<std::size_t, give_back_rounds - 1> block_bytes = {
 
 segment segment_of(const void* at) { return reinterpret_cast<std::uintptr_t>(at) >> segment_bits; }
 
-// In order. A visit of the heap may not allocate, so there is room for all before.
+// Adds the area's segment to a sorted list. A visit of the heap may not allocate, so the caller reserves the
+// list's room first.
 bool note_segment(const mi_heap_t* /*heap*/, const mi_heap_area_t* area, void* /*block*/,
                   std::size_t /*size*/, void* into) {
     auto& all = *static_cast<std::vector<segment>*>(into);
@@ -46,7 +48,8 @@ bool note_segment(const mi_heap_t* /*heap*/, const mi_heap_area_t* area, void* /
     return true;
 }
 
-// Blocks are written to where they begin. Large pages for that would take more than is given back.
+// Allocating a block writes to its first bytes. With large pages that would take more memory than is given
+// back.
 void allow_large_pages(bool allowed) {
 #ifdef PR_SET_THP_DISABLE
     (void)::prctl(PR_SET_THP_DISABLE, allowed ? 0 : 1, 0, 0, 0);
@@ -66,8 +69,8 @@ public:
         for (void* each : all_) mi_free(each);
         all_.clear();
     }
-    // Until each segment of this thread has one. A block that lies in none of them says that they have no
-    // room for another.
+    // Allocates blocks until each segment of this thread has one. It stops early when a block lies in none of
+    // these segments, because then they have no room for another.
     void take(std::size_t size) {
         std::vector<segment> without;
         without.reserve(segments_max);

@@ -7,8 +7,8 @@
 
 namespace weft {
 
-// Says on standard error what a command waits for, once that takes long: a line that also reaches the mail of
-// cron and the journal, where no progress is shown. Any thread.
+// Says on standard error what a command waits for, once the wait gets long. Unlike a progress line, this also
+// reaches cron's mail and the journal. Any thread.
 class wait_notice {
 public:
     // `what` is waited for: "s3://backups/shop".
@@ -17,9 +17,9 @@ public:
     wait_notice(const wait_notice&) = delete;
     wait_notice& operator=(const wait_notice&) = delete;
 
-    void moved();                                   // something came
-    void moved_on(std::string what);                // and the next thing is waited for
-    void is_hindered_by(const std::string& reason); // at the last try
+    void moved();                                   // there was progress
+    void moved_on(std::string what);                // the same, and now `what` is waited for
+    void is_hindered_by(const std::string& reason); // why the last try failed
 
 private:
     using steady = std::chrono::steady_clock;

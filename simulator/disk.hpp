@@ -42,19 +42,19 @@ public:
     // kill -9: all that was written stays.
     void kill();
 
-    // A copy of the disk, all of it durable, as cloning a machine or going back to a snapshot of it makes. To
+    // A copy of the disk, all of it durable: like a cloned machine, or one that went back to a snapshot. To
     // copy only the contents of files, `overwrite` each.
     [[nodiscard]] std::unique_ptr<sim_directory> copy(directory_facts facts) const;
 
     void fail(std::optional<sim_fault> fault); // nullopt heals it; counting starts again
     [[nodiscard]] std::uint64_t operations() const { return operations_; } // since `fail`
-    [[nodiscard]] std::uint64_t waits() const { return waits_; } // syncs that somebody waited for
+    [[nodiscard]] std::uint64_t waits() const { return waits_; } // calls of the blocking syncs
 
     // From now on the disk has this size for all files together.
     void limit_to(std::uint64_t size) { size_ = size; }
     [[nodiscard]] disk_space space() const;
 
-    // Called after each operation that changes what a power cut would leave, from inside it.
+    // Called from inside each operation that changes what a power cut would leave, after the change.
     std::function<void()> on_change;
 
     // For tests that damage files. These calls bypass faults, syncs and counts. The file must exist.
@@ -69,8 +69,9 @@ public:
     void lie_about_syncs() { ignores_syncs_ = true; }
     [[nodiscard]] std::vector<std::string> names() const;
     [[nodiscard]] const directory_facts& facts() const { return facts_; }
-    // Contents of removed files, for checkers that need what a replica has dropped. Of files with numbered
-    // names, it has those that were the first, but not the only one, when they were removed.
+    // Contents of removed files, for checkers that need what a replica has dropped. Numbered files form
+    // series. A file is kept here if it was the first of its series when it was removed, and the series had
+    // others.
     [[nodiscard]] const std::map<std::string, bytes>& removed() const { return removed_; }
     void forget_removed() { removed_.clear(); }
 
@@ -86,9 +87,9 @@ private:
         bytes data;
         std::uint64_t at = 0;     // of an overwrite: its offset; of a truncation: the new size
         std::uint64_t number = 0; // of all changes, in order
-        // A sync of these bytes failed. The system counts them as written and readers see them, but they
-        // never reach the disk, whatever is synced later. Only the new size of the file does, because that is
-        // in the journal.
+        // A sync of these bytes failed. The system counts them as written, and readers see them. They never
+        // reach the disk, whatever is synced later. Only the file's new size does, because the journal holds
+        // it.
         bool lost = false;
     };
     struct inode {
@@ -107,7 +108,7 @@ private:
     };
     using entries = std::map<std::string, std::shared_ptr<inode>>;
 
-    [[nodiscard]] std::optional<errc> count(sim_operations kind); // how it fails, if it does
+    [[nodiscard]] std::optional<errc> count(sim_operations kind); // the injected error, if any
     void change(entry_change done);
     void change(inode& what, write done);
     void changed() const {
@@ -128,7 +129,8 @@ private:
     std::vector<entry_change> unsynced_;
     std::uint64_t synced_ = 0; // how many directory changes were made durable, ever
     std::uint64_t next_inode_ = 1;
-    std::uint64_t boot_ = 0; // raised by crash and kill: what was open before is dead
+    // Raised by crash and kill. Disks and locks that were opened before no longer work.
+    std::uint64_t boot_ = 0;
     bool locked_ = false;
     std::optional<sim_fault> fault_;
     std::uint64_t operations_ = 0;
@@ -142,7 +144,7 @@ private:
 // `closed`, and syncs still under way are never answered.
 class sim_disk final : public disk {
 public:
-    // `sync_ms` is asked for the length of each sync_later. All of them outlive the disk.
+    // `sync_ms` gives the duration of each sync_later. `on`, `run` and `time` must outlive the disk.
     sim_disk(sim_directory& on, loop& run, time_source& time,
              std::function<std::int64_t()> sync_ms);
     ~sim_disk() override;

@@ -92,7 +92,7 @@ result<void> host::start() {
     if (!status) return fail(status.error());
     runs_at_start_ = status->log_first + status->log_runs;
     auto told = r.subscribe_prefix("", [this](const change_event& change) {
-        if (change.first.counter > 0) // else it tells of keys after a state transfer
+        if (change.first.counter > 0) // an event without a dot reports keys after a state transfer
             seen_.push_back({change.first, change.stamp, change.local});
     });
     if (!told) return fail(told.error());

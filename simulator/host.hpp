@@ -34,7 +34,7 @@ struct surroundings {
     bool print = false; // every event
 };
 
-// What a change looked like to a subscriber of everything.
+// A change, as a subscriber of all keys saw it.
 struct seen_change {
     dot first;
     hlc stamp;
@@ -78,31 +78,31 @@ public:
     void set_drift_ppm(std::int64_t drift_ppm) { drift_ppm_ = drift_ppm; } // from the next start
     void set_disk_fault(std::optional<sim_fault> fault);
     [[nodiscard]] bool disk_fault() const { return disk_fault_; }
-    void set_sync_ms(std::int64_t least, std::int64_t most) { // of each sync that is waited for
+    void set_sync_ms(std::int64_t least, std::int64_t most) { // the duration of each sync_later
         sync_ms_min_ = least;
         sync_ms_max_ = most;
     }
 
     [[nodiscard]] version_vector applied() const;
-    [[nodiscard]] version_vector durable() const; // as it believes
+    [[nodiscard]] version_vector durable() const; // according to the replica's own status
     [[nodiscard]] state_digest digest() const;
     void check_invariants() const;
-    // All runs of the log in order, with those that the replica has dropped. It also works while no process
-    // is up, and changes nothing.
+    // What read_log gives: all runs of the log in order, including those that the replica has dropped.
+    // read_log also works while no process is up, and changes nothing.
     struct kept_runs {
         std::uint64_t first = 0; // index of the first of them
         std::vector<bytes> all;
     };
     [[nodiscard]] result<kept_runs> read_log();
 
-    // All that its processes reported, in order.
+    // The events of all processes that ran on this host, in order.
     [[nodiscard]] const std::vector<log_event>& events() const { return events_; }
     [[nodiscard]] std::size_t count(std::string_view what) const;
-    std::function<void(const log_event&)> on_event;       // called for each, from inside its tasks
+    std::function<void(const log_event&)> on_event; // called for each, inside the host's tasks
     [[nodiscard]] bool failed() const { return failed_; } // its disk failed: it must be killed
 
-    // Of the process that is up: how many runs the log had when it started, and the changes that subscribers
-    // were told of.
+    // These two are about the process that is up: how many runs the log had at its start, and the changes
+    // that its subscribers were told of.
     [[nodiscard]] std::uint64_t runs_at_start() const { return runs_at_start_; }
     [[nodiscard]] const std::vector<seen_change>& seen() const { return seen_; }
 

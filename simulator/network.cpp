@@ -21,7 +21,7 @@ constexpr std::int64_t retransmission_us_min = 200'000; // as Linux waits at lea
 struct sim_network::direction {
     std::optional<sim_partition> partition;
     std::vector<std::function<void()>> stalled; // deliveries, in order
-    std::int64_t bytes_per_ms = 0;              // 0: what each link can
+    std::int64_t bytes_per_ms = 0;              // 0: each link has its own speed
 };
 
 struct sim_network::port {
@@ -92,7 +92,7 @@ public:
                      [self = shared_from_this()] { self->give_up(); });
     }
 
-    // The frame that leaves now leaves whole.
+    // Drops the queue, sends `last` and closes. A frame that has begun to leave is finished first.
     void close_with(bytes last) {
         if (open_ && !lost_ && !hung_up_) {
             for (const bytes& body : queue_) queued_bytes_ -= size_of(body);
@@ -124,7 +124,7 @@ public:
         });
     }
 
-    // This side believes the connection dead; the other one gets what was under way, late.
+    // This side takes the connection for dead. The other side gets the frames that were under way, late.
     void close_late(std::int64_t late_ms) {
         if (lost_ || late_) return;
         late_.emplace();
@@ -138,7 +138,8 @@ public:
         });
     }
     void silence() { silent_ = true; }
-    // Late deliveries hold both ends. Without this they would live on if the world ends first.
+    // Late deliveries keep both ends alive. The network calls this when it is destroyed, so that they do not
+    // leak.
     void forget_late() { late_.reset(); }
 
     [[nodiscard]] bool open() const { return open_; }
@@ -153,7 +154,7 @@ private:
     enum class parcel_kind : std::uint8_t { frame, part, goodbye };
     struct parcel { // what goes to the other end
         parcel_kind kind;
-        std::uint64_t cuts; // how often the way was cut before
+        std::uint64_t cuts; // how often the link was cut before this was sent
         std::shared_ptr<bytes> body;
     };
 
@@ -339,10 +340,10 @@ private:
     std::int64_t latency_us_ = 0;
     std::int64_t bytes_per_ms_ = 1;
 
-    // This way.
+    // From this end to the other.
     std::deque<bytes> queue_;
-    std::uint64_t left_bytes_ = 0;  // of whole frames …
-    std::uint64_t parts_bytes_ = 0; // … and of the one that leaves now
+    std::uint64_t left_bytes_ = 0;  // of frames that have left whole
+    std::uint64_t parts_bytes_ = 0; // of the parts of the frame that is leaving
     std::size_t queued_bytes_ = 0;
     std::size_t peak_bytes_ = 0; // since on_drained was last due
     std::size_t under_way_bytes_ = 0;
@@ -352,9 +353,9 @@ private:
     bool silent_ = false;
     std::optional<std::vector<std::function<void()>>> late_; // deliveries of a link closed late
     bool goodbye_wanted_ = false;
-    bool hung_up_ = false; // nothing more goes this way
+    bool hung_up_ = false; // this end sends nothing more
 
-    // The other way.
+    // From the other end to this one.
     std::deque<bytes> inbox_;
     std::optional<error> lost_;
     bool started_ = false;
@@ -440,7 +441,7 @@ private:
         });
     }
 
-    // The call has come to where `name` is, or was.
+    // The dial has arrived at the host where `name` listens, or listened.
     void reach(const std::string& name, instant back, dialed done) {
         auto found = net_.ports_.find(name);
         if (found == net_.ports_.end()) {

@@ -19,9 +19,9 @@ struct sim_network_options {
     std::int64_t jitter_us_max = 0; // on top, per frame; frames never overtake
     std::int64_t bytes_per_ms_min = 100'000;
     std::int64_t bytes_per_ms_max = 100'000;
-    std::size_t window_bytes = 256U << 10U; // sent and not yet taken: what systems buffer
-    // The share of frames of which a packet is lost and sent again. Such a frame comes later, and all behind
-    // it, too.
+    std::size_t window_bytes = 256U << 10U; // sent and not yet read: the systems' buffers
+    // The share of frames that lose a packet, which is then sent again. Such a frame arrives late, and so do
+    // all frames behind it.
     double loss = 0;
     // The share of messages that arrive twice. A Hello never does, because a second one ends a session.
     double duplicates = 0;
@@ -53,23 +53,23 @@ public:
     // For one process on `host`. `run` outlives what is made here.
     [[nodiscard]] std::unique_ptr<transport> make_transport(std::string host, loop& run);
 
-    // One way each.
+    // `partition` and `heal` each act on one direction.
     void partition(const std::string& from, const std::string& to, sim_partition how);
     void heal(const std::string& from, const std::string& to);
     void heal_all();
     // Ends every link between the two; what is under way is lost, and both sides are told.
     void cut(const std::string& a, const std::string& b);
-    // Ends every link between the two. `a` is told at once, and may dial again. What `a` had under way comes
-    // to `b` only after `late_ms`, and then `b` is told, too. What `b` sends meanwhile is lost.
+    // Ends every link between the two. `a` is told at once, and may dial again. Frames that `a` had under way
+    // reach `b` only after `late_ms`; then `b` is told, too. Frames that `b` sends meanwhile are lost.
     void close_late(const std::string& a, const std::string& b, std::int64_t late_ms);
-    // From now on nothing that `from` sends over the present links comes to `to`, and nobody is told
-    // (half-open).
+    // Makes the present links half-open: from now on no frame of `from` reaches `to`, and neither side is
+    // told.
     void silence(const std::string& from, const std::string& to);
     // Limits the bandwidth of every link in one direction; 0 ends that.
     void slow(const std::string& from, const std::string& to, std::int64_t bytes_per_ms);
     // From now on each message arrives once.
     void end_duplicates() { options_.duplicates = 0; }
-    // The host's process was killed. Without power, its peers are not even told.
+    // The host's process was killed. If `power_lost`, its peers are not told that their links ended.
     void host_gone(const std::string& host, bool power_lost);
     void host_back(const std::string& host);
 

@@ -15,17 +15,20 @@ using hosts = std::vector<std::unique_ptr<host>>;
 struct simulation_options {
     std::uint64_t seed = 1;
     sim_network_options network = {};
-    bool print = false; // what replicas report
+    bool print = false; // prints the events of all replicas
 };
 
 // Replicas on simulated machines, in one thread and in virtual time: real code above a simulated disk,
 // clock and network. One seed always gives the same run, so a test of an application fails every time or
 // never.
 //
-//   weft::sim::simulation world({.seed = 7}); weft::sim::host& a = world.add({.name = "a"});
-//   weft::sim::host& b = world.add({.name = "b", .join = {"sim:a"}}); (void)a.start(); (void)b.start();
+//   weft::sim::simulation world({.seed = 7});
+//   weft::sim::host& a = world.add({.name = "a"});
+//   weft::sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+//   (void)a.start();
+//   (void)b.start();
 //   (void)a->counter("n").increment();
-//   a.kill(true);                                            // the power fails
+//   a.kill(true); // the power fails
 //   world.run_until([&] { return *b->counter("n").read() == 1; });
 class simulation {
 public:
@@ -43,14 +46,14 @@ public:
     [[nodiscard]] sim_timeline& timeline() { return timeline_; }
     [[nodiscard]] const sim_timeline& timeline() const { return timeline_; }
     [[nodiscard]] random_generator& random() { return random_; }
-    [[nodiscard]] surroundings& around() { return around_; } // for a machine of its own
+    [[nodiscard]] surroundings& around() { return around_; } // to make a host without `add`
     [[nodiscard]] std::int64_t now_ms() const { return timeline_.now().ms_since({}); }
 
     void run_ms(std::int64_t ms);
     // Runs until `reached` is true; it is asked every 10 ms. False if that takes more than `ms_max`.
     bool run_until(const std::function<bool()>& reached, std::int64_t ms_max = 60'000);
 
-    // Both ways between the two groups.
+    // Separates the hosts in `group` from all other hosts, in both directions.
     void partition(std::span<const std::string> group, sim_partition how);
     // Whether all hosts that are up have the same vector and the same digest, and no own change waits for the
     // log.

@@ -99,7 +99,8 @@ private:
             if (auto listed = list_all(one); !listed) return fail(listed.error());
         }
         if (auto joined = all_joined(); !joined) return fail(joined.error());
-        // Some links are needed only while members join. They are given up between the two looks.
+        // Some links are needed only while members join. So the links are checked twice, with a pause in
+        // which those are given up.
         bool linked = false;
         for (int look = 0; look < 2; ++look) {
             linked_ = 0;
@@ -155,7 +156,7 @@ private:
             primary_key, {{record_of_primary}, value::of_bytes(as_bytes(content))});
     }
 
-    // Looks at one member after the other, each until it is linked.
+    // Whether every member has its planned links. A later call goes on at the first member that lacked one.
     bool all_linked(const link_plan& made) {
         while (linked_ < world_.all().size()) {
             host& one = *world_.all()[linked_];
@@ -214,8 +215,8 @@ private:
     const spread_scenario& what_;
     std::map<std::string, const member*> by_name_;
     simulation world_;
-    std::size_t joined_ = 0; // of the hosts, from the first on …
-    std::size_t linked_ = 0; // … and as planned
+    std::size_t joined_ = 0; // how many hosts, from the first on, have joined
+    std::size_t linked_ = 0; // how many, from the first on, have their planned links
     std::map<std::string, std::size_t> index_of_;
     std::vector<double> arrivals_ms_;
     std::size_t arrived_ = 0;

@@ -10,30 +10,30 @@
 
 namespace weft::sim {
 
-// Members, their plan, and what lies between them.
+// The input of a simulation: the members, the plan that links them, and the network between them.
 struct spread_scenario {
     std::vector<member> members = {};
     plan_shape shape = {};
-    std::string from = {};               // who writes; empty for the first member
-    double delay_ms = 1;                 // one way, inside a region …
-    double region_delay_ms = 40;         // … and from one to another
+    std::string from = {};               // the member that writes; empty for the first one
+    double delay_ms = 1;                 // one way, inside a region
+    double region_delay_ms = 40;         // one way, between two regions
     std::uint32_t megabytes_per_s = 100; // of each link
     std::uint32_t loss_percent = 0;      // how many frames lose a packet, which is sent again
     std::string dies = {};               // a member that is killed after the first change, if any
     std::uint64_t seed = 1;
 };
 
-// How one change came to all members: real replicas over simulated links.
+// How one change reached all members. It is measured with real replicas over simulated links.
 struct spread {
-    std::vector<double> arrivals_ms = {};        // one for each member; below 0: it did not come
-    std::uint64_t messages = 0;                  // that carried the change, from all members
-    std::uint64_t bytes = 0;                     // of these messages
-    std::string busiest = {};                    // the member that sent most bytes …
-    std::uint64_t busiest_bytes = 0;             // … and how many
-    std::vector<std::uint64_t> messages_by = {}; // by each member, in the order of the scenario
-    std::vector<std::uint64_t> bytes_by = {};    // the same
+    std::vector<double> arrivals_ms = {}; // one for each member; below 0 if the change never came
+    std::uint64_t messages = 0;           // that carried the change, from all members
+    std::uint64_t bytes = 0;              // of these messages
+    std::string busiest = {};             // the member that sent the most bytes
+    std::uint64_t busiest_bytes = 0;      // the bytes that `busiest` sent
+    std::vector<std::uint64_t> messages_by = {}; // sent by each member, in the scenario's order
+    std::vector<std::uint64_t> bytes_by = {};    // sent by each member, in the same order
     std::uint64_t duplicates = 0; // messages that came to a member that had the change already
-    // If a member died: how long after its death the next change was everywhere else.
+    // If a member died: the time from its death until the next change had reached all other members.
     std::optional<double> recovered_ms = {};
 };
 

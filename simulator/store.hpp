@@ -24,16 +24,16 @@ public:
     store_contents(sim_timeline& all, std::uint64_t seed) : all_(all), random_(seed) {}
 
     std::map<std::string, bytes> objects;
-    // The share of calls that fail. Half of the changes among them are made all the same.
+    // The share of calls that fail. Half of the failing puts and removes take effect all the same.
     double failing = 0;
     bool unreachable = false; // all calls fail, and change nothing
     std::int64_t slow_ms = 5; // the longest wait before a job, and before its answer
-    // So long after it was written, only its writer sees an object. Another one may write it again, and is
-    // told that it was the first, too; what came last stays.
+    // For so long after a put, only the writer sees the object. Meanwhile another writer may put the same
+    // name, and is also told that it was the first. The later put stays.
     std::int64_t unseen_ms = 0;
 
     std::uint64_t changes = 0; // how many calls wanted to change something
-    // All calls fail from this change on, as if the caller had died there.
+    // Once `changes` has reached this number, all calls fail, as if the caller had died there.
     std::uint64_t ends_at = UINT64_MAX;
 
     [[nodiscard]] std::unique_ptr<object_store> open();

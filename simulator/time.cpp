@@ -29,7 +29,7 @@ void sim_timeline::cancel(place which) {
     waiting& there = tasks_[which.slot];
     if (there.number != which.number) return;
     there.number = 0;
-    auto task = std::exchange(there.task, nullptr); // what it holds may ask for more as it goes
+    auto task = std::exchange(there.task, nullptr); // destroying it may schedule events
     free_.push_back(which.slot);
 }
 
@@ -81,8 +81,8 @@ instant sim_time::on_timeline(instant local) const {
     return {local.ns - boot_ns_};
 }
 
-// When it is due it posts its task, so that the task runs in turn with others of the loop. The task does not
-// run if the timer was set anew, cancelled or destroyed in between.
+// A timer that is due posts its task, so that the task runs in turn with the loop's other tasks. The task
+// does not run if the timer was set anew, cancelled or destroyed in between.
 class sim_loop::one_timer final : public timer {
 public:
     one_timer(sim_loop& owner, std::function<void()> task)
@@ -140,7 +140,7 @@ void sim_loop::schedule() {
 
 void sim_loop::turn() {
     bool more = !paused_ && !tasks_.empty();
-    while (more) { // what it posts meanwhile waits for no turn of its own
+    while (more) { // tasks that are posted meanwhile need no event of their own
         auto task = std::move(tasks_.front());
         tasks_.pop_front();
         task();

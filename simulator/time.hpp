@@ -27,8 +27,8 @@ public:
 
     bool run_one(); // false if nothing will ever happen
     void run_until(instant when);
-    // For an event that wants to go on at `when`. If nothing else happens until then, time moves on, and the
-    // result is true. Otherwise it is false, and the event must ask for another one with `at`.
+    // Lets the running event continue at `when`. If no other event is due until then, time moves on, and the
+    // result is true. Otherwise the result is false, and the caller must schedule a new event with `at`.
     bool pass_to(instant when);
 
 private:
@@ -96,7 +96,7 @@ public:
     std::unique_ptr<timer> make_timer(std::function<void()> task) override;
     bool in_loop_thread() const override { return true; }
 
-    // A process that gets no processor: nothing runs until `resume`, then all of it in order.
+    // Simulates a process that gets no processor. No task runs until `resume`; then all run in order.
     void pause() { paused_ = true; }
     void resume();
     [[nodiscard]] bool paused() const { return paused_; }

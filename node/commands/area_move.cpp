@@ -30,7 +30,7 @@ move_tally move_keys(client& node, const area_move_command& given, bool dry_run)
                                  {"after", after},
                                  {"ack", given.from.ack},
                                  {"timeout_ms", timeout_ms}});
-        // The node wants to hear these two, also where they are empty.
+        // The node requires these two parameters, and target_of leaves empty ones out.
         if (given.prefix.empty()) target += "&prefix=";
         if (given.to.empty()) target += "&to=";
         auto batch = node.ask("POST", target);

@@ -9,8 +9,8 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-// Unix milliseconds, as text. Without an offset the time is UTC. A stamp of --json is a time, too: of "…Z+3"
-// the number that tells changes of one millisecond apart does not count.
+// The given time in Unix milliseconds, as text. Without an offset the time is UTC. A stamp from --json, such
+// as "…Z+3", is accepted too; its counter, which orders the changes of one millisecond, is ignored.
 result<std::string> time_given(const std::string& given) {
     if (given.empty()) return given;
     std::size_t stamp = given.find("Z+");
@@ -24,7 +24,7 @@ result<std::string> time_given(const std::string& given) {
 
 // "2026-11-22T22:40:11.123Z  place:1/name  write_write: "a" of berlin, "b" of oslo; priority(oslo) gives "b""
 void print_entry(const json::object& entry) {
-    bool clash = entry.at("kind") == "type_clash"; // of which siblings and result are types
+    bool clash = entry.at("kind") == "type_clash"; // then siblings and result are names of types
     auto shown = [&](const json::value& v) { return clash ? plain(v) : to_text(v); };
     std::string siblings;
     for (const json::value& s : entry.at("siblings").as_array()) {

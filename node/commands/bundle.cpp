@@ -20,7 +20,8 @@
 namespace weft {
 namespace {
 
-// What the maker of a bundle had: who answers it sends what is newer than that.
+// The position that the maker of that bundle had reached; an answer to it sends what is newer. Empty if the
+// file is no bundle.
 std::string position_in(const std::string& file) {
     std::ifstream in(file, std::ios::binary);
     std::ostringstream text;
@@ -41,7 +42,7 @@ struct file_closer {
 std::FILE* open_private(const std::string& file) {
     int made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (made >= 0) give_to_owner_of_folder(file, made);
-    if (made < 0 && errno == EEXIST) // and stays whose it is
+    if (made < 0 && errno == EEXIST) // an existing file keeps its owner
         made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     return made < 0 ? nullptr : ::fdopen(made, "wb");
 }
@@ -73,7 +74,7 @@ int run(const bundle_command& given) {
         auto content = read_bundles(shared_bytes(bytes(data.begin(), data.end())));
         if (!content) return complain(content.error());
         const bundle_content& one = content->front();
-        if (one.runs.empty() && runs > 0) break; // else it says at least what is here
+        if (one.runs.empty() && runs > 0) break; // an empty bundle still tells our position
         if (!out) out.reset(open_private(given.file));
         if (!out || std::fwrite(part->data(), 1, part->size(), out.get()) != part->size())
             return unwritten();

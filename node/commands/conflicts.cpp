@@ -34,7 +34,7 @@ void print_conflict(const json::object& one) {
         for (const json::value& v : result) decided += " " + to_text(v);
         if (result.empty()) decided += " nothing";
     }
-    bool clash = one.at("kind") == "type_clash"; // of which siblings are types, and nobody's
+    bool clash = one.at("kind") == "type_clash"; // then siblings are types, without a writer
     std::string what = clash ? "" : plain_or_dash(one.at("type")) + " ";
     say(conflict_place(one) + "  " + what + plain_or_dash(one.at("kind")) + ", " + decided +
         " for " + age_of(one) + ", id " + plain_or_dash(one.at("id")));

@@ -73,7 +73,7 @@ private:
         return given_.prefix->empty() ? "" : " that begin with '" + *given_.prefix + "'";
     }
 
-    // What --field and --type leave of "delete the key".
+    // The words that say that --field or --type deletes only a part of each key.
     [[nodiscard]] std::string part_phrase() const {
         if (!given_.to.fields.empty()) return "a field of ";
         return given_.to.type.empty() ? "" : "each " + given_.to.type + " among ";
@@ -141,7 +141,8 @@ private:
                      "bounded_counter '" + key + "': a bounded counter is never removed"};
     }
 
-    // A change is all or nothing, so what is refused is looked for in halves.
+    // A change is all or nothing. If the node refuses it, each half is tried, until the refused keys are
+    // found.
     std::optional<error> erase(std::span<const std::string> keys) {
         json::array operations;
         for (const std::string& key : keys)
@@ -200,7 +201,7 @@ private:
     client& node_;
     const delete_command& given_;
     progress_line progress_ = progress_line::for_terminal();
-    std::uint64_t keys_ = 0; // that went, or would
+    std::uint64_t keys_ = 0; // that were deleted, or would be
     std::uint64_t changes_ = 0;
     std::string first_change_; // of these changes
     std::vector<std::string> shown_;

@@ -115,7 +115,7 @@ int run_by_primary(const dr_command& given, const runbook_progress& asked) {
     progress_line line = progress_line::for_terminal();
     constexpr std::chrono::minutes away_max(5);
     auto heard = std::chrono::steady_clock::now();
-    for (;;) { // the node may be the one that ends with the old primary: another one goes on
+    for (;;) { // this node may stop with the old primary; the next primary goes on
         auto now = node->ask("GET", target_of({"dr"}));
         if (now) heard = std::chrono::steady_clock::now();
         if (now && !now->at("runbook_runs").as_bool()) {
@@ -134,7 +134,7 @@ int run_by_primary(const dr_command& given, const runbook_progress& asked) {
     }
 }
 
-// Whether this program understands the commands of the runbook. It says itself what is wrong with one.
+// Whether the runbook's `weft` commands parse. If one does not, the error is printed here.
 bool understands(const runbook& book, const std::string& dir) {
     if (!dir.empty()) ::setenv("WEFT_DIR", dir.c_str(), 1);
     for (const runbook_step& step : book.steps) {

@@ -31,7 +31,7 @@ namespace fs = std::filesystem;
 namespace {
 
 using monotonic = std::chrono::steady_clock;
-constexpr std::chrono::seconds patience(60); // for the copy to be as the real cluster is
+constexpr std::chrono::seconds patience(60); // for the copy to reach each awaited state
 
 fs::path drills_folder(const std::string& dir) {
     fs::path whole = fs::absolute(dir).lexically_normal();
@@ -161,7 +161,7 @@ private:
         return {};
     }
 
-    // Of many members, those that elect the primary, and one of each region.
+    // The copy plays only the voters, and the first member of each region.
     void keep_voters_and_one_per_region() {
         std::vector<std::string> names;
         for (const json::value& one : primary_.at("voters").as_array())
@@ -222,7 +222,7 @@ private:
         return elect();
     }
 
-    // The same member as in the real cluster, and by the same settings.
+    // Makes the same member the primary as in the real cluster, with the same settings.
     result<void> elect() {
         std::string name = plain_or_dash(primary_.at("primary"));
         auto first = std::find_if(members_.begin(), members_.end(),
@@ -265,7 +265,7 @@ private:
         return found == members_.end() ? nullptr : &*found;
     }
 
-    // What the runbook wants to know and nobody said, as far as it is plain here.
+    // The runbook's variables. Those that the user did not set are filled in where the drill knows a value.
     [[nodiscard]] runbook_variables variables() {
         runbook_variables out = given_.variables;
         auto offer = [&](const char* name, const std::string& content) {
@@ -275,7 +275,7 @@ private:
         offer("archive", archive_);
         offer("cluster", cluster_ + "-restored");
         if (text_.find("${into}") != std::string::npos)
-            out["into"] = work_dir_ / "restored"; // nowhere else
+            out["into"] = work_dir_ / "restored"; // never where the user said
         if (played_member* one = survivor()) offer("to", one->name);
         for (const played_member& one : members_) {
             if (one.lost && out.contains("to") && out["to"] == one.name)
@@ -367,7 +367,8 @@ private:
         return true;
     }
 
-    // What stands in the region, by [dr] of the configuration.
+    // What the survivors need from the lost region: places that [dr] of the configuration puts there, and
+    // voters.
     [[nodiscard]] json::array needs_in_lost_region() const {
         json::array out;
         auto look = [&](const std::string& what, const std::string& address) {
@@ -399,7 +400,7 @@ private:
         for (const json::value& one : dr_status_.at("regions").as_array()) {
             if (plain(one.at("region")) == given_.lose) exposed = one.as_object();
         }
-        // Of those elsewhere, the one that lacks the newest for the shortest time.
+        // The smallest lag among the peers outside the lost region.
         std::optional<std::int64_t> least_ms;
         for (const json::value& one : status_.at("peers").as_array()) {
             bool lost_peer = is_lost(plain(one.at("name")));
@@ -463,7 +464,7 @@ private:
     json::array wrong_;
 };
 
-// A line cannot be ended by what members, steps and programs say.
+// Escaped, so that text from members, steps and programs cannot end a line of the report.
 std::string said_in(const json::value& part) { return one_line(plain(part)); }
 
 std::string text_of(const json::object& report) {

@@ -19,7 +19,7 @@ namespace {
 
 struct seen_text {
     std::string text;
-    json::value items;            // which these are, for the node that merges
+    json::value items;            // the identity of its characters, which the node needs to merge
     json::value document = false; // the creation of the remove_wins_map around it, if there is one
 };
 
@@ -62,8 +62,8 @@ result<std::string> new_file(std::string_view content) {
     return name;
 }
 
-// As the editor saved it, but with the line ends and the end of the text before: editors change these on
-// their own.
+// The saved text, with the line ends, the byte-order mark and the final newline as they were before. Editors
+// change these on their own.
 std::string as_before(std::string saved, std::string_view before) {
     if (saved.starts_with("\xEF\xBB\xBF") && !before.starts_with("\xEF\xBB\xBF")) saved.erase(0, 3);
     if (!before.empty() && before.find('\r') == before.npos) std::erase(saved, '\r');
@@ -86,7 +86,7 @@ int run(const edit_command& given) {
     const char* editor = std::getenv("VISUAL");
     if (editor == nullptr || *editor == '\0') editor = std::getenv("EDITOR");
     if (editor == nullptr || *editor == '\0') editor = "vi";
-    // Through a shell, for the variable may hold options.
+    // Runs through a shell, because the variable may hold options.
     int ended = std::system((std::string(editor) + " " + word_for_shell(*file)).c_str());
     auto keep = [&](const error& why) {
         say_error("weft: what you wrote is kept in " + *file);

@@ -11,7 +11,7 @@
 namespace weft {
 namespace json = boost::json;
 
-// Objects as they are when their page is read: what is written meanwhile may be in or not.
+// Prints each object as it is when its page is read. Writes during the export may or may not be included.
 int run(const export_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());

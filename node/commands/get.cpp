@@ -10,7 +10,8 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-// A verbatim object whose text is the one that a map has; what a user wrote otherwise is shown as it is.
+// The fields of a nested map: a verbatim object whose text is exactly what a map serialises to. Nothing for
+// JSON that a user spelled otherwise; that is shown as it is.
 std::optional<json::object> nested_map(const json::value& content) {
     auto text = verbatim_text(content);
     if (!text || !text->starts_with('{') || *text == "{}") return std::nullopt;

@@ -8,7 +8,8 @@
 namespace weft {
 namespace {
 
-// A node that has just started empty knows within a moment whether its peers have something.
+// A node that has just started empty refuses with `outdated` until it knows whether its peers have data. That
+// takes only a moment.
 constexpr std::chrono::milliseconds first_state_wait{1'000};
 constexpr std::chrono::milliseconds between_tries{50};
 

@@ -16,17 +16,18 @@
 #include <unistd.h>
 #include <utility>
 
-// Runs a program beside the node, and not in it: so the program ends also when the node is killed, or hangs.
+// The program runs beside the node, not inside it. So it also ends when the node is killed, or hangs.
 namespace weft {
 namespace json = boost::json;
 namespace {
 
 using steady = std::chrono::steady_clock;
-constexpr std::chrono::seconds
-    first_permit(2); // until the node has said for how long a program may run
+// How long a program may run before the node has sent its first deadline.
+constexpr std::chrono::seconds first_permit(2);
 constexpr std::chrono::milliseconds retry_pause(500);
 
-// What the node says, heard in a thread of its own. News come as SIGUSR1.
+// Whether the node permits the program to run. `listen` follows the node in a thread of its own, and raises
+// SIGUSR1 whenever there is news.
 class permission {
 public:
     explicit permission(result<client> node) {
@@ -36,8 +37,8 @@ public:
     struct state {
         std::uint64_t token = 0; // 0: nothing may run
         steady::time_point until;
-        std::chrono::milliseconds stop{0};   // so long a program has to end …
-        std::chrono::milliseconds within{0}; // … and so long this time
+        std::chrono::milliseconds stop{0};   // the time to end once `until` has passed
+        std::chrono::milliseconds within{0}; // the time to end when it is told to stop now
     };
     [[nodiscard]] state now() {
         std::lock_guard hold(lock_);
@@ -106,7 +107,7 @@ private:
     state now_;
 };
 
-// A job that runs once in the cluster, however many members were asked to run it. The node knows how it is.
+// A job that runs once in the cluster, however many members were asked to run it. The node keeps its state.
 class named_run {
 public:
     explicit named_run(const primary_run_command& given) : given_(given) {
@@ -119,11 +120,12 @@ public:
     }
 
     struct turn {
-        bool begins = false; // the program
+        bool begins = false; // start the program now
         bool again = false;  // somebody began it before, and it did not come to its end
-        std::optional<int> ends_with_status; // with that status, for there is nothing to do
+        std::optional<int> ends_with_status; // there is nothing to do: exit with this status
     };
-    // `token`: as long as this node is the primary; else 0.
+    // Asks the node what to do. `token` is the primary's token while this node is the primary, and 0
+    // otherwise.
     turn next(std::uint64_t token) {
         if (steady::now() < look_at_ && token == asked_token_) return {};
         asked_token_ = token;
@@ -197,7 +199,7 @@ private:
     [[nodiscard]] bool waited_too_long() const {
         return steady::now() - waits_since_ >= std::chrono::duration<double>(given_.wait_s);
     }
-    // Cron mails what a command says: so it says only what somebody should know.
+    // Cron mails a command's output, so this prints only what somebody should know.
     void tell_end(const json::object& job) const {
         std::string when = "weft: '" + given_.job + "' ran already, at " + plain(job.at("begun")) +
                            " by '" + plain(job.at("by")) + "', and ended with status " +
@@ -261,10 +263,10 @@ int run(const primary_run_command& given) {
         allowed->listen(dir, target);
     }).detach();
 
-    std::uint64_t running_token =
-        0; // the token that the program was started with; 0: it does not run
+    // The token that the program was started with; 0 while it does not run.
+    std::uint64_t running_token = 0;
     steady::time_point permitted_until;
-    bool told_to_stop = false; // to stop
+    bool told_to_stop = false;
     bool leaving = false;
     for (;;) {
         permission::state now = allowed->now();
@@ -302,8 +304,8 @@ int run(const primary_run_command& given) {
                 program.start(running_token, now.until, now.stop, turn.again);
             }
         }
-        // News wake it; so does time, for a node that says nothing more.
-        // All signals that wait are taken: SIGUSR1 comes first, and would hide a SIGTERM behind it.
+        // Waits for news, but only briefly, because the node may fall silent. Then takes all pending signals:
+        // SIGUSR1 comes first, and would hide a SIGTERM behind it.
         timespec wait{0, 100'000'000};
         for (int signal = 0; (signal = ::sigtimedwait(&awaited, nullptr, &wait)) > 0; wait = {})
             leaving = leaving || signal == SIGTERM || signal == SIGINT || signal == SIGHUP;

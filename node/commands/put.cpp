@@ -8,7 +8,7 @@
 namespace weft {
 namespace {
 
-// Whoever gives a position may take the key for that of a list.
+// Whether this put makes a new map whose field is a number. The user probably meant a position in a list.
 bool begins_map_at_position(const put_command& given) {
     auto digit = [](char c) { return c >= '0' && c <= '9'; };
     if (!std::all_of(given.field.begin(), given.field.end(), digit)) return false;

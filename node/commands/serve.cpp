@@ -26,7 +26,7 @@
 namespace weft {
 namespace {
 
-// As many as the system lets this process have: each peer and each client is one.
+// Raises the limit of open files as far as the system allows. Each peer and each client takes one.
 void allow_open_files() {
     rlimit files{};
     if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
@@ -48,8 +48,8 @@ bool wait_for_clients(const std::function<std::size_t()>& clients, const stop_re
     return true;
 }
 
-// Until the node is to stop. Meanwhile SIGHUP has its configuration read again, the watchdog hears from a
-// node that lives, and what a peak took is given back.
+// Waits until the node is to stop. Meanwhile it reloads the configuration on SIGHUP, feeds the service
+// manager's watchdog while the node lives, and gives unused memory back.
 void wait_for_stop(const sigset_t& signals, const service_state& service, const health& how,
                    memory_watch& memory, const std::function<void()>& reload) {
     using clock = std::chrono::steady_clock;
@@ -74,7 +74,7 @@ void wait_for_stop(const sigset_t& signals, const service_state& service, const 
     }
 }
 
-// Warns while there is time to get another one.
+// Warns of a certificate that expires soon, while there is time to get another one.
 own_check check_of(const std::shared_ptr<tls_keys>& keys) {
     auto look = [keys]() -> result<void> {
         auto ends_ms = keys->ends_ms();
@@ -118,13 +118,13 @@ int refuse(const error& why) {
 } // namespace
 
 int run(const serve_command& given) {
-    // Every thread is to leave these to this one.
+    // Blocks these signals before any thread starts, so that only this thread takes them.
     sigset_t stops;
     sigemptyset(&stops);
     sigaddset(&stops, SIGTERM);
     sigaddset(&stops, SIGINT);
     sigset_t signals = stops;
-    sigaddset(&signals, SIGHUP); // which also comes when its terminal is closed: a server goes on
+    sigaddset(&signals, SIGHUP); // also comes when the terminal is closed; the node goes on
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);
     allow_open_files();
     service_state service;
@@ -139,7 +139,7 @@ int run(const serve_command& given) {
     std::string control = given.dir + "/control.sock";
     if (auto fits = check_socket_path(control); !fits) return refuse(fits.error());
 
-    // A large log takes a while.
+    // Reading a large log takes a while, so the service manager is asked for more time.
     std::optional<more_time> start_notice;
     start_notice.emplace(service, [] { return true; }, std::chrono::hours(1));
     if (given.must_exist) {
@@ -183,7 +183,7 @@ int run(const serve_command& given) {
         ::kill(::getpid(), SIGTERM);
     };
     std::shared_ptr<tls_keys> keys;
-    if (options.tls.given()) { // the replica, which has its own, tells when the files changed
+    if (options.tls.given()) { // without events: the replica's own keys report changed files
         auto loaded = tls_keys::load(options.tls, [](const log_event&) {});
         if (!loaded) return refuse(loaded.error());
         keys = std::move(*loaded);
@@ -259,11 +259,11 @@ int run(const serve_command& given) {
         auto clients = [&] { return (*server)->clients() + (redis ? redis->clients() : 0); };
         hurry = !wait_for_clients(clients, stop_asked, stops);
     }
-    // Another one does not wait for a clean stop.
+    // From here on, another signal ends the process without a clean stop.
     std::signal(SIGTERM, SIG_DFL);
     std::signal(SIGINT, SIG_DFL);
     pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);
-    // What follows ends by itself.
+    // The remaining steps have time limits of their own.
     more_time stop_notice(service, lives,
                           std::chrono::minutes(5) +
                               std::chrono::milliseconds(node.primary().settings.stop_ms) +

@@ -81,7 +81,8 @@ std::string peer_label(const json::object& peer) {
     return plain_or_dash(name.as_string().empty() ? peer.at("url") : name);
 }
 
-// A silent peer may not have been heard for long; it is not behind if it has confirmed all that is here.
+// "-" for a peer that has confirmed everything: its lag in milliseconds then only says how long it was
+// silent.
 std::string lag_of(const json::object& peer) {
     const json::value& ms = peer.at("lag_ms");
     bool silent = plain(peer.at("lag_ops")) == "0" && plain(ms) != "0";
@@ -110,7 +111,7 @@ void print_links(const json::array& peers) {
     print_table(table, 1);
 }
 
-// A node that was not restarted since an upgrade does not say it.
+// Adds warnings about wrong clocks. A node that still runs an older release does not report them.
 void warn_of_clocks(const json::object& status,
                     std::vector<std::pair<std::string, std::string>>& to) {
     const json::value* ahead = status.if_contains("clocks_ahead");
@@ -288,7 +289,7 @@ void print_status(const json::object& status) {
     auto warn = [&](std::string_view name, const char* text) {
         if (status.at(name).as_bool()) lines.emplace_back("WARNING", text);
     };
-    const json::value* unclaimed = status.if_contains("unclaimed_counters"); // the same
+    const json::value* unclaimed = status.if_contains("unclaimed_counters"); // an older node: none
     if (unclaimed != nullptr && unclaimed->to_number<std::uint64_t>() > 0) {
         lines.emplace_back("WARNING",
                            "earlier ids of this replica have rights on " +
@@ -297,11 +298,11 @@ void print_status(const json::object& status) {
                                "claim --help'");
     }
     warn("disk_full", "the disk is full: writes are refused until there is space");
-    if (const json::value* older = status.if_contains("older_members")) { // the same
+    if (const json::value* older = status.if_contains("older_members")) { // an older node: none
         for (const json::value& name : older->as_array())
             lines.emplace_back("WARNING", held_back_for(plain(name)));
     }
-    if (const json::value* presence = status.if_contains("presence")) { // the same
+    if (const json::value* presence = status.if_contains("presence")) { // an older node: none
         for (const json::value& name : presence->at("older_members").as_array()) {
             lines.emplace_back("older", "'" + plain(name) +
                                             "' gets no presence and no messages, and passes none "

@@ -48,14 +48,14 @@ int run(const token_command& given) {
         for_curl = std::string(pin_in_token(token).empty() ? "this member" : "every member") +
                    " is known to curl by -k --pinnedpubkey " + plain(*pin);
     if (given.file.empty()) {
-        say_as_is(token); // and nothing else there: scripts take it
+        say_as_is(token); // alone on standard output, for scripts
         if (!for_curl.empty()) say_error("weft: " + for_curl);
         return done;
     }
     auto written = write_secret(given.file, token + "\n");
     if (written && !for_curl.empty()) say(for_curl);
     if (written) return done;
-    (void)node->ask("DELETE", target_of({"tokens", given.name})); // nobody has it
+    (void)node->ask("DELETE", target_of({"tokens", given.name})); // nobody got the token
     return complain(written.error());
 }
 

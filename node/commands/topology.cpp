@@ -38,7 +38,7 @@ int simulate(scenario what, const plan_report& how) {
     double p50 = share_at(came->arrivals_ms, 0.5);
     double p99 = share_at(came->arrivals_ms, 0.99);
     double most = share_at(came->arrivals_ms, 1);
-    auto made = plan(what.members, what.shape, 0); // it could be simulated
+    auto made = plan(what.members, what.shape, 0); // cannot fail: the simulation made it, too
     plan_cost cost = cost_of(what.members, *made);
     if (!how.svg.empty()) {
         std::string title = describe(what.shape) + ": " + std::to_string(what.members.size()) +
@@ -132,7 +132,7 @@ int run(const topology_command& given) {
     if (given.set && !given.dry_run) {
         auto set = node->ask("POST", target_of({"topology"}), to_text(json_of(*given.set)));
         if (!set) return complain(set.error());
-        now = read_cluster(*set); // who was linked and not listed is in it now
+        now = read_cluster(*set); // now also lists peers that were only linked
         if (!now) return complain(now.error());
     }
     std::vector<member> members;

@@ -19,12 +19,12 @@ namespace {
 
 struct record {
     std::uint64_t line = 0;
-    std::string key; // without the batch's prefix: a copy of that for each record may be too much
+    std::string key; // without the batch's prefix, whose copies could take too much memory
     json::object fields;
-    bool is_object = false; // that 'weft export' wrote: with its type
+    bool is_object = false; // written by 'weft export', with its type
 };
 
-// Before a transaction is tried with it: of a record that is refused, each field is tried alone.
+// Checks the key before any transaction. Otherwise a bad key would have each field of its record tried alone.
 result<void> check_key(const import_batch& batch, std::string_view key) {
     std::size_t size = batch.prefix.size() + key.size();
     if (size > limits::key_bytes_max)
@@ -36,7 +36,7 @@ result<void> check_key(const import_batch& batch, std::string_view key) {
     return {};
 }
 
-// The first name that two fields of a record have, if it is one of the outermost object.
+// The first name that occurs twice among the fields of the outermost object.
 std::optional<std::string> repeated_name(std::string_view text) {
     std::set<std::string, std::less<>> names;
     for (fields_of_text fields(text); fields.next();) {
@@ -89,7 +89,7 @@ result<record> parse_record(std::string_view text, const import_batch& batch,
 
 bool is_fault_of_line(errc code);
 
-// A record that writes nothing has no object that could expire, and a bounded counter does not.
+// Sets the batch's expiry. It skips a record that wrote nothing, and a bounded counter, which cannot expire.
 result<void> let_expire(transaction& change, const import_batch& batch, const std::string& key) {
     if (batch.expire_ms == 0) return {};
     untyped_handle written = change.untyped(key);
@@ -115,8 +115,8 @@ result<void> put_exported(transaction& change, const import_batch& batch, const 
     return written ? let_expire(change, batch, key) : written;
 }
 
-// Each field alone, where all of them together were refused. Those that fit are there then; the others are
-// named. False if none fits: then it is the record that does not.
+// Writes each field of a refused record in a transaction of its own, and notes the fields that are refused.
+// False if no field fits; the caller then refuses the whole record.
 bool import_fields(replica& into, const std::string& key, const record& from,
                    const import_batch& batch, import_outcome& out) {
     std::vector<import_outcome::refused_line> refused;
@@ -148,7 +148,8 @@ bool import_fields(replica& into, const std::string& key, const record& from,
     return true;
 }
 
-// An exported object that is too much for one transaction: some fields or elements after the other.
+// Writes an exported object that is too large for one transaction in parts, each with some fields or
+// elements.
 bool import_parts(replica& into, const std::string& key, const record& from,
                   const import_batch& batch, import_outcome& out) {
     std::vector<json::object> parts = parts_of_exported(from.fields);
@@ -252,7 +253,7 @@ result<import_outcome> import_text(replica& into, import_batch batch, const reco
     std::size_t begin = std::min(batch.lines.find_first_not_of(json_blank), batch.lines.size());
     bool of_objects = batch.lines.substr(begin).starts_with('{');
     auto source = record_source::of(batch.lines, "the body", wanted, key_given);
-    // Where no line is a record, each of them says why.
+    // If no line is a record, import_lines reports the reason for each line.
     bool for_table = !wanted.numbers.empty() || !wanted.comma_numbers.empty();
     if (!source && of_objects && !for_table) return import_lines(into, batch);
     if (!source) return fail(source.error());

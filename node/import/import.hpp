@@ -12,26 +12,28 @@
 
 namespace weft {
 
-// JSON lines that become maps: one object a line, its key `prefix` and what `key_field` holds.
+// JSON lines to import: each line is an object, and becomes a map. Its key is `prefix` and then the value of
+// `key_field`.
 struct import_batch {
     std::string_view lines;
     std::string prefix;
     std::string key_field = "id";
     std::uint64_t first_line = 1; // the number of the first of them, for errors
-    // An array is one value, but where a set or list is already; or it becomes one of these.
+    // What an array becomes. With `value` it is kept as one value, unless a set or a list is in that place
+    // already.
     enum class array_form : std::uint8_t { value, set, list } arrays = array_form::value;
     bool as_documents = false;  // records become remove_wins_maps
     std::int64_t expire_ms = 0; // of each record, from when it is written; 0: no expiry is written
 };
 
-// Refused lines and fields that one answer tells; others are counted.
+// How many refused lines and fields one answer lists. Further ones are only counted.
 inline constexpr std::size_t import_refusals_max = 10'000;
 
 struct import_outcome {
     struct refused_line {
         std::uint64_t line = 0;
         error why;
-        std::optional<std::string> field = {}; // that does not fit: the others are there
+        std::optional<std::string> field = {}; // the refused field; the line's others were written
     };
     // Keeps the first ones up to import_refusals_max, and counts the others.
     void refuse(refused_line one) {
@@ -42,17 +44,17 @@ struct import_outcome {
             ++refused_left_out;
         }
     }
-    // A change was made, or nothing was to be changed.
+    // Remembers `made` as the last change, unless it changed nothing.
     void note(const commit& made) {
         if (made.end() > made.id().counter) last = made;
     }
 
     std::uint64_t applied = 0;         // lines
     std::uint64_t skipped = 0;         // lines
-    std::uint64_t fields_left_out = 0; // of lines that are there
-    // Different keys that several of the lines have: their fields are in one map.
+    std::uint64_t fields_left_out = 0; // of lines that were applied
+    // How many keys occur in more than one line. The fields of such lines end up in one map.
     std::uint64_t keys_repeated = 0;
-    // Fields that held another kind of thing, an object where there was null, say.
+    // Fields that held another kind of value before, such as null where an object comes now.
     std::uint64_t fields_replaced = 0;
     std::vector<text_column> text_columns; // of a table
     std::vector<refused_line> refused;
@@ -61,13 +63,13 @@ struct import_outcome {
     std::optional<error> stopped; // the replica takes no more writes now: not a fault of a line
 };
 
-// Applies the lines as one transaction; as several, if all of it is too large for one, or if a line is
-// refused. Lines before and after a refused one are applied all the same, and so are those of its fields that
-// fit.
+// Applies the lines as one transaction. It takes several if the lines are too large for one, or if a line is
+// refused. The lines around a refused one are still applied, and so are those of its fields that fit.
 [[nodiscard]] import_outcome import_lines(replica& into, const import_batch& batch);
 
-// The same for a text of any form that recognise_shape knows, as one request brings it. Errors: those of
-// record_source. over_limit: as JSON lines it is longer than a request may be. Then nothing is written.
+// The same for the body of one request, in any form that recognise_shape knows. Errors are those of
+// record_source, and over_limit if the text as JSON lines is longer than a request may be. After an error
+// nothing is written.
 [[nodiscard]] result<import_outcome> import_text(replica& into, import_batch batch,
                                                  const record_shape& wanted, bool key_given);
 

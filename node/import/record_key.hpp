@@ -12,8 +12,8 @@ namespace weft {
 // The key that the key field of a record gives: text, or an integer of any size. Nothing for anything else.
 [[nodiscard]] std::optional<std::string> key_in(const boost::json::value& name);
 
-// Finds out how many keys come more than once. Keeps 8 to 16 bytes a key: a hash, and no more of them than
-// fit into 128 MiB. Keys beyond that are compared with those before only.
+// Counts the keys that come more than once. It keeps a hash of each key, which costs 8 to 16 bytes, in at
+// most 128 MiB. Once that is full, new keys are still compared with the stored ones, but not stored.
 class key_counter {
 public:
     bool add(std::string_view key); // whether it came before

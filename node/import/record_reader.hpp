@@ -11,7 +11,8 @@ namespace weft {
 
 struct table_column {
     std::string name;
-    char decimal = '\0'; // the decimal sign, if all that stands there and reads as a number is one
+    // The decimal sign, if the user named this as a column of numbers; '\0' otherwise.
+    char decimal = '\0';
 };
 
 // How the records of a file are to be read.
@@ -25,9 +26,9 @@ struct record_shape {
     kind what = kind::lines;
     std::string key_field = "id";
     // Of a table:
-    bool all_is_text = false;                    // also what reads as a number or as true
-    std::vector<std::string> numbers = {};       // columns of numbers, also in quotes and as $12, …
-    std::vector<std::string> comma_numbers = {}; // … and those with a decimal comma
+    bool all_is_text = false;                    // even fields that read as numbers or as true
+    std::vector<std::string> numbers = {};       // columns of numbers, also in quotes or as $12
+    std::vector<std::string> comma_numbers = {}; // the same with a decimal comma
     // Found by recognise_shape:
     char delimiter = ',';
     bool decimal_comma = false; // 3,49 stands in the first lines, so 1.200 may be 1200
@@ -41,11 +42,11 @@ struct found_record {
     std::optional<error> refused;
 };
 
-// A column whose values look like numbers, and are text.
+// A column whose values look like numbers, but were kept as text.
 struct text_column {
     std::string name;
-    std::string example;   // one of its values …
-    std::string as_number; // … and how it would read
+    std::string example;   // one of its values
+    std::string as_number; // `example`, read as a number
     bool decimal_comma = false;
 };
 
@@ -66,8 +67,9 @@ public:
                                                          const record_shape& how);
 [[nodiscard]] std::unique_ptr<record_reader> read_table(text_window& from, const record_shape& how);
 
-// Looks at the beginning of the text, and takes what stands above the first row of a table. `key_given`: the
-// user named the key field. invalid_argument: it holds no records that could be read, and why.
+// Finds the shape from the beginning of the text. Of a table it consumes everything above the first row of
+// data. `key_given`: the user named the key field. invalid_argument says why the text holds no readable
+// records.
 [[nodiscard]] result<record_shape> recognise_shape(text_window& from, record_shape wanted,
                                                    bool key_given);
 
@@ -76,7 +78,8 @@ inline constexpr std::string_view json_blank = " \t\r\n";
 // Finds the end of a JSON value, also of one that comes in parts.
 class json_end {
 public:
-    // Behind the value, or npos; goes on at `at` with the next call.
+    // Scans `text` from `at`. Gives the position behind the value, or npos if the value goes on; the next
+    // call continues the scan.
     std::size_t find(std::string_view text, std::size_t at);
 
 private:
@@ -86,7 +89,8 @@ private:
     bool scalar_ = false; // a number or a word has begun
 };
 
-// The fields of an object, as text; also of one that is cut off. What is no JSON ends it.
+// Walks over the fields of a JSON object as text, also if the object is cut off. It stops at anything that is
+// not JSON.
 class fields_of_text {
 public:
     explicit fields_of_text(std::string_view object);

@@ -24,7 +24,7 @@ std::string_view trimmed(std::string_view text) {
     return from < end ? text.substr(from, end - from) : std::string_view();
 }
 
-// The first lines that are not json_blank, and whole.
+// The first lines that are complete and not blank.
 std::vector<std::string_view> first_lines(text_window& from) {
     auto enough = [&] {
         std::string_view rest = from.rest();
@@ -141,8 +141,8 @@ std::ptrdiff_t columns_in(const header_row& one) {
                          [](const std::string& name) { return !name.empty(); });
 }
 
-// The header that has this column: the first one, by the delimiter that finds the most columns. One column
-// alone is a table only if its name is the first line.
+// The first row that can be a header and has a column `name`, split by the delimiter that finds the most
+// columns. A row of one column counts only if it is the first line.
 const header_row* header_with(const std::vector<header_row>& possible, std::string_view name) {
     const header_row* out = nullptr;
     for (const header_row& one : possible) {
@@ -151,7 +151,8 @@ const header_row* header_with(const std::vector<header_row>& possible, std::stri
         if (!fits || !column_named(one.names, name) ||
             (out != nullptr && one.names.size() <= out->names.size()))
             continue;
-        // A title has fewer cells. ID may also be a value, that of Idaho, in the second row.
+        // A row below one with as many cells is data: a title would have fewer. "ID" may be a value there,
+        // for Idaho.
         bool is_value = std::any_of(possible.begin(), possible.end(), [&](const header_row& above) {
             return above.begins < one.begins && above.delimiter == one.delimiter &&
                    columns_in(above) >= columns_in(one);
@@ -161,8 +162,8 @@ const header_row* header_with(const std::vector<header_row>& possible, std::stri
     return out;
 }
 
-// A title with as many cells as the header cannot be told from a header.
-// Names the line that the user may mean.
+// A title with as many cells as the header is mistaken for the header. This hint names the line that the user
+// may mean.
 std::string other_header_hint(const text_window& from, const std::vector<header_row>& possible,
                               const std::string& name) {
     for (const header_row& one : possible) {

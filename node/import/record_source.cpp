@@ -69,7 +69,7 @@ result<record_source::batch> record_source::next(std::uint64_t records_max) {
     return out;
 }
 
-// What the node finds to be no record, or to have no key, does not count.
+// Counts the record's key. Lines that the node will refuse, as no record or without a key, are not counted.
 void record_source::count_key(std::string_view record) {
     fields_of_text fields(record);
     for (bool first = true; fields.next(); first = false) {

@@ -54,7 +54,8 @@ struct redis_link::state {
         bool is_ipv6 = host.find(':') != std::string::npos;
         stream.reset(BIO_new_connect(((is_ipv6 ? "[" + host + "]" : host) + ":" + port).c_str()));
         if (!stream) return broken();
-        // Without a time a refusal is told at once, and not after many more tries.
+        // BIO_do_connect has no time limit of its own, so it reports a refusal at once, and not after many
+        // more tries.
         BIO_set_nbio(stream.get(), 1);
         if (auto linked = repeat([&] { return static_cast<int>(BIO_do_connect(stream.get())); },
                                  connect_s_max);
@@ -76,7 +77,7 @@ struct redis_link::state {
         return {};
     }
 
-    // Until `step` gives more than 0.
+    // Repeats `step` until it gives more than 0, and gives that number.
     template <class Step>
     [[nodiscard]] result<int> repeat(const Step& step, int seconds = silence_s_max) const {
         std::time_t end = std::time(nullptr) + seconds;

@@ -11,7 +11,7 @@ namespace weft {
 struct redis_record_sink {
     // A line as `weft export` writes it. A large key comes in several lines, which follow each other.
     std::function<result<void>(const std::string& key, const std::string& line)> take;
-    // The key, or a part of it. It may be called several times for one key.
+    // The key, or a part of it, is not imported. This may be called several times for one key.
     std::function<void(const std::string& key, const std::string& why)> leave_out;
 };
 

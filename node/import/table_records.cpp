@@ -86,8 +86,8 @@ public:
 private:
     struct tally {
         std::uint64_t numbers = 0;
-        std::uint64_t by_point = 0; // that read as numbers with a decimal point …
-        std::uint64_t by_comma = 0; // … and with a comma
+        std::uint64_t by_point = 0; // values that read as numbers with a decimal point
+        std::uint64_t by_comma = 0; // values that read as numbers with a decimal comma
         std::string example;
     };
     std::uint64_t seen_ = 0;
@@ -221,7 +221,7 @@ private:
     std::vector<std::string> names_; // as JSON
     std::vector<text_facts> facts_;
     std::size_t key_at_ = SIZE_MAX; // which field holds the key
-    bool all_quoted_ = true;        // as far as something stands there
+    bool all_quoted_ = true;        // every non-empty field so far was in quotes
     std::string text_;
 };
 

@@ -14,20 +14,20 @@ public:
     explicit table_row(char delimiter) : delimiter_(delimiter) { clear(); }
 
     void clear();
-    // Reads on. Gives where the line end is that ends the row, or npos: then all of the text belongs to it.
+    // Adds `text` to the row. Gives the position of the newline that ends the row, or npos if all of `text`
+    // belongs to the row.
     std::size_t read(std::string_view text);
     void end(); // of the row, at the end of the file
 
     [[nodiscard]] const std::vector<std::string>& fields() const { return fields_; }
     [[nodiscard]] bool was_quoted(std::size_t field) const { return quoted_[field]; }
-    // Nothing stands in it: an empty line, one of blanks, or one of delimiters, as spreadsheets write for
-    // empty rows.
+    // Whether the row is empty: a line of nothing, of blanks, or of delimiters, as spreadsheets write empty
+    // rows.
     [[nodiscard]] bool is_blank() const;
 
     [[nodiscard]] bool in_quotes() const { return in_quotes_; }
-    [[nodiscard]] std::uint64_t lines_before_quote() const {
-        return quote_line_;
-    } // that opened last
+    // How many lines of this row lie before the quote that opened last.
+    [[nodiscard]] std::uint64_t lines_before_quote() const { return quote_line_; }
 
 private:
     void end_field();
@@ -35,7 +35,7 @@ private:
     char delimiter_;
     std::vector<std::string> fields_;
     std::vector<bool> quoted_;
-    std::size_t quoted_size_ = 0; // so much of the newest field stood in quotes, or before them
+    std::size_t quoted_size_ = 0; // of the newest field, up to its last closing quote
     bool in_quotes_ = false;
     bool was_quote_ = false;  // the last letter closed quotes
     std::uint64_t lines_ = 0; // line ends in quotes, so far
@@ -49,7 +49,7 @@ struct first_row {
 };
 [[nodiscard]] std::optional<first_row> row_at_start(std::string_view text, char delimiter);
 
-// Which of the names is meant: that one, or one that differs in the case of its letters only.
+// The index of `wanted` in `names`, or else of a name that differs from it only in case.
 [[nodiscard]] std::optional<std::size_t> column_named(const std::vector<std::string>& names,
                                                       std::string_view wanted);
 

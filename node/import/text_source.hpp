@@ -14,7 +14,7 @@ class text_source {
 public:
     // "-" is standard input. not_found, io_failed: the file and what the system says.
     [[nodiscard]] static result<text_source> open(const std::string& file);
-    // What is in memory already, and not packed. It outlives this.
+    // Reads unpacked text from memory. `text` must outlive the source.
     [[nodiscard]] static text_source of(std::string_view text, std::string name);
     text_source(text_source&&) noexcept;
     text_source& operator=(text_source&&) noexcept;

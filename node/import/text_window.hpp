@@ -14,7 +14,7 @@ public:
     explicit text_window(text_source from) : from_(std::move(from)) {}
 
     [[nodiscard]] std::string_view rest() const { return std::string_view(text_).substr(at_); }
-    // Reads on; false if there is no more. What `rest` gave before is gone.
+    // Reads more text; false if there is none. It invalidates the views that `rest` gave.
     bool more();
     void take(std::size_t size); // of the rest
     // Why there is no more: the end of the file, or an error, which says after which line.

@@ -12,8 +12,8 @@ namespace weft {
 namespace {
 
 struct foreign_format {
-    std::string_view begins; // with these bytes …
-    std::size_t at;          // … from here on
+    std::string_view begins; // the bytes that identify it
+    std::size_t at;          // their offset in the file
     std::string_view what;
     std::string_view command; // gives text; FILE stands for its name
 };
@@ -44,8 +44,8 @@ std::string with_name(std::string_view command, const std::string& file) {
     return out.replace(at, 4, in_quotes ? file : word_of_file(file));
 }
 
-// A letter with an accent is one byte there, and two or more in UTF-8. A single byte that is no UTF-8 may be
-// damage.
+// Whether the text is in an encoding such as Windows-1252. A letter with an accent is one byte there, and two
+// or more in UTF-8. A single byte that is not UTF-8 proves nothing, because it may be damage.
 bool is_legacy(std::string_view text) {
     std::size_t strange = 0;
     for (std::size_t at = 0; at < text.size();) {

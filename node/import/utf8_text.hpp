@@ -17,7 +17,7 @@ public:
     // Appends the text of these bytes. The first call gets at least the first 512, or all there are.
     // invalid_argument: it is no text, or in a legacy encoding.
     result<void> put(std::string_view raw, std::string& to);
-    void end(std::string& to); // what waited for more
+    void end(std::string& to); // appends what was held back for the next bytes
 
 private:
     enum class encoding : std::uint8_t { unknown, utf8, utf16_little, utf16_big };
@@ -31,7 +31,7 @@ private:
     std::string pending_bytes_;        // of a unit of UTF-16
     std::uint16_t high_surrogate_ = 0; // the first of two units
     bool return_waits_ = false;        // a carriage return was last
-    bool returns_alone_ = false;       // they end lines
+    bool returns_alone_ = false;       // a carriage return alone ends a line
     bool line_ends_known_ = false;
 };
 

@@ -118,8 +118,8 @@ private:
                                                 " ends in the middle of a value, that of line " +
                                                 std::to_string(from_.line()));
     }
-    // Reads the name of a field and goes to its value. True if that is a record; a list of records is gone
-    // into, and everything else passed over.
+    // Reads the name of a field and moves to its value. True if the value is a record. A list of records is
+    // entered, and any other value is skipped.
     result<bool> enter_field() {
         auto size = value_size();
         if (!size) return fail(size.error());

@@ -3,8 +3,8 @@ import {byId, keep, make, say} from "./elements.js";
 import {Silence, pathTo, read, readText, tolerate, untilAnswered} from "./request.js";
 import {duration, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
 
-const settled_max = 10;         // that stay on the page, with what came of them
-const steady_ms = 700;          // a click counts if its conflict has looked so for that long: nothing takes it back
+const settled_max = 10;         // settled conflicts that stay on the page, with their outcome
+const steady_ms = 700;          // a click is final, so it counts only if the conflict was unchanged so long
 const settling_ms = 30_000;
 const short_letters = 40;       // values up to there stand side by side on a phone, too
 const preview_letters = 300;
@@ -143,8 +143,8 @@ async function outcomeOf(one) {
     return ` was settled${by}: ${now}`;
 }
 
-// Such a conflict becomes a line that says what came of it. If the list is not whole, it may only have made room for
-// others.
+// Turns the card of a conflict that left the list into a line with its outcome. If the list is only a part of all
+// conflicts, this one may still wait, and only have made room for others.
 async function close(card, listIsWhole) {
     const one = card.conflict;
     card.conflict = null;

@@ -4,11 +4,11 @@ import {partOf} from "./parts.js";
 import {Refusal, Silence, read, readText, untilAnswered} from "./request.js";
 import {name, parseExactly, writtenWords} from "./wording.js";
 
-const steady_ms = 700; // saving counts if what it replaces has been shown for that long: so a person has seen it
+const steady_ms = 700; // saving is refused until a person has had so long to see the value that it replaces
 const saving_ms = 30_000;
 
 const dialog = byId("editor");
-let object = null; // that is changed, as it was last seen
+let object = null; // the object being edited, as it was last seen
 let part = null;
 let changedAt = -Infinity;
 let opened = null; // the promise that `part` is made

@@ -15,13 +15,13 @@ export function draw(tag, attributes = {}, ...children) {
     return element;
 }
 
-// Text, and elements between it. What says that already is left alone: so a selection stays, and nothing is read out
-// twice.
+// Sets the element's content to texts and elements. If it shows that text already, it is left alone, so that a
+// selection stays and a screen reader does not repeat it.
 export function say(element, ...parts) {
     if (element.textContent !== parts.map(part => part.textContent ?? part).join("")) element.replaceChildren(...parts);
 }
 
-// The same text. Where it is too long for its line, it goes on behind a sign that separates words.
+// The text with <wbr> after the signs that separate words, so that a long line can break there.
 export const breakable = text => text.split(/(?<=[-:/,;=&?@_|}\]])(?=[^\s,}\]])|(?<=\.)(?=[^\s\d])/)
     .flatMap((part, at) => at > 0 ? [make("wbr"), part] : [part]);
 

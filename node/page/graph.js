@@ -6,7 +6,7 @@ const width = 620;     // the picture is not scaled where there is room for it
 const side = 110;      // from the middle to the members at the left and right: leaves room for their names
 const row_height = 23; // of a name
 const letters_max = 23;
-const members_max = 100; // of more a picture shows nothing
+const members_max = 100; // a picture of more members is unreadable
 
 // Who is planned to have a link with whom, as pairs of names.
 function linksOf(members, cluster) {

@@ -7,7 +7,7 @@ import {count, json, moment, name, parseExactly, stampTime, whole} from "./wordi
 const page_size = 50;
 const short_letters = 60;        // a value up to there is shown whole at once
 const preview_letters = 300;     // of a longer one
-const watched_letters = 1 << 20; // more than that of changes elsewhere, and the page is read again anyway
+const watched_letters = 1 << 20; // after so much of changes to other keys, the page is read again anyway
 const typing_ms = 150;
 const pause_ms = 700;            // between two readings of a page that changes all the time
 const failed_pause_ms = 3000;
@@ -123,7 +123,7 @@ function beginning() {
     return from.slice(0, differs < 0 ? from.length : differs).join("");
 }
 
-// Until something on this page changed, or so much elsewhere that it is cheaper to look.
+// Waits until a key on this page changes, or until so many others have changed that reading the page is cheaper.
 async function change(told) {
     const onPage = key => key > pages.at(-1).after && (page.next === null || key <= page.next);
     let taken = 0;

@@ -16,7 +16,8 @@ const orSilence = promise => promise.catch(cause => {
     throw new Silence(cause.message, {cause});
 });
 
-// For requests that nobody waits for: the page says elsewhere that the node is silent, and the rest is a mistake here.
+// An error handler for requests that nobody awaits. It shows a refusal, and ignores silence, which the page shows
+// elsewhere. Any other error is a bug of the page, and is reported.
 export const tolerate = showRefusal => error => {
     if (error instanceof Refusal) showRefusal(error);
     else if (!(error instanceof Silence)) reportError(error);
@@ -70,7 +71,7 @@ export function pathTo(place, key) {
     return `${place}/${encodeURIComponent(key)}`;
 }
 
-// Until so much later, and until somebody looks at the page.
+// Waits for `ms`, and then until the page is visible.
 export async function rest(ms) {
     await new Promise(done => setTimeout(done, ms));
     if (document.hidden) await new Promise(done => document.addEventListener("visibilitychange", done, {once: true}));

@@ -24,9 +24,9 @@ struct http_said {
 struct configured_check {
     std::string name;
     std::string group;
-    std::string tcp;              // HOST:PORT, or …
-    std::string http;             // … a URL, or …
-    std::vector<std::string> run; // … a program
+    std::string tcp;              // HOST:PORT; exactly one of these three is set
+    std::string http;             // a URL
+    std::vector<std::string> run; // a program and its arguments
     std::uint64_t every_s = 10;
     std::uint64_t timeout_s = 5;
     bool needed = false;

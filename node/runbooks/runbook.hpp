@@ -29,15 +29,15 @@ struct runbook_step {
     runbook_action action;
     runbook_action after; // holds once the step is done; if it does already, nothing is done
     runbook_action undo;
-    bool repeat =
-        false; // it may be done again where nobody knows whether it was; weft commands always may
-    std::chrono::seconds timeout{60}; // for each of these
+    // The step may be repeated if nobody knows whether it was done. `weft` commands always may.
+    bool repeat = false;
+    std::chrono::seconds timeout{60}; // for each action and each check
 };
 
 // Steps to take in a disaster, each with what is looked at before and after: docs/recovery.md.
 struct runbook {
     std::string name;
-    std::map<std::string, std::string> variables; // and what each is, for people
+    std::map<std::string, std::string> variables; // each with its description
     bool undo_on_failure = false;                 // what was done is undone, the last first
     std::vector<runbook_step> steps;
 };

@@ -145,7 +145,7 @@ private:
         }
     }
 
-    // In a thread of its own, which is left behind if the role ends meanwhile.
+    // Sends the request in a thread of its own, which is left behind if the primary's role ends meanwhile.
     result<http_said> ask(const std::string& method, const std::string& url,
                           const std::string& body, std::chrono::seconds patience) {
         auto answer = std::make_shared<std::promise<result<http_said>>>();
@@ -157,7 +157,7 @@ private:
         return arrives.get();
     }
 
-    // The last it said, or why it failed.
+    // Performs an action. Gives the last line that it printed, or why it failed.
     result<std::string> perform(const runbook_action& what, const runbook_step& step) {
         if (what.what == runbook_action::kind::http) {
             std::string body = what.words.size() > 2 ? what.words[2] : "";
@@ -191,7 +191,7 @@ private:
     runbook_progress& progress_;
     const runbook_surroundings& around_;
     const std::stop_token& stop_;
-    bool begun_ = false; // the action of the newest step, which may have done a part
+    bool begun_ = false; // the newest step's action was begun, and may be partly done
 };
 
 } // namespace
@@ -286,7 +286,7 @@ namespace {
 
 constexpr std::chrono::milliseconds look_every(300);
 
-// Has the voters keep the progress, with less of what steps said where there is no room for all of it.
+// Has the voters keep the progress. If it is too large, the steps' output is dropped, from the first step on.
 result<void> keep_at_voters(replica& node, runbook_progress now) {
     bool runs = std::any_of(now.steps.begin(), now.steps.end(), [](const auto& one) {
         return one.state == step_state::waiting || one.state == step_state::begun;

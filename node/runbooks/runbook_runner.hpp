@@ -51,11 +51,13 @@ struct runbook_surroundings {
     std::string dir; // of the node that weft commands are for
     // Keeps the progress; called before and after every step, so that no step begins unrecorded.
     std::function<result<void>(const runbook_progress&)> keep;
-    // Requests and programs are left out: in a drill they would reach the real world.
+    // Set in a drill: requests and programs would reach the real world, so they are left out as the action or
+    // the undo of a step. Checks still run.
     bool only_weft = false;
     bool supervised = false; // programs end with the role of the primary, and with its node
 };
-// Goes on with the first step that waits. Fails only if `keep` does; another primary goes on then.
+// Goes on with the first step that waits. Fails if `keep` does, or when `stop` is requested; another primary
+// goes on then.
 [[nodiscard]] result<void> work_through(const runbook& what, runbook_progress& progress,
                                         const runbook_surroundings& around,
                                         const std::stop_token& stop);
