@@ -53,7 +53,7 @@ struct shared_bytes {
 }
 
 // A hash of `text`, for tables in memory; its highest bits are the best. No format holds it.
-[[nodiscard]] inline std::uint64_t hash_of(std::string_view text) {
+[[nodiscard, gnu::always_inline]] inline std::uint64_t hash_of(std::string_view text) {
     constexpr std::uint64_t odd =
         0x9E3779B97F4A7C15; // 2^64 by the golden ratio: Knuth's multiplicative hash
     std::uint64_t hash = text.size();

@@ -37,7 +37,9 @@ inline void store_u32(std::byte* to, std::uint32_t number) {
 // zigzag, strings as varint length and bytes.
 class byte_writer {
 public:
-    void u8(std::uint8_t number) { out_.push_back(static_cast<std::byte>(number)); }
+    [[gnu::flatten]] void u8(std::uint8_t number) {
+        out_.push_back(static_cast<std::byte>(number));
+    }
     void u32(std::uint32_t number);
     void u64(std::uint64_t number);
     void varint(std::uint64_t number) {

@@ -25,7 +25,7 @@ public:
     explicit short_bytes(byte_view content) { hold(content); }
     // Bytes that lie elsewhere, and must do so as long as this object and whatever it was moved to. Copies
     // have their own.
-    [[nodiscard]] static short_bytes lent(byte_view content) {
+    [[nodiscard, gnu::always_inline]] static short_bytes lent(byte_view content) {
         if (content.size() <= inside_max) return short_bytes(content);
         short_bytes out;
         out.size_ = elsewhere;

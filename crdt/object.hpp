@@ -121,7 +121,7 @@ public:
         short_bytes::trivially_relocatable; // see ordered_map
     explicit child_key(const child_ref& of);
 
-    [[nodiscard]] std::string_view name() const {
+    [[nodiscard, gnu::always_inline]] std::string_view name() const {
         std::string_view both = both_parts();
         return {both.data(), both.size() - 2};
     }
@@ -147,7 +147,7 @@ struct child_less {
     // See ordered_map.
     static std::uint8_t tag(const auto& of) { return tag_of(name(of)); }
     static std::string_view text(const auto& of) { return name(of); }
-    static bool equal(const auto& a, const auto& b) {
+    [[gnu::always_inline]] static bool equal(const auto& a, const auto& b) {
         return same_name(name(a), name(b)) && type(a) == type(b);
     }
     bool operator()(const auto& a, const auto& b) const {

@@ -12,6 +12,9 @@
 namespace {
 
 constexpr std::size_t block = std::size_t{64} << 20U;
+// Each thread allocates in a segment of its own. The beginnings of the first two keep small pages.
+constexpr std::size_t segment = block / 2;
+constexpr std::size_t small_bytes = std::size_t{4} << 20U;
 constexpr std::size_t range_max = std::size_t{16} << 30U; // mimalloc 3 refuses larger ones
 // Version 3 asks for less than a large page at a time, so it gets memory that is writable already.
 constexpr bool writable = MI_MALLOC_VERSION >= 300;
@@ -34,19 +37,22 @@ bool memory_may_be_refused() {
 }
 
 // A state lives in large pages, also where the system gives them only to programs that ask. Starts take half
-// to two thirds of the time then. The first block has small pages, so a small node stays small. Addresses are
+// to two thirds of the time then. A small node uses little more than the small pages. Addresses are
 // reserved for as much as the machine has; memory is taken as it is needed.
 void ask_for_large_pages() {
     struct sysinfo machine{};
     if (memory_may_be_refused() || sysinfo(&machine) != 0) return;
     std::size_t size = machine.totalram * machine.mem_unit / block * block;
+    // With pages of 64 KiB, as some systems on arm64 have them, a large page takes 512 MiB.
+    if (size < block || sysconf(_SC_PAGESIZE) != 4'096) return;
     std::size_t space = size + block;
     void* start = mmap(nullptr, space, writable ? PROT_READ | PROT_WRITE : PROT_NONE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (start == MAP_FAILED) return;
     std::align(block, size, start, space);
     auto* first = static_cast<std::byte*>(start);
-    (void)madvise(first + block, size - block, MADV_HUGEPAGE);
+    (void)madvise(first + small_bytes, segment - small_bytes, MADV_HUGEPAGE);
+    (void)madvise(first + segment + small_bytes, size - segment - small_bytes, MADV_HUGEPAGE);
     for (std::size_t at = 0; at < size; at += range_max) {
         (void)mi_manage_os_memory(first + at, std::min(range_max, size - at), writable, false, true,
                                   -1);

@@ -202,17 +202,20 @@ void keyspace::series::fetch() {
     if (readers_ != nullptr) readers_->open();
     std::array<const map_store::children_type::entry*, together> entries;
     auto name = [&](std::size_t i) { return child_ref{left_[i].path[0], type_at(left_[i], 0)}; };
-    for (std::size_t i = 0; i < fetched_; ++i) places[i] = all.approach(name(i));
-    for (std::size_t i = 0; i < fetched_; ++i) {
-        entries[i] = all.sight(places[i], name(i));
-    }
-    for (std::size_t i = 0; i < fetched_; ++i) {
-        if (entries[i] == nullptr) continue;
+    auto fetch_value = [&](std::size_t i) {
+        if (entries[i] == nullptr) return;
         if (child_less::equal(entries[i]->key, name(i))) {
             entries[i]->value.fetch();
         } else {
             (void)all.sight(places[i], name(i));
         }
+    };
+    // Leaf, entry and value come from memory one after the other. The searches for other keys fill the waits.
+    constexpr std::size_t lag = 6;
+    for (std::size_t i = 0; i < fetched_ + 2 * lag; ++i) {
+        if (i < fetched_) places[i] = all.approach(name(i));
+        if (std::size_t at = i - lag; at < fetched_) entries[at] = all.sight(places[at], name(at));
+        if (std::size_t at = i - 2 * lag; at < fetched_) fetch_value(at);
     }
     if (readers_ != nullptr) readers_->close();
 }

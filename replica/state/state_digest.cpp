@@ -113,7 +113,7 @@ void object_weight::subtract(const object_weight& part) {
     state_bytes -= part.state_bytes;
 }
 
-object_weight weigh(const path_hash& path, const register_store<value>& store) {
+[[gnu::flatten]] object_weight weigh(const path_hash& path, const register_store<value>& store) {
     object_weight out;
     out.state_bytes = bytes_of_several(store.size(), sizeof *store.begin());
     bool covered = any_present(store);
