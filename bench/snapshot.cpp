@@ -96,8 +96,8 @@ double write_raw_s(const bench::scratch& place, double size) {
     return elapsed;
 }
 
-// How long does a snapshot of ten million registers take while they are written? The longest of three, and the
-// median. Each leaves memory behind that the next one finds.
+// How long does a snapshot of ten million registers take while they are written? The median of three, and the
+// longest. Each finds memory as the one before has left it.
 void snapshot_while_written(benchmark::State& state) {
     std::size_t keys = bench::sized(10 * million);
     for (auto _ : state) {

@@ -84,7 +84,7 @@ FOREIGN = [
     (r"tl/expected", ["base/result.hpp"]),
     (r"CLI/", ["node/*.cpp"]),
     (r"toml\+\+/", ["node/toml_reader.hpp"]),
-    (r"[a-z]mmintrin", ["base/frame.cpp"]),
+    (r"[a-z]mmintrin|sys/auxv", ["base/frame.cpp"]),
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
                  "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "node/*.cpp"]),
@@ -101,7 +101,7 @@ DOORS = re.compile(
 )
 
 # The only files that ask for what Linux alone has. A port to another system writes these again.
-LINUX_FILES = ["base/descriptors.cpp", "base/file_owner.cpp", "transport/sockets.cpp",
+LINUX_FILES = ["base/descriptors.cpp", "base/file_owner.cpp", "base/frame.cpp", "transport/sockets.cpp",
                "recovery/stores/directory_store.cpp", "recovery/disk/filesystem_id.cpp",
                "recovery/disk/posix_disk.cpp", "recovery/working_memory.cpp", "node/guarded_program.cpp",
                "node/large_pages.cpp", "node/process_facts.cpp", "node/unused_memory_mimalloc.cpp"]
@@ -291,8 +291,8 @@ def check_dead_files(tree):
     """Every source is named in a meson.build of its folder or above; every header is included."""
     builds = {str(pathlib.PurePosixPath(p).parent): tree.text[p] for p in tree.named("meson.build")}
     for path in tree.named(".cpp"):
-        if path.startswith(("tests/install/", "tests/redis/")):
-            continue  # programs outside
+        if path.startswith(("tests/install/", "tests/redis/", "tests/memory_order/")):
+            continue  # programs that scripts build
         pure = pathlib.PurePosixPath(path)
         for parent in pure.parents:
             relative = pure.relative_to(parent)

@@ -1,5 +1,5 @@
-// What threads share without a lock, under Relacy. It runs the threads in random orders, and lets each load see
-// every old value that C++ allows. x86 and emulators show fewer of those values than an arm64 processor does.
+// What threads share without a lock, under Relacy. It runs the threads in random orders, and lets each load
+// see every old value that C++ allows. x86 and emulators show fewer of those values than arm64 does.
 #include "tests/memory_order/modelled_std.hpp"
 // Behind the model:
 #include "base/counted_pointer.hpp"

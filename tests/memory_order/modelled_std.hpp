@@ -1,6 +1,6 @@
 #pragma once
-// Puts Relacy's model of C++ memory under weft's own sources, which stay as they are. Inside the namespace weft,
-// `std::atomic` and `std::mutex` name the classes of this file. Include it before the sources that are tested.
+// Puts Relacy's model of C++ memory under weft's own sources, which stay as they are. Inside the namespace
+// weft, `std::atomic` and `std::mutex` name the classes of this file. Include it before the tested sources.
 #include "base/bytes.hpp"
 #include "base/descriptors.hpp"
 
