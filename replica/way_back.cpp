@@ -61,6 +61,8 @@ private:
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
                       is_plain_counter(type.kind) || is_set(type.kind);
         if (!is_live(of.now) || merges) return true;
+        if (type.kind == type_kind::lww_register && written(of.now).empty())
+            add_difference(type, of.then, nullptr); // increments began it anew
         ++out_.kept;
         return false;
     }
@@ -146,15 +148,23 @@ private:
         }
     }
 
-    // Where a register was only incremented, later increments stay on top, as in a counter.
+    // The writes of a register, without its increments.
+    static register_store<value> written(const object* one) {
+        if (!is_live(one)) return {};
+        return one->summed() != nullptr ? one->summed()->writes() : *one->writes();
+    }
+
+    // Where a register was only incremented or removed, later increments stay on top, as in a counter.
     void take_back_increments(type_id type, const object_times& of) {
-        auto written = [](const object* one) {
-            if (!is_live(one)) return register_store<value>();
-            return one->summed() != nullptr ? one->summed()->writes() : *one->writes();
-        };
-        if (written(of.then) != written(of.begun) || written(of.then) != written(of.now)) return;
-        value then = read(type, of.then).value_or(0);
-        value begun = read(type, of.begun).value_or(0);
+        if (written(of.begun) != written(of.now)) return;
+        if (written(of.begun).empty() || written(of.begun) == written(of.then))
+            add_difference(type, of.then, of.begun);
+    }
+
+    // Increments a register by its number in `wanted`, less its number in `found`, if both are numbers.
+    void add_difference(type_id type, const object* wanted, const object* found) {
+        value then = read(type, wanted).value_or(0);
+        value begun = read(type, found).value_or(0);
         std::int64_t by = 0;
         if (then.kind() == value_kind::integer && begun.kind() == value_kind::integer) {
             if (__builtin_sub_overflow(*then.as_int(), *begun.as_int(), &by)) return refuse(type);

@@ -38,7 +38,8 @@ struct object_times {
 
 // Adds the way back of one object. `begun_at` is the version vector of `of.begun`, and `conflicts` says what
 // readers see. With `only_adds` nothing is removed, and no value is overwritten. Missing fields and members
-// of sets come back, and each counter's old value is added to its current one.
+// of sets come back, and each counter's old value is added to its current one. The same holds for a register
+// that increments alone began anew.
 //
 //   cost   O(size of what is there then and now)
 void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,

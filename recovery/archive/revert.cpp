@@ -311,11 +311,12 @@ private:
     void compared() {
         report_.keys = keys_.size();
         if (!wanted_key_found_) {
+            if (!request_.change.empty())
+                return finish(fail(errc::not_found, "that change wrote no such key"));
+            std::string hint = request_.all ? "" : "--prefix takes all keys that begin so, and ";
             return finish(
-                fail(errc::not_found, request_.change.empty()
-                                          ? "there is no such key, neither now nor at that moment; "
-                                            "--prefix takes all keys that begin so"
-                                          : "that change wrote no such key"));
+                fail(errc::not_found, "there is no such key, neither now nor at that moment; " +
+                                          hint + "--area names another area"));
         }
         if (!impossible_.empty()) return refuse();
         if (request_.dry_run) return find_writers();

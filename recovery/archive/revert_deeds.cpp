@@ -16,6 +16,7 @@ void deed_list::note(const std::string& member, replica_id origin, const change_
                      const std::function<bool(std::string_view key)>& is_wanted) {
     std::map<std::string_view, bool> keys; // and whether each was deleted in the end
     for (const operation& op : change.operations) {
+        if (op.what == action::forget) continue; // weft's own clearing up changes no value
         if (is_wanted(op.path.front())) keys[op.path.front()] = deletes_object(op);
     }
     auto deleted = static_cast<std::uint64_t>(

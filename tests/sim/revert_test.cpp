@@ -365,6 +365,43 @@ BOOST_AUTO_TEST_CASE(what_was_deleted_comes_back_once) {
     revert(a, {.change = to_string(deleted->id())}, 0);
 }
 
+// A service goes on with INCR after a wrong FLUSHDB.
+BOOST_AUTO_TEST_CASE(deleted_numbers_come_back_below_later_increments) {
+    for (bool by_change : {true, false}) {
+        reverting world;
+        host& a = world.open("a", {"b"});
+        host& b = world.open("b", {"a"});
+        world.expect_equal();
+        auto number = [&](std::string_view key) { return a->lww_register<std::int64_t>(key); };
+        BOOST_REQUIRE(number("set").set(10) && number("replaced").set(10));
+        BOOST_REQUIRE(number("summed").increment(10) && a->sorted_set("best").set("ann", 10));
+        world.expect_equal();
+        world.run_ms(1'500);
+        std::uint64_t moment = world.now_at(a);
+        world.run_ms(1'500);
+        auto deleted = b->transact([](transaction& t) {
+            for (const char* key : {"set", "replaced", "summed"})
+                (void)t.lww_register(key).remove();
+            (void)t.sorted_set("best").remove();
+        });
+        BOOST_REQUIRE(deleted.has_value());
+        world.expect_equal();
+        BOOST_REQUIRE(number("set").increment(1) && number("replaced").set(1));
+        BOOST_REQUIRE(number("summed").increment(1) && a->sorted_set("best").increment("ann", 1));
+        const revert_request of_change{.change = to_string(deleted->id())};
+        const revert_request of_deleted{.all = true, .to = {at(moment)}, .deleted = true};
+        for (int time = 0; time < 2; ++time) {
+            world.expect_equal();
+            world.begin(a, by_change ? of_change : of_deleted);
+            (void)world.expect_done();
+            BOOST_TEST(*number("set").get().value() == 11);
+            BOOST_TEST(*number("summed").get().value() == 11);
+            BOOST_TEST(*number("replaced").get().value() == 1);
+            BOOST_TEST(*a->sorted_set("best").score("ann").value() == 11);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(one_change_is_undone_once_and_later_ones_stay) {
     reverting world;
     host& a = world.open("a", {"b"});
