@@ -215,13 +215,20 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
     if (which != nullptr && !name && !which->is_bool())
         return bad("\"document\" is true, or what the object was read with under that name");
     bool is_there = false;
+    std::string awaited; // the area, if its state has not come
     auto looked = key.look([&](const state_view& now, std::span<const std::string_view> path) {
+        if (now.awaits_state) awaited = now.area;
         const creation_store* made = now.objects.creations_of(path.front());
         is_there = made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
                        return !name || to_string(one.at) == *name;
                    });
     });
     if (!looked || is_there) return looked;
+    if (!awaited.empty()) {
+        return fail(errc::not_here_yet, "no remove_wins_map " + key.place() +
+                                            " yet: the state of area '" + awaited +
+                                            "' has not come. Try again once it is here");
+    }
     return fail(
         errc::not_found,
         "the remove_wins_map " + key.place() +

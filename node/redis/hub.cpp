@@ -34,6 +34,21 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
     return one.area;
 }
 
+// `weft incr` must make registers here from the start, also before the area's state has come. Where the mark
+// cannot be written yet, the first write of a client says why.
+result<void> redis_hub::prepare_area() {
+    if (node.status().value_or(replica_status()).areas.partial && !settings.area.empty()) {
+        std::vector<area_status> held = node.areas().value_or(std::vector<area_status>());
+        if (std::ranges::count(held, settings.area, &area_status::name) == 0) {
+            return fail(errc::not_held, "this member does not hold their area '" + settings.area +
+                                            "'. Give --redis-area one of the areas of --hold");
+        }
+    }
+    if (!settings.area.starts_with(redis_area_prefix))
+        (void)node.area(settings.area).count_in_registers();
+    return {};
+}
+
 bool redis_hub::is_arriving(int database) {
     open_database& one = databases_.at(static_cast<std::size_t>(database));
     if (one.was_whole) return false;

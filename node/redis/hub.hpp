@@ -41,6 +41,8 @@ public:
     [[nodiscard]] std::string area_name(int database) const;
     // Opens the area, and keeps it in memory. Not inside a transaction.
     [[nodiscard]] result<std::shared_ptr<replica>> area(int database);
+    // Before the door opens. Fails only if this member does not hold the area of database 0.
+    [[nodiscard]] result<void> prepare_area();
     // Whether a command should wait, because the area's state is on its way from another member.
     [[nodiscard]] bool is_arriving(int database);
     // Call it before each write, and not inside a transaction.

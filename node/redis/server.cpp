@@ -333,6 +333,10 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
     url << (owned->door.open && owned->where.keys ? "rediss://" : "redis://") << own;
     owned->url = url.str();
     owned->hub.port = own.port();
+    if (auto ready = owned->hub.prepare_area(); !ready && owned->where.on_event) {
+        owned->where.on_event({severity::warning, "redis.area",
+                               "clients of Redis can do nothing: " + ready.error().detail});
+    }
     net::co_spawn(owned->context, owned->accept(), net::detached);
     net::co_spawn(owned->context, owned->look_at_clients(), net::detached);
     owned->thread = std::thread([of = owned.get()] { of->run(); });

@@ -43,6 +43,11 @@ void info(redis_call& c) {
                                                                hub.since);
     std::uint64_t state_bytes = 0;
     named_texts keyspace = keyspace_info(c, state_bytes);
+    bool is_loading = false;
+    if (!hub.in_transaction) {
+        auto area = c.hub.area(0);
+        is_loading = !area && area.error().code == errc::not_here_yet;
+    }
     const std::vector<std::pair<std::string, named_texts>> sections{
         {"Server",
          {{"redis_version", redis_version},
@@ -59,7 +64,7 @@ void info(redis_call& c) {
          {{"used_memory", std::to_string(state_bytes)},
           {"used_memory_human", std::to_string(state_bytes >> 10U) + "K"},
           {"maxmemory_policy", "noeviction"}}},
-        {"Persistence", {{"loading", "0"}, {"aof_enabled", "1"}}},
+        {"Persistence", {{"loading", is_loading ? "1" : "0"}, {"aof_enabled", "1"}}},
         {"Stats",
          {{"total_connections_received", std::to_string(hub.clients_ever)},
           {"total_commands_processed", std::to_string(hub.commands_ever)},

@@ -89,6 +89,22 @@ class OneMember(Case):
         for options, why in ((["--redis-ack", "soon"], "--redis-ack is"), (["--redis-area", "redis:2"], "database 2")):
             self.assertIn(why, run("serve", "--dir", self.place / "c", "--redis", "127.0.0.1:0", *options).err)
 
+    def test_a_site_whose_area_has_not_come(self):
+        site = Door(self, "site", "--join", f"unix:{self.place}/away", "--hold", "shop", "--redis-area", "shop")
+        self.assertIn(b"loading:1", site("info", "persistence"))
+        outcome = site.weft("put", "ticket", "hours", 4, "--document", "--area", "shop")
+        self.refused(outcome, DATA, "not_here_yet")
+        site.do("incr", "sold", "--area", "shop")
+        office = Node(self, "office", listen=f"unix:{self.place}/away")
+        eventually("the area is here", lambda: b"loading:0" in site("info", "persistence"))
+        self.assertEqual(site("incr", "sold"), 2)
+        eventually("one number", lambda: office.weft("get", "sold", "--area", "shop").out == "2\n")
+        self.assertEqual(office.type("sold", "--area", "shop"), "register")
+
+    def test_a_site_is_told_that_it_lacks_the_area_of_its_door(self):
+        site = Door(self, "site", "--join", self.a.url, "--hold", "shop")
+        eventually("a warning", lambda: "Give --redis-area one of the areas of --hold" in site.events())
+
     def test_a_key_expires(self):
         self.a.client().all([["set", "brief", 1, "px", 1], ["hset", "h", "f", 1], ["pexpire", "h", 1],
                              ["setex", "long", 900, 1]])
