@@ -335,7 +335,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     auto lock = doors.files.lock();
     if (!lock) return fail(lock.error());
     if (auto whole = check_restored(doors.files); !whole) return fail(whole.error());
-    if (options.rejoin) {
+    if (options.rejoin) { // the old changes could not be written into another cluster
+        if (auto old = find_identity(doors, options.cluster); !old) return fail(old.error());
         if (auto aside = set_aside_member(doors.files); !aside) return fail(aside.error());
     }
     auto facts = doors.files.facts();

@@ -1,6 +1,7 @@
 #include "replica/holders.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 
 #include <algorithm>
 
@@ -69,7 +70,7 @@ std::string holders::behind(const version_vector& floor) const {
         if (p.url.empty() || p.durable.covers(floor) || membership_.listed().is_gone(p.name) ||
             (p.listed && !p.plan.should_link) || (p.too_old && !p.configured))
             continue;
-        out += (out.empty() ? "'" : ", '") + p.shown_name() + "'";
+        add_quoted(out, p.shown_name());
     }
     if (marks_.archived() && !marks_.archived()->upto.covers(floor))
         out += (out.empty() ? "" : ", ") + std::string("the archive");
@@ -80,7 +81,7 @@ std::string holders::behind(const version_vector& floor) const {
 
 std::string holders::fetchers_of(log_index snapshot) const {
     std::string out;
-    auto add = [&](const std::string& name) { out += (out.empty() ? "'" : ", '") + name + "'"; };
+    auto add = [&](const std::string& name) { add_quoted(out, name); };
     for (const peer_entry& p : peers_) {
         if (p.fetching && p.fetching->at == snapshot && turn_.now < p.fetching_until) add(p.name);
     }
@@ -120,14 +121,12 @@ holders::exposure(const std::optional<std::string>& archive_region) const {
         bool archive_stays = marks_.archived() && archive_region != name;
         version_vector safe = archive_stays ? marks_.archived()->upto : version_vector();
         for (const listed_member& one : membership_.listed().members) {
-            if (one.what.region == name) continue;
             auto known = peers_.named(one.what.name);
-            if (one.what.name == options_.name) {
-                safe.join(durability_.durable());
-            } else if (known && peers_[*known].session) {
-                safe.join(peers_[*known].durable);
-            } else {
+            bool is_own = one.what.name == options_.name;
+            if (!is_own && !(known && peers_[*known].session)) {
                 region.unknown.push_back(one.what.name);
+            } else if (one.what.region != name) {
+                safe.join(is_own ? durability_.durable() : peers_[*known].durable);
             }
         }
         region.missing = history_.lacked_by(safe);

@@ -8,7 +8,7 @@
 
 namespace weft {
 
-// What would be lost with a region, if its members and their disks were gone now.
+// What the common area would lose with a region, if its members and their disks were gone now.
 struct region_exposure {
     std::string region; // empty: members without one
     std::vector<std::string> members;
@@ -19,7 +19,7 @@ struct region_exposure {
         std::uint64_t operations = 0;
     };
     std::vector<part> parts;
-    // Members in other regions that this member has no link with. What they have is not counted.
+    // Members that this member has no link with. What they have or wrote meanwhile is not counted.
     std::vector<std::string> unknown;
 };
 

@@ -53,6 +53,11 @@ int print_status(const dr_command& given, const json::object& now) {
     }
     print_regions(now);
     say("");
+    if (const json::value* areas = now.if_contains("areas"); areas != nullptr && *areas != 0) {
+        say("other areas    not counted above. Only this member has " +
+            counted(now.at("only_here_in_areas").to_number<std::uint64_t>(), "operation") +
+            " of them; see 'weft areas' at each member");
+    }
     if (const json::value& how = now.at("last_failover"); how.is_object()) {
         say("last failover  " + plain_or_dash(how.at("elected")) + ": " + plain(how.at("to")) +
             " after " + plain(how.at("elected_after_ms")) + " ms; " + plain(how.at("why")));

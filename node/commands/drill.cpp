@@ -468,10 +468,11 @@ private:
 std::string said_in(const json::value& part) { return one_line(plain(part)); }
 
 std::string text_of(const json::object& report) {
-    std::string out =
-        "drill of " + said_in(report.at("at")) + ": region '" + said_in(report.at("lost")) +
-        "' is lost, of " + counted(report.at("members").to_number<std::uint64_t>(), "member") +
-        " with " + counted(report.at("objects").to_number<std::uint64_t>(), "object") + "\n\n";
+    std::string out = "drill of " + said_in(report.at("at")) + ": region '" +
+                      said_in(report.at("lost")) + "' is lost; the copy had " +
+                      counted(report.at("members").to_number<std::uint64_t>(), "member") +
+                      " with " +
+                      counted(report.at("objects").to_number<std::uint64_t>(), "object") + "\n\n";
     for (const json::value& one : report.at("runbook").at("steps").as_array())
         out += "  " + padded(said_in(one.at("state")), 14) + said_in(one.at("name")) +
                (one.at("said").as_string().empty() ? "" : ": " + said_in(one.at("said"))) + "\n";
@@ -484,7 +485,7 @@ std::string text_of(const json::object& report) {
     if (const json::value& missing = report.at("missing"); missing.is_object()) {
         out += "missing now         " +
                counted(missing.at("missing").at("changes").to_number<std::uint64_t>(), "change") +
-               " of the real cluster\n";
+               " of the real cluster's common area\n";
         for (const json::value& part : missing.at("parts").as_array())
             out += "                    " +
                    counted(part.at("operations").to_number<std::uint64_t>(), "operation") + " of " +
@@ -535,7 +536,7 @@ result<std::size_t> clean_drills(const std::string& dir) {
         constexpr std::string_view copy = "copy-";
         if (!name.starts_with(copy)) continue;
         pid_t of = static_cast<pid_t>(std::strtol(name.c_str() + copy.size(), nullptr, 10));
-        if (::kill(of, 0) == 0) continue; // that drill is running
+        if (::kill(of, 0) == 0 || errno == EPERM) continue; // that drill is running
         fs::remove_all(one.path(), failure);
         if (failure) return fail(errc::io_failed, one.path().string() + ": " + failure.message());
         ++removed;

@@ -53,10 +53,14 @@ void print(const restore_command& given, const restore_report& r) {
     if (given.options.replace.empty()) {
         const std::string& name = given.options.name;
         say(start + (name.empty() ? "" : " --name " + word_for_shell(name)));
+        say("note       this is a new cluster. If other members still run, restore with --replace "
+            "NAME");
     } else {
         say(start + " --cluster " + word_for_shell(r.cluster) + " --name " +
             word_for_shell(given.options.replace) +
             " …, as before; see 'weft claim --help' for its bounded counters");
+        if (r.areas > 0)
+            say("note       this is a full member. A partial one starts empty, with its --hold");
     }
 }
 

@@ -56,6 +56,8 @@ http_response api::disaster_report(const grant& by) const {
     for (const auto& [address, region] : dr_.places) places[address] = region;
     primary_status primary = node_.primary();
     return ok(json::object{{"regions", std::move(all)},
+                           {"areas", status ? status->areas.held : 0},
+                           {"only_here_in_areas", status ? status->areas.only_here : 0},
                            {"rto_s", dr_.rto_s == 0 ? json::value() : json::value(dr_.rto_s)},
                            {"rpo_s", dr_.rpo_s == 0 ? json::value() : json::value(dr_.rpo_s)},
                            {"primary_moves", dr_.primary_moves},

@@ -525,6 +525,16 @@ timeout = 20
         self.assertRegex(outcome.out, r"two +failed +before it: false: status 1")
         self.assertEqual(a.do("keys"), "")
 
+    def test_the_status_says_what_it_does_not_count(self):
+        a, c = self.cluster(["a", "c"], regions=self.north_and_south)
+        a.do("link pause", "c")
+        a.do("set", "k", "v", "--area", "site:1")
+
+        def unknown():
+            return [one["unknown"] for one in json.loads(a.do("dr status", "--json"))["regions"]]
+        eventually("c may have written, also if its own region is lost", lambda: unknown() == [["c"], ["c"]])
+        eventually("the area", lambda: re.search(r"other areas +not counted.* has [1-9]", a.do("dr status")))
+
     def test_a_drill_loses_a_region_of_a_copy_and_touches_nothing(self):
         nodes = self.elect(list("abcde"), regions=self.north_and_south)
         a, c = nodes[0], nodes[2]
