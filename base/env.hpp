@@ -24,7 +24,13 @@ struct instant {
     std::int64_t ns = 0;
 
     auto operator<=>(const instant&) const = default;
-    [[nodiscard]] instant after_ms(std::int64_t ms) const { return {ns + ms * 1'000'000}; }
+    // A time too long for the clock gives never(), so INT64_MAX means "for ever".
+    [[nodiscard]] instant after_ms(std::int64_t ms) const {
+        instant out;
+        bool overflows = __builtin_mul_overflow(ms, 1'000'000, &out.ns) ||
+                         __builtin_add_overflow(ns, out.ns, &out.ns);
+        return !overflows ? out : ms > 0 ? never() : *this;
+    }
     [[nodiscard]] std::int64_t ms_since(instant earlier) const {
         return (ns - earlier.ns) / 1'000'000;
     }

@@ -281,8 +281,7 @@ public:
         from.where_.at[0] = static_cast<std::uint16_t>(at);
         const entry* out = items<entry>(leaf) + at;
         __builtin_prefetch(out, 1);
-        __builtin_prefetch(reinterpret_cast<const std::byte*>(out + 1) - 1,
-                           1); // it may lie in two cache lines
+        __builtin_prefetch(reinterpret_cast<const std::byte*>(out + 1) - 1, 1); // a second line
         return out;
     }
 
@@ -492,8 +491,8 @@ private:
         return false;
     }
 
-    // A new node with room for `room` items, with the items [begin, end) of `from`. They are copied if other
-    // maps share `from`. Otherwise they are moved, and must be its last ones.
+    // A new node with the items [begin, end) of `from`. They are copied if other maps share `from`. Else they
+    // are moved, and those behind go: a split has copied them just before the last other owner left.
     template <class Item>
     static node_pointer taken(node_pointer& from, std::size_t begin, std::size_t end,
                               std::size_t room) {
@@ -506,6 +505,7 @@ private:
             std::uninitialized_copy_n(there, count, here);
         } else {
             relocate(there, count, here);
+            std::destroy(there + count, items<Item>(from.get()) + from->count);
             from->count = static_cast<std::uint16_t>(begin);
         }
         out->count = static_cast<std::uint16_t>(count);

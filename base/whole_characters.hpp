@@ -1,5 +1,7 @@
 #pragma once
 #include <cstddef>
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace weft {
@@ -21,6 +23,26 @@ namespace weft {
     if (text.size() <= bytes_max) return text;
     while (bytes_max > 0 && !begins_character(text[bytes_max])) --bytes_max;
     return text.substr(0, bytes_max);
+}
+
+// Appends the Unicode scalar value `code`.
+inline void append_utf8(std::string& out, std::uint32_t code) {
+    auto add = [&](std::uint32_t byte) { out += static_cast<char>(byte); };
+    if (code < 0x80) {
+        add(code);
+    } else if (code < 0x800) {
+        add(0xC0U | code >> 6U);
+        add(0x80U | (code & 0x3FU));
+    } else if (code < 0x10000) {
+        add(0xE0U | code >> 12U);
+        add(0x80U | (code >> 6U & 0x3FU));
+        add(0x80U | (code & 0x3FU));
+    } else {
+        add(0xF0U | code >> 18U);
+        add(0x80U | (code >> 12U & 0x3FU));
+        add(0x80U | (code >> 6U & 0x3FU));
+        add(0x80U | (code & 0x3FU));
+    }
 }
 
 } // namespace weft

@@ -15,13 +15,21 @@ struct own_checks::runner {
         thread = std::jthread([this](const std::stop_token& stop) { run(stop); });
     }
 
+    [[nodiscard]] result<void> look() const {
+        try {
+            return check.look();
+        } catch (const std::exception& thrown) {
+            return fail(errc::invalid_argument, std::string("the check threw: ") + thrown.what());
+        }
+    }
+
     void run(const std::stop_token& stop) {
         while (!stop.stop_requested()) {
             {
                 std::lock_guard hold(lock);
                 began = steady::now();
             }
-            result<void> outcome = check.look();
+            result<void> outcome = look();
             std::unique_lock hold(lock);
             last = std::move(outcome);
             took = steady::now() - *began;

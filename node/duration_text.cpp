@@ -1,5 +1,7 @@
 #include "node/duration_text.hpp"
 
+#include "base/plain_text.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -15,7 +17,7 @@ constexpr double day_ms = 86'400'000;
 // 0 if the word is no unit. A capital M is none, because it may mean months.
 double unit_ms(std::string word) {
     if (word == "M") return 0;
-    for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    word = lower_case(word);
     if (word.size() > 2 && word.ends_with('s')) word.pop_back();
     struct unit {
         std::array<std::string_view, 3> names;

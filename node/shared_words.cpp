@@ -20,7 +20,8 @@ std::string check_type(const std::string& name) {
     if (parse_type(name)) return {};
     return "no type '" + name +
            "'; there are register, mv_register, counter, grow_counter, bounded_counter, flag, "
-           "disable_wins_flag, set, remove_wins_set, grow_set, map, remove_wins_map, text, list; "
+           "disable_wins_flag, set, remove_wins_set, grow_set, map, remove_wins_map, "
+           "sorted_set, text, list; "
            "sets may name what "
            "they hold: 'set<string>'";
 }

@@ -1,3 +1,4 @@
+#include "base/plain_text.hpp"
 #include "replica/driver.hpp"
 #include "replica/elector.hpp"
 
@@ -127,7 +128,7 @@ std::string elector::who_lacks(const std::vector<std::string>& silent) const {
     std::string names;
     for (const std::string& name : silent) {
         const linked_member* link = link_with(name);
-        names += (names.empty() ? "'" : ", '") + name + "'";
+        add_quoted(names, name);
         if (link == nullptr) {
             names += " (not linked)";
         } else if (!link->consents) {

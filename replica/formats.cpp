@@ -1,6 +1,7 @@
 #include "replica/formats.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "replica/state/change_codec.hpp"
 
 #include <algorithm>
@@ -230,7 +231,7 @@ result<void> member_formats::check_readable(std::uint32_t level, std::string_vie
     }
     std::erase_if(unable, is_search);
     std::string names;
-    for (const std::string& name : unable) names += (names.empty() ? "'" : ", '") + name + "'";
+    for (const std::string& name : unable) add_quoted(names, name);
     return fail(errc::incompatible,
                 std::string(what) + " cannot be read by " + names +
                     ", of an older release: upgrade it. If it is gone for good, 'weft member "

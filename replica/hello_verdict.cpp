@@ -1,5 +1,6 @@
 #include "replica/hello_verdict.hpp"
 
+#include "base/plain_text.hpp"
 #include "replica/mark_store.hpp"
 
 #include <algorithm>
@@ -11,7 +12,7 @@ hello_verdict refusal(errc code, std::string why) { return {error{code, std::mov
 
 hello_verdict not_certified(const std::string& name, const std::vector<std::string>& certified) {
     std::string names;
-    for (const std::string& one : certified) names += (names.empty() ? "'" : ", '") + one + "'";
+    for (const std::string& one : certified) add_quoted(names, one);
     return refusal(errc::invalid_argument,
                    "it calls itself '" + name + "', and its certificate is for " +
                        (names.empty() ? "no name" : names) +

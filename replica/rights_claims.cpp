@@ -1,5 +1,7 @@
 #include "replica/rights_claims.hpp"
 
+#include "base/plain_text.hpp"
+
 namespace weft {
 
 rights_claims::rights_claims(const replica_options& options, turn& turn, own_ids& ids,
@@ -150,8 +152,7 @@ std::string rights_claims::claim_waits_for() {
         if (s.open && s.sending.wanted) silent.erase(s.name);
     }
     std::string names;
-    for (std::string_view name : silent)
-        names += (names.empty() ? "'" : ", '") + std::string(name) + "'";
+    for (std::string_view name : silent) add_quoted(names, name);
     if (!names.empty()) return "members that are not linked to this one: " + names;
     std::erase_if(claim_->ids, [this](replica_id id) {
         return !ids_.rights().spends(id) && !holder_of(id).empty();

@@ -2,6 +2,7 @@
 
 #include "base/known_names.hpp"
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -138,13 +139,6 @@ result<std::optional<reading>> union_of(const conflict& what) {
 }
 
 // ---- rules as text
-
-std::string_view trimmed(std::string_view text) {
-    auto blank = [](char c) { return c == ' ' || c == '\t'; };
-    while (!text.empty() && blank(text.front())) text.remove_prefix(1);
-    while (!text.empty() && blank(text.back())) text.remove_suffix(1);
-    return text;
-}
 
 // The parts between `separator`s, trimmed. Parentheses get no special treatment.
 std::vector<std::string_view> parts_of(std::string_view text, char separator) {

@@ -16,7 +16,7 @@ namespace weft {
 inline constexpr char tls_first_byte = 22;
 
 // TLS 1.3 over another stream. Asio has a stream for TLS, too, but that keeps 34 KiB of buffers for each
-// connection. An idle connection keeps none here.
+// connection. Here a connection has none until it writes.
 class tls_stream final : public byte_stream {
 public:
     // Call `greet` before any read or write.

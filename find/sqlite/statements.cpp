@@ -1,5 +1,7 @@
 #include "find/sqlite/statements.hpp"
 
+#include "base/plain_text.hpp"
+
 #include <algorithm>
 #include <sqlite3.h>
 

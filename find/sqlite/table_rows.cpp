@@ -1,6 +1,7 @@
 #include "find/sqlite/table_rows.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "json/values.hpp"
 
@@ -137,12 +138,6 @@ void row_reader::next() {
 const child_entry* field_in(const child_entry& row, std::string_view field) {
     const auto* fields = std::get_if<map_store>(&row.value.data());
     return fields == nullptr ? nullptr : first_live(*fields, field);
-}
-
-std::string lower_case(std::string_view name) {
-    std::string out(name);
-    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return out;
 }
 
 const value* cell_reader::json(const child_entry& row, value& made) const {

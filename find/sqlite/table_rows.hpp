@@ -85,6 +85,5 @@ private:
 // Null if the row is no map, or lacks the field.
 [[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
 // Changes only ASCII letters, as SQL does.
-[[nodiscard]] std::string lower_case(std::string_view name);
 
 } // namespace weft

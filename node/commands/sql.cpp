@@ -1,3 +1,4 @@
+#include "base/plain_text.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -19,10 +20,7 @@ constexpr const char* prompt_help = R"(A query ends with ;
 .plan QUERY     which keys and indexes the query would read
 .quit           or Ctrl-D)";
 
-std::string_view without_blanks(std::string_view text) {
-    text.remove_prefix(std::min(text.find_first_not_of(sql_blanks), text.size()));
-    return text.substr(0, text.find_last_not_of(sql_blanks) + 1);
-}
+std::string_view without_blanks(std::string_view text) { return trimmed(text, sql_blanks); }
 
 // The first statement of a text, as far as quotes and comments tell.
 struct statement_found {
@@ -174,8 +172,12 @@ private:
             print_rows(columns, rows);
         }
         flush_output();
-        for (const json::value& note : answer.at("notes").as_array())
-            say_error("weft: note: " + plain(note));
+        for (const json::value& note : answer.at("notes").as_array()) {
+            std::string text = plain(note);
+            if (text.starts_with("no key begins with") && text.find(';') == text.npos)
+                text += "; a query reads one area: 'weft areas' lists them, --area names one";
+            say_error("weft: note: " + text);
+        }
     }
 
     // Asks the statements that have their ';', and leaves the rest in `text`.

@@ -1,6 +1,7 @@
 #include "node/http/api.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "json/values.hpp"
 #include "json/writer.hpp"
@@ -164,8 +165,7 @@ result<std::int64_t> wait_given(const http_request& request, std::string_view na
 result<bool> flag(const http_request& request, std::string_view name) {
     auto given = request.given(name);
     if (!given) return false;
-    std::string text(*given);
-    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    std::string text = lower_case(*given);
     if (text.empty() || text == "true" || text == "1" || text == "yes") return true;
     if (text == "false" || text == "0" || text == "no") return false;
     return fail(errc::invalid_argument,

@@ -1,5 +1,7 @@
 #include "node/http/origin.hpp"
 
+#include "base/plain_text.hpp"
+
 #include <boost/asio/ip/address.hpp>
 
 #include <algorithm>
@@ -14,12 +16,6 @@ namespace {
 constexpr std::chrono::seconds look_every{1};
 constexpr std::size_t name_bytes_max = 253; // RFC 1035
 
-std::string in_lower_case(std::string_view text) {
-    std::string out(text);
-    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return out;
-}
-
 struct named_place {
     std::string name; // in lower case, without a dot at its end; an IPv6 address without brackets
     std::string_view port;
@@ -31,7 +27,7 @@ named_place taken_apart_host(std::string_view host) {
     if (name.starts_with('[')) name.remove_prefix(1);
     if (name.ends_with('.')) name.remove_suffix(1);
     std::size_t colon = end == host.npos ? host.npos : host.find(':', end);
-    return {in_lower_case(name), colon == host.npos ? std::string_view() : host.substr(colon + 1)};
+    return {lower_case(name), colon == host.npos ? std::string_view() : host.substr(colon + 1)};
 }
 
 bool is_address(const std::string& name) {
@@ -97,7 +93,7 @@ void own_names::look_again() {
     found_ = {own, first, first + ".local"};
     std::ifstream hosts(hosts_file_);
     for (std::string line; std::getline(hosts, line);) {
-        std::istringstream words(in_lower_case(line.substr(0, line.find('#'))));
+        std::istringstream words(lower_case(line.substr(0, line.find('#'))));
         std::vector<std::string> names;
         for (std::string word; words >> word;) names.push_back(word);
         if (names.size() < 2) continue;

@@ -121,7 +121,7 @@ field_reader whole_number(std::string_view name, Number& into) {
     return [name, &into](const json::value& given) -> result<void> {
         boost::system::error_code bad;
         auto number = given.to_number<std::int64_t>(bad);
-        if (bad || !given.is_number() || number < 0)
+        if (bad || !given.is_number() || number < 0 || !std::in_range<Number>(number))
             return fail(wrong_field(name, "a whole number"));
         into = static_cast<Number>(number);
         return {};

@@ -1,5 +1,6 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "json/exported_object.hpp"
 #include "json/extended.hpp"
 #include "json/text.hpp"
@@ -17,12 +18,6 @@ namespace {
 
 constexpr std::size_t sample_bytes = 65'536;
 constexpr std::size_t sample_lines = 10;
-
-std::string_view trimmed(std::string_view text) {
-    std::size_t from = std::min(text.find_first_not_of(json_blank), text.size());
-    std::size_t end = text.find_last_not_of(json_blank) + 1;
-    return from < end ? text.substr(from, end - from) : std::string_view();
-}
 
 // The first lines that are complete and not blank.
 std::vector<std::string_view> first_lines(text_window& from) {

@@ -2,6 +2,7 @@
 
 #include "base/bytes.hpp"
 #include "base/file_owner.hpp"
+#include "base/whole_characters.hpp"
 
 #include <algorithm>
 #include <array>
@@ -118,32 +119,16 @@ void utf8_text::put_utf16(std::string_view raw, std::string& to) {
 }
 
 void utf8_text::put_unit(std::uint16_t unit, std::string& to) {
-    std::uint32_t letter = unit;
+    constexpr std::uint32_t half_a_letter = 0xfffdU;
     bool low = unit >= 0xdc00U && unit < 0xe000U;
-    if (high_surrogate_ != 0 && low) {
-        letter = 0x10000U + ((high_surrogate_ - 0xd800U) << 10U) + (unit - 0xdc00U);
-    } else if (unit >= 0xd800U && unit < 0xdc00U) {
+    std::uint32_t high = std::exchange(high_surrogate_, 0);
+    if (high != 0 && low)
+        return append_utf8(to, 0x10000U + ((high - 0xd800U) << 10U) + (unit - 0xdc00U));
+    if (high != 0) append_utf8(to, half_a_letter);
+    if (unit >= 0xd800U && unit < 0xdc00U) {
         high_surrogate_ = unit;
-        return;
-    } else if (low) {
-        letter = 0xfffdU; // half a letter
-    }
-    high_surrogate_ = 0;
-    auto add = [&](std::uint32_t byte) { to += static_cast<char>(byte); };
-    if (letter < 0x80U) {
-        add(letter);
-    } else if (letter < 0x800U) {
-        add(0xc0U | letter >> 6U);
-        add(0x80U | (letter & 0x3fU));
-    } else if (letter < 0x10000U) {
-        add(0xe0U | letter >> 12U);
-        add(0x80U | (letter >> 6U & 0x3fU));
-        add(0x80U | (letter & 0x3fU));
     } else {
-        add(0xf0U | letter >> 18U);
-        add(0x80U | (letter >> 12U & 0x3fU));
-        add(0x80U | (letter >> 6U & 0x3fU));
-        add(0x80U | (letter & 0x3fU));
+        append_utf8(to, low ? half_a_letter : unit);
     }
 }
 

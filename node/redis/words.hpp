@@ -1,4 +1,5 @@
 #pragma once
+#include "base/plain_text.hpp"
 #include "crdt/value.hpp"
 
 #include <cstdint>
@@ -31,9 +32,6 @@ namespace weft {
 // The number of a database; nothing if the word is no such number.
 [[nodiscard]] std::optional<int> database_in(std::string_view word);
 
-[[nodiscard]] constexpr char small_letter(char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 // Compares without regard to capitals. `lower` must be in small letters.
 [[nodiscard]] bool is_word(std::string_view word, std::string_view lower);
 

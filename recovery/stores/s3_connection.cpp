@@ -1,5 +1,6 @@
 #include "recovery/stores/s3_connection.hpp"
 
+#include "base/plain_text.hpp"
 #include "transport/name_lookup.hpp"
 #include "transport/sockets.hpp"
 #include "transport/stream_url.hpp"
@@ -196,9 +197,7 @@ private:
     s3_answer take_answer(answer_parser::value_type&& from) {
         s3_answer out{.status = from.result_int()};
         for (const auto& field : from) {
-            std::string name = field.name_string();
-            for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-            out.headers.emplace(std::move(name), field.value());
+            out.headers.emplace(lower_case(field.name_string()), field.value());
         }
         out.body = std::move(from.body());
         if (!from.keep_alive()) stream_.reset();

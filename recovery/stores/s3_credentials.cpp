@@ -1,5 +1,6 @@
 #include "recovery/stores/s3_credentials.hpp"
 
+#include "base/plain_text.hpp"
 #include "recovery/disk/posix_calls.hpp"
 
 #include <cstdlib>
@@ -8,13 +9,6 @@ namespace weft {
 namespace {
 
 constexpr std::size_t credentials_bytes_max = 1U << 20U;
-
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view blank = " \t\r\n";
-    std::size_t first = text.find_first_not_of(blank);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(blank) + 1 - first);
-}
 
 // What to do where only a role has credentials. Its variables are named where they are set.
 std::string about_roles() {
@@ -57,7 +51,7 @@ s3_credentials parse_s3_credentials(std::string_view text, std::string_view prof
         if (!ours || equals == std::string_view::npos) continue;
         std::string name(trimmed(line.substr(0, equals)));
         if (name.starts_with("export ")) name.erase(0, 7);
-        for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+        name = lower_case(name);
         std::string_view content = trimmed(line.substr(equals + 1));
         if (name == "aws_access_key_id") out.key_id = content;
         if (name == "aws_secret_access_key") out.secret = content;

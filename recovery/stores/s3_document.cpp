@@ -1,5 +1,7 @@
 #include "recovery/stores/s3_document.hpp"
 
+#include "base/whole_characters.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -8,25 +10,6 @@ namespace weft {
 namespace {
 
 constexpr std::size_t xml_depth_max = 32;
-
-void append_utf8(std::string& out, std::uint32_t code) {
-    auto add = [&](std::uint32_t byte) { out += static_cast<char>(byte); };
-    if (code < 0x80) {
-        add(code);
-    } else if (code < 0x800) {
-        add(0xC0U | code >> 6U);
-        add(0x80U | (code & 0x3FU));
-    } else if (code < 0x10000) {
-        add(0xE0U | code >> 12U);
-        add(0x80U | (code >> 6U & 0x3FU));
-        add(0x80U | (code & 0x3FU));
-    } else {
-        add(0xF0U | code >> 18U);
-        add(0x80U | (code >> 12U & 0x3FU));
-        add(0x80U | (code >> 6U & 0x3FU));
-        add(0x80U | (code & 0x3FU));
-    }
-}
 
 // What stands for `entity`, the text between '&' and ';'.
 std::optional<std::string> meaning_of(std::string_view entity) {

@@ -1,6 +1,7 @@
 #include "replica/areas/area_set.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "replica/driver.hpp"
 #include "replica/replica.hpp"
 
@@ -16,7 +17,7 @@ constexpr std::size_t opened_at_once = 8; // in one turn of the loop
 
 std::string quoted(const std::vector<std::string>& names, std::size_t count) {
     std::string out;
-    for (const std::string& name : names) out += (out.empty() ? "'" : ", '") + name + "'";
+    for (const std::string& name : names) add_quoted(out, name);
     if (count > names.size()) out += " and " + std::to_string(count - names.size()) + " more";
     return out;
 }

@@ -28,6 +28,8 @@ BOOST_AUTO_TEST_CASE(instants_add_and_subtract_in_milliseconds) {
     BOOST_TEST(start.after_ms(250).ms_since(start) == 250);
     BOOST_TEST((start < start.after_ms(1)));
     BOOST_TEST((start.after_ms(1'000'000'000) < instant::never()));
+    for (std::int64_t for_ever : {INT64_MAX, INT64_MAX / 1'000'000})
+        BOOST_TEST((start.after_ms(for_ever) == instant::never()));
 }
 
 BOOST_AUTO_TEST_CASE(two_random_numbers_differ) {

@@ -71,6 +71,15 @@ BOOST_AUTO_TEST_CASE(an_application_adds_checks_of_its_own) {
     running::wait_until([&] { return r.how.report().ready(); });
 }
 
+BOOST_AUTO_TEST_CASE(a_check_that_throws_has_failed) {
+    running r;
+    r.how.add({.name = "throws",
+               .look = []() -> result<void> { throw std::runtime_error("no database"); },
+               .needed = true});
+    running::wait_until([&] { return r.finding("throws").text == "the check threw: no database"; });
+    BOOST_TEST(!r.how.report().ready());
+}
+
 BOOST_AUTO_TEST_CASE(a_check_without_an_answer_has_failed) {
     running r;
     std::promise<void> answer;

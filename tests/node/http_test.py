@@ -96,6 +96,7 @@ class Names(Doors):
             self.assertEqual(status_of(ask(node.http_url, header("GET", "/v1/status", Host="x.example"))), 403)
         outcome = run("serve", "--dir", self.place / "x", "--http-name", "https://weft.example.com")
         self.refused(outcome, USAGE, "--http-name", "give it alone")
+        self.refused(run("serve", "--dir", self.place / "x", "--http", "127.0.0.1:99999999999"), USAGE, "99999999999")
 
     def test_a_token_is_enough_under_any_name(self):
         token = self.node.do("token create", "proxy", "--role", "read").split()[-1]
