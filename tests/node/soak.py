@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Six nodes with everything switched on at once: two regions, an archive, a primary, TLS, lists and texts. For as
-long as asked nodes are killed, isolated and restarted with wrong clocks, links are cut and disks filled, while every
-node writes. At the end nothing acknowledged may be missing, and all must be equal.
+"""Six nodes with everything switched on at once: two regions, an archive, a primary, TLS, lists and texts, and the
+chapters of soak_chapters.py. One node of each region is a partial member. For as long as asked nodes are killed,
+isolated and restarted with wrong clocks, links are cut and disks filled, while every node writes. At the end nothing
+acknowledged may be missing, and all must be equal.
 
 usage: tests/node/soak.py PATH_TO_WEFT MINUTES [SEED]"""
 import json
@@ -16,7 +17,8 @@ import time
 import unittest
 
 from network_test import NAMES, Network, system
-from program import PATIENCE_S, Node, eventually, run
+from program import DONE, PATIENCE_S, Node, eventually, run
+from soak_chapters import CHAPTERS, FULL, REDIS_PORT, User, areas_at_start
 
 MINUTES = float(sys.argv.pop(1)) if len(sys.argv) > 1 else 1
 SEED = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 1
@@ -75,8 +77,12 @@ class Soak(Network):
         system("mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m", "tmpfs", str(disk))
         self.addCleanup(subprocess.run, ["umount", "-l", str(disk)], capture_output=True)
         words = ["--join", url] if url else []
+        if name in FULL:
+            words += ["--archive", self.archive, "--archive-interval", "2"]
+        else:
+            words += [word for area in areas_at_start(name) for word in ("--hold", area)]
         return Node(self, name, "--secret", self.secret, "--region", "north" if name in "abc" else "south",
-                    "--archive", self.archive, "--archive-interval", "2", "--snapshot-log-bytes", "8M",
+                    "--redis", f"127.0.0.1:{REDIS_PORT}", "--redis-ack", "disk", "--snapshot-log-bytes", "8M",
                     "--log-bytes-max", "64M", *words, listen=f"tls://{self.address(name)}:7411",
                     under=("ip", "netns", "exec", self.space(name)))
 
@@ -124,6 +130,24 @@ class Soak(Network):
             return f"clock {name}", again
         return f"kill {name}", node.start
 
+    def set_clocks_right(self, nodes):
+        """Restarts the nodes that run with a wrong clock. What has expired depends on the clocks."""
+        for node in nodes.values():
+            if any(word.startswith("FAKETIME=") for word in node.process.args):
+                node.kill()
+                node.start()
+
+    def check_primary(self, nodes):
+        def agreed():
+            named = {node.http("GET", "/v1/primary")[1]["primary"] for node in nodes.values()}
+            return len(named) == 1 and named.pop() in list(FULL)
+        eventually("all name the same full member as the primary", agreed)
+
+    def check_archive(self, nodes):
+        nodes["a"].do("backup", self.archive)
+        verified = run("backups", "verify", self.archive)
+        self.assertEqual(verified.returncode, DONE, verified.out + verified.err)
+
     def test_everything_at_once(self):
         nodes = {}
         for name in NAMES:
@@ -131,12 +155,15 @@ class Soak(Network):
         nodes["a"].do("topology set", "regions")
         nodes["a"].do("set", "note", "begun ", "--type", "text")
         eventually("all have it", lambda: all(n.weft("get", "note").out.startswith("begun") for n in nodes.values()))
+        nodes["a"].do("primary enable")
+        chapters = [chapter(self, nodes) for chapter in CHAPTERS]
         writers = [Writer(node, name) for name, node in nodes.items()]
-        for writer in writers:
-            writer.start()
+        users = [User(name, chapters, SEED) for name in NAMES]
+        for thread in writers + users:
+            thread.start()
         rng = random.Random(SEED)
         memory, begun = [], time.monotonic()
-        while time.monotonic() < begun + 60 * MINUTES:
+        while time.monotonic() < begun + 60 * MINUTES and not any(user.failure for user in users):
             time.sleep(1 + 4 * rng.random())
             what, end = self.trouble(nodes, rng)
             time.sleep(1 + 9 * rng.random())
@@ -145,10 +172,14 @@ class Soak(Network):
             seconds = time.monotonic() - begun
             print(f"{seconds:6.0f} s  {what:12}  {sum(w.done for w in writers):8,} acknowledged, "
                   f"{max(memory[-1].values()):.0f} MB at most", flush=True)
-        for writer in writers:
-            writer.ends = True
-        for writer in writers:
-            writer.join(PATIENCE_S)
+        for thread in writers + users:
+            thread.ends = True
+        for thread in writers + users:
+            thread.join(PATIENCE_S)
+            self.assertFalse(thread.is_alive(), f"a request to {thread.name} is not answered")
+        for user in users:
+            if user.failure:
+                raise user.failure
         self.converged(*nodes.values())
         total = 0
         for writer in writers:
@@ -161,6 +192,12 @@ class Soak(Network):
             print(f"{writer.name}: {writer.tried:,} tried, {writer.refused:,} refused")
         self.assertGreaterEqual(nodes["a"].value("all"), sum(w.done for w in writers))
         self.assertLessEqual(nodes["a"].value("all"), total)
+        self.set_clocks_right(nodes)
+        for chapter in chapters:
+            with self.subTest(type(chapter).__name__):
+                print(f"{type(chapter).__name__}: {chapter.check()}", flush=True)
+        self.check_primary(nodes)
+        self.check_archive(nodes)
         half = len(memory) // 2
         early, late = ([max(each.values()) for each in part] for part in (memory[:half], memory[half:]))
         if half > 0:
