@@ -1,4 +1,6 @@
 #pragma once
+#include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstring>
 #include <memory>
@@ -51,6 +53,13 @@ struct map_entry {
         if constexpr (Which == 1) return value;
     }
 };
+
+// The least size of a block that allocators keep, with at least `least` bytes. They have four sizes for each
+// power of two. A node that fills such a block wastes few bytes, and leaves few holes in memory.
+[[nodiscard]] constexpr std::size_t allocator_block_bytes(std::size_t least) {
+    std::size_t step = std::max<std::size_t>(std::bit_floor(least - 1) / 4, 16);
+    return (least + step - 1) / step * step;
+}
 
 } // namespace weft
 

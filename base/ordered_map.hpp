@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -244,13 +243,20 @@ private:
 
 public:
     // For many keys at once: where a key is, as far as that is known before its memory has reached the cache.
-    // Call `approach` for all keys, then `sight` for all, then `find_or_insert` for all. So they wait for
-    // memory together, not one by one. Nothing may change the map between `approach` and `sight`.
+    // Call `approach` for all keys, then `fetch`, `sight` and `find_or_insert` in the same way. So they wait
+    // for memory together. Nothing may change the map between `approach` and `sight`.
     class glimpse {
         friend class ordered_map;
         mutable place where_;
         std::uint32_t moves_ = 0;
         mutable bool seen_ = false; // where_ also has the entry that `sight` gave
+
+    public:
+        [[gnu::always_inline]] void fetch() const {
+            if (where_.leaf == nullptr) return;
+            __builtin_prefetch(where_.leaf);
+            __builtin_prefetch(marks<entry>(where_.leaf) + cache_line_bytes);
+        }
     };
     template <class K>
     [[nodiscard]] glimpse approach(const K& key) const
@@ -259,9 +265,6 @@ public:
         glimpse out;
         out.where_ = descend(key);
         out.moves_ = moves_;
-        if (out.where_.leaf == nullptr) return out;
-        __builtin_prefetch(out.where_.leaf);
-        __builtin_prefetch(marks<entry>(out.where_.leaf) + cache_line_bytes);
         return out;
     }
     // The entry that probably has that key: the first one with its tag. Called again, it gives the next one
@@ -513,14 +516,10 @@ private:
         renew_heads(out.get());
         return out;
     }
-    // The room for a node of `count` items and at least one more. The node fills a block of a size that
-    // allocators keep: they have four for each power of two. So few bytes are unused, and few holes stay in
-    // memory.
+    // The room for a node of `count` items and at least one more. The node fills its block.
     template <class Item>
     static std::size_t roomy(std::size_t count) {
-        std::size_t least = bytes_of<Item>(count + 1);
-        std::size_t step = std::max<std::size_t>(std::bit_floor(least - 1) / 4, 16);
-        std::size_t block = (least + step - 1) / step * step;
+        std::size_t block = allocator_block_bytes(bytes_of<Item>(count + 1));
         std::size_t room = count + 1;
         while (bytes_of<Item>(room + 1) <= block) ++room;
         return std::min(room, items_max<Item>);

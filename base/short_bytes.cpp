@@ -4,7 +4,7 @@
 
 namespace weft {
 
-void short_bytes::take(short_bytes&& from) {
+[[gnu::flatten]] void short_bytes::take(short_bytes&& from) {
     byte_view content = from.view();
     bool outside =
         from.size_ == elsewhere || (from.size_ == on_heap && content.size() <= copied_max);

@@ -2,6 +2,7 @@
 #include "base/bytes.hpp"
 #include "base/check.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <cstring>
@@ -75,14 +76,13 @@ public:
         return out;
     }
 
-    // Asks memory for the content, if it is on the heap: of a long one the beginning, the rest follows.
-    // Always inline: GCC takes a function that only prefetches for one that does nothing.
+    // Brings the content into the cache, if it is on the heap: of a long one the beginning, the rest follows.
+    // Call it for many values in a short loop. It reads, because processors drop prefetches when many wait.
     [[gnu::always_inline]] void fetch() const {
         if (size_ != on_heap) return;
-        const auto* part = reinterpret_cast<const std::byte*>(shared());
-        __builtin_prefetch(part, 1);
-        __builtin_prefetch(part + 64, 1);
-        __builtin_prefetch(part + 64 + 39, 1);
+        const auto* content = reinterpret_cast<const volatile unsigned char*>(shared() + 1);
+        std::size_t last = std::min<std::size_t>(load<std::uint32_t>(), 128) - 1;
+        (void)(content[0] + content[last / 2] + content[last]);
     }
 
 private:

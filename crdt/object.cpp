@@ -164,8 +164,8 @@ const creation_store* map_store::find_creations() const {
     return found == nullptr || found->empty() ? nullptr : &found->as<creation_store>();
 }
 object* map_store::find(const child_ref& child) { return children_.find(child); }
-object& map_store::find_or_insert(const child_ref& child, bool* alone,
-                                  const children_type::glimpse* found) {
+[[gnu::flatten]] object& map_store::find_or_insert(const child_ref& child, bool* alone,
+                                                   const children_type::glimpse* found) {
     kinds_ |= bit_of(child.type.kind);
     auto make = [&] { return object::of_type(child.type.kind); };
     // In a map of one kind `lives_beside` costs nothing, so `alone` is not worked out.
@@ -350,7 +350,9 @@ object object::of_type(type_kind kind, bool partial) {
     return {};
 }
 
-bool object::live() const {
+[[gnu::flatten]] bool object::live() const {
+    if (const auto* most_often = std::get_if<register_store<value>>(&data_))
+        return any_present(*most_often);
     return std::visit(
         [](const auto& store) {
             if constexpr (std::same_as<std::decay_t<decltype(store)>, register_store<value>>) {
@@ -366,7 +368,9 @@ bool object::live() const {
         data_);
 }
 
-bool object::empty() const {
+[[gnu::flatten]] bool object::empty() const {
+    if (const auto* most_often = std::get_if<register_store<value>>(&data_))
+        return most_often->empty();
     return std::visit([](const auto& store) { return store.empty(); }, data_);
 }
 

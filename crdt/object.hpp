@@ -349,7 +349,7 @@ public:
         return hidden == nullptr ? *this : hidden->inner();
     }
 
-    // Prefetches the memory that a write of this object will read.
+    // Brings the memory into the cache that a write of this object will read.
     [[gnu::always_inline]] void fetch() const {
         const auto* siblings = std::get_if<register_store<value>>(&data_);
         if (siblings != nullptr && siblings->size() == 1)

@@ -189,7 +189,7 @@ public:
         return weft::as_text(content());
     }
 
-    // Prefetches the content, if it is on the heap.
+    // Brings the content into the cache, if it is on the heap.
     [[gnu::always_inline]] void fetch() const { content_.fetch(); }
 
     // Bytes of text, binary or JSON; 0 for the others.

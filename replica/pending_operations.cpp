@@ -6,7 +6,7 @@
 
 namespace weft {
 
-void pending_operations::add(operation&& op, const run_encoder& written) {
+[[gnu::flatten]] void pending_operations::add(operation&& op, const run_encoder& written) {
     std::size_t outside = op.argument.heap_bytes();
     if (op.argument.is_lent() || (outside > 0 && outside <= short_bytes::copied_max)) {
         arguments_.push_back({operations_.size(), op.argument.kind(), written.last(outside)});
@@ -18,7 +18,7 @@ void pending_operations::add(operation&& op, const run_encoder& written) {
     places_.insert(places_.end(), path.begin(), path.end());
 }
 
-std::span<operation> pending_operations::read_from(const run_encoder& written) {
+[[gnu::flatten]] std::span<operation> pending_operations::read_from(const run_encoder& written) {
     for (const argument_place& one : arguments_)
         operations_[one.of].argument = value::lent(one.kind, as_bytes(written.name(one.at)));
     names_.clear();

@@ -19,6 +19,7 @@ public:
     void add(const Map& in, Key key) {
         all_.reserve(usual_pipeline);
         all_.push_back({&in, in.approach(key), std::move(key)});
+        all_.back().seen.fetch();
     }
     // Tells `found` each search's number, with the entry that probably has its key.
     template <class Found>

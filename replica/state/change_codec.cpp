@@ -330,7 +330,7 @@ void run_encoder::begin_change(hlc stamp, std::span<const version_vector::entry>
     encode_entries(body_, dependencies);
 }
 
-void run_encoder::write_path(std::span<const std::string_view> path) {
+[[gnu::flatten]] void run_encoder::write_path(std::span<const std::string_view> path) {
     std::size_t kept = 0;
     while (kept < path.size() && kept < path_.size()) {
         if (name(path_[kept]) != path[kept]) break;

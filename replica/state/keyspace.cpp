@@ -29,7 +29,7 @@ void write_leaf(Store& mine, typename Store::entry fresh, const operation_seen& 
 }
 
 // Of a register.
-bool is_contested(const object& there) {
+[[gnu::flatten]] bool is_contested(const object& there) {
     const auto& writes = there.as<register_store<value>>();
     std::size_t count = writes.size();
     return count > 1 || (count == 1 && writes.begin()->payload.content.is_absent());
@@ -192,7 +192,7 @@ void keyspace::apply_to_sums(object& target, const path_hash& here, const operat
     weight_.add(weigh(here, target));
 }
 
-void keyspace::series::fetch() {
+[[gnu::flatten]] void keyspace::series::fetch() {
     const map_store::children_type& all = into_.root_.children();
     std::size_t count = std::min(left_.size(), together);
     next_ = 0;
@@ -202,21 +202,20 @@ void keyspace::series::fetch() {
     if (readers_ != nullptr) readers_->open();
     std::array<const map_store::children_type::entry*, together> entries;
     auto name = [&](std::size_t i) { return child_ref{left_[i].path[0], type_at(left_[i], 0)}; };
-    auto fetch_value = [&](std::size_t i) {
-        if (entries[i] == nullptr) return;
+    // Leaves and values lie in pages of their own. In a short loop the processor looks up several at once.
+    for (std::size_t i = 0; i < fetched_; ++i) places[i] = all.approach(name(i));
+    for (std::size_t i = 0; i < fetched_; ++i) places[i].fetch();
+    for (std::size_t i = 0; i < fetched_; ++i) entries[i] = all.sight(places[i], name(i));
+    std::size_t found = 0;
+    for (std::size_t i = 0; i < fetched_; ++i) {
+        if (entries[i] == nullptr) continue;
         if (child_less::equal(entries[i]->key, name(i))) {
-            entries[i]->value.fetch();
+            entries[found++] = entries[i];
         } else {
             (void)all.sight(places[i], name(i));
         }
-    };
-    // Leaf, entry and value come from memory one after the other. The searches for other keys fill the waits.
-    constexpr std::size_t lag = 6;
-    for (std::size_t i = 0; i < fetched_ + 2 * lag; ++i) {
-        if (i < fetched_) places[i] = all.approach(name(i));
-        if (std::size_t at = i - lag; at < fetched_) entries[at] = all.sight(places[at], name(at));
-        if (std::size_t at = i - 2 * lag; at < fetched_) fetch_value(at);
     }
+    for (std::size_t i = 0; i < found; ++i) entries[i]->value.fetch();
     if (readers_ != nullptr) readers_->close();
 }
 
@@ -278,13 +277,16 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
         weight_.subtract(weigh(here, store));
         stamped<value>* old = undo != nullptr ? nullptr : store.write_over(seen.at, seen);
         if (old != nullptr) {
+            // Hashed before it is copied: reading what was just written would wait for the copy.
+            weight_.digest.add(digest_of_write(here, seen.at, stamp, argument));
             old->at = stamp;
             old->content.take(std::move(argument));
-        } else {
-            stamped<value> fresh{stamp, {}};
-            fresh.content.take(std::move(argument));
-            write_leaf(store, {seen.at, std::move(fresh)}, seen, undo);
+            weight_.state_bytes += old->content.allocated_bytes();
+            return;
         }
+        stamped<value> fresh{stamp, {}};
+        fresh.content.take(std::move(argument));
+        write_leaf(store, {seen.at, std::move(fresh)}, seen, undo);
         weight_.add(weigh(here, store));
     };
     auto change_element = [&](auto& set, const auto* before, const auto& fragment) {

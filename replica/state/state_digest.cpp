@@ -74,7 +74,19 @@ leaf leaf_of(const path_hash& path, dot d) {
     return {path.low, path.high, 0, static_cast<std::uint64_t>(d.replica), d.counter, 0, 0};
 }
 
+[[gnu::flatten]] state_digest hashed_write(const path_hash& path, dot at, hlc stamp,
+                                           const value& content) {
+    leaf l = leaf_of(path, at);
+    l.first = hash_of_value(content);
+    l.second = stamp.raw;
+    return l.hashed();
+}
+
 } // namespace
+
+state_digest digest_of_write(const path_hash& path, dot at, hlc stamp, const value& content) {
+    return content.is_absent() ? state_digest() : hashed_write(path, at, stamp, content);
+}
 
 void state_digest::add(const state_digest& part) {
     words[0] += part.words[0];
@@ -90,7 +102,7 @@ std::string to_string(const state_digest& digest) {
     return to_hex(digest.words[0]) + to_hex(digest.words[1]);
 }
 
-path_hash path_hash::child(std::string_view name, type_id type) const {
+[[gnu::flatten]] path_hash path_hash::child(std::string_view name, type_id type) const {
     struct {
         std::uint64_t low, high, name, type;
     } parts{low, high, XXH3_64bits(name.data(), name.size()),
@@ -113,17 +125,12 @@ void object_weight::subtract(const object_weight& part) {
     state_bytes -= part.state_bytes;
 }
 
-[[gnu::flatten]] object_weight weigh(const path_hash& path, const register_store<value>& store) {
+object_weight weigh(const path_hash& path, const register_store<value>& store) {
     object_weight out;
     out.state_bytes = bytes_of_several(store.size(), sizeof *store.begin());
     bool covered = any_present(store);
     for (const auto& e : store) {
-        if (covered) {
-            leaf l = leaf_of(path, e.at);
-            l.first = hash_of_value(e.payload.content);
-            l.second = e.payload.at.raw;
-            out.digest.add(l.hashed());
-        }
+        if (covered) out.digest.add(hashed_write(path, e.at, e.payload.at, e.payload.content));
         out.state_bytes += e.payload.content.allocated_bytes();
     }
     return out;

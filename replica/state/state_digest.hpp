@@ -42,6 +42,9 @@ struct object_weight {
     bool operator==(const object_weight&) const = default;
 };
 [[nodiscard]] object_weight weigh(const path_hash& path, const register_store<value>& store);
+// The digest of a register that holds this write alone.
+[[nodiscard]] state_digest digest_of_write(const path_hash& path, dot at, hlc stamp,
+                                           const value& content);
 [[nodiscard]] object_weight weigh(const path_hash& path, const summed_register& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const expiry_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const creation_store& store);

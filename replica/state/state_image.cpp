@@ -168,23 +168,22 @@ result<image_header> decode_image_header(byte_view data, image_format format) {
 // In the place of the type: a last-writer-wins register whose part has rows of increments.
 constexpr std::uint8_t summed_register_byte = 0x0B;
 
-// Values lie anywhere in memory. So memory is asked for that many of them before their turn.
-constexpr int values_ahead = 16;
-
 image_chunks::level::level(const map_store& whole)
     : map(&whole), at(whole.children().begin()), fetched(at) {
-    for (int i = 0; i < values_ahead; ++i) fetch_next();
-}
-
-void image_chunks::level::step() {
-    ++at;
     fetch_next();
 }
 
+void image_chunks::level::step() {
+    if (++at == fetched) fetch_next();
+}
+
+// Values lie anywhere in memory. In a short loop the processor waits for many of them at once.
 void image_chunks::level::fetch_next() {
-    if (fetched == map->children().end()) return;
-    fetched->value.fetch();
-    ++fetched;
+    std::array<const object*, 32> next{};
+    std::size_t count = 0;
+    for (; count < next.size() && fetched != map->children().end(); ++fetched)
+        next[count++] = &fetched->value;
+    for (std::size_t i = 0; i < count; ++i) next[i]->fetch();
 }
 
 image_chunks::image_chunks(keyspace frozen, std::size_t bytes_target)
