@@ -181,7 +181,7 @@ BUGS = [
 
     # Digests, and what a directory may have been through.
     ("digest_ignores_stamps", "replica/state/state_digest.cpp",
-     "        l.second = stamp.raw;", "        l.second = PLANTED ? 0 : e.payload.at.raw;"),
+     "    l.second = stamp.raw;", "    l.second = PLANTED ? 0 : stamp.raw;"),
     ("digest_ignores_spent_rights", "replica/state/state_digest.cpp",
      "            l.second = row.spent;", "            l.second = PLANTED ? 0 : row.spent;"),
     ("digest_ignores_keys", "replica/state/state_digest.cpp",
