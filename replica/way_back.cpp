@@ -61,8 +61,8 @@ private:
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
                       is_plain_counter(type.kind) || is_set(type.kind);
         if (!is_live(of.now) || merges) return true;
-        if (type.kind == type_kind::lww_register && written(of.now).empty())
-            add_difference(type, of.then, nullptr); // increments began it anew
+        if (type.kind == type_kind::lww_register && written(of.now).empty()) // only increments
+            add_difference(type, read(type, of.then).value_or(0), surviving_sum(of));
         ++out_.kept;
         return false;
     }
@@ -158,13 +158,40 @@ private:
     void take_back_increments(type_id type, const object_times& of) {
         if (written(of.begun) != written(of.now)) return;
         if (written(of.begun).empty() || written(of.begun) == written(of.then))
-            add_difference(type, of.then, of.begun);
+            add_difference(type, read(type, of.then).value_or(0), read(type, of.begun).value_or(0));
     }
 
-    // Increments a register by its number in `wanted`, less its number in `found`, if both are numbers.
-    void add_difference(type_id type, const object* wanted, const object* found) {
-        value then = read(type, wanted).value_or(0);
-        value begun = read(type, found).value_or(0);
+    // The increments of `then` that a deletion had not seen. They are still there, so they do not come back.
+    static value surviving_sum(const object_times& of) {
+        if (of.then->summed() == nullptr || of.begun == nullptr || of.begun->summed() == nullptr)
+            return 0;
+        std::uint64_t whole = 0; // wraps, as the rows do
+        double fraction = 0;
+        for (const sum_row& old : of.then->summed()->rows()) {
+            const sum_row* left = of.begun->summed()->row(old.replica, old.first_op);
+            if (left == nullptr || left->taken_op >= old.last_op) continue;
+            whole += static_cast<std::uint64_t>(old.sum.whole) -
+                     static_cast<std::uint64_t>(left->taken.whole);
+            fraction += old.sum.fraction - left->taken.fraction;
+        }
+        auto sum = static_cast<std::int64_t>(whole);
+        return fraction == 0 ? value(sum) : value(static_cast<double>(sum) + fraction);
+    }
+    // The same of a counter.
+    static std::int64_t surviving_count(const object_times& of) {
+        if (of.begun == nullptr) return 0;
+        std::uint64_t sum = 0;
+        for (const counter_store::row& old : of.then->as<counter_store>().rows()) {
+            const counter_store::row* left = of.begun->as<counter_store>().find(old.replica);
+            if (left != nullptr && left->reset_op < old.last_op)
+                sum += static_cast<std::uint64_t>(old.sum) -
+                       static_cast<std::uint64_t>(left->reset_sum);
+        }
+        return static_cast<std::int64_t>(sum);
+    }
+
+    // Increments a register by `then` less `begun`, if both are numbers.
+    void add_difference(type_id type, const value& then, const value& begun) {
         std::int64_t by = 0;
         if (then.kind() == value_kind::integer && begun.kind() == value_kind::integer) {
             if (__builtin_sub_overflow(*then.as_int(), *begun.as_int(), &by)) return refuse(type);
@@ -180,7 +207,7 @@ private:
             return is_live(one) ? one->as<counter_store>().read() : 0;
         };
         std::int64_t by = 0;
-        std::int64_t had = only_adds_ ? 0 : count(of.begun);
+        std::int64_t had = only_adds_ ? surviving_count(of) : count(of.begun);
         if (__builtin_sub_overflow(count(of.then), had, &by)) return refuse(type);
         if (type.kind == type_kind::grow_counter && by < 0) return refuse(type);
         if (is_live(of.now) && is_newer(*of.now)) ++out_.kept;

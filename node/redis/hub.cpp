@@ -34,8 +34,8 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
     return one.area;
 }
 
-// `weft incr` must make registers here from the start, also before the area's state has come. Where the mark
-// cannot be written yet, the first write of a client says why.
+// `weft incr` must make registers here from the start, also before the area's state has come. The common area
+// may have older members, so there the first write of a client sets the mark. It also does if this fails.
 result<void> redis_hub::prepare_area() {
     if (node.status().value_or(replica_status()).areas.partial && !settings.area.empty()) {
         std::vector<area_status> held = node.areas().value_or(std::vector<area_status>());
@@ -44,7 +44,7 @@ result<void> redis_hub::prepare_area() {
                                             "'. Give --redis-area one of the areas of --hold");
         }
     }
-    if (!settings.area.starts_with(redis_area_prefix))
+    if (!settings.area.empty() && !settings.area.starts_with(redis_area_prefix))
         (void)node.area(settings.area).count_in_registers();
     return {};
 }

@@ -328,6 +328,9 @@ private:
 
     void plan_key(const std::string& key, const keyspace& now, way_back& out) const {
         if (undoes() && history_.is_undone(key)) return;
+        // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
+        bool is_anew = record_.deleted && is_there(begun_, key);
+        if (is_anew && then_.moment_of(key) <= started_ms_) return;
         std::set<type_id> types;
         for (const keyspace* state : {&then_, &begun_}) {
             const auto& children = state->root().children();
@@ -349,7 +352,7 @@ private:
                           record_.deleted);
         }
         bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
-        if (moved || out.steps.size() > first)
+        if (!is_anew && (moved || out.steps.size() > first))
             add_way_of_expiry(key, then_, begun_, now, first, out);
     }
 
@@ -543,6 +546,7 @@ private:
     }
 
     void set_up(driver& engine) {
+        started_ms_ = static_cast<std::int64_t>(engine.wall_ms());
         if (!engine.area().empty())
             stays_open_ = open_held_area(engine, engine.area()).value_or(nullptr);
         if (is_alone_) engine.ties().opens_at_start = true;
@@ -575,6 +579,7 @@ private:
     moment to_;
     std::shared_ptr<local_moment> search_;
     std::shared_ptr<local_past> past_;
+    std::int64_t started_ms_ = 0; // of this process's part of the revert
     keyspace then_;
     keyspace begun_;                          // at record_.begun
     std::set<std::string, std::less<>> keys_; // that looked otherwise

@@ -4,6 +4,7 @@
 // Behind the model:
 #include "base/counted_pointer.hpp"
 #include "base/idle_thread.cpp"         // NOLINT(bugprone-suspicious-include)
+#include "base/short_bytes.cpp"         // NOLINT(bugprone-suspicious-include)
 #include "replica/loop_first_mutex.cpp" // NOLINT(bugprone-suspicious-include)
 #include "replica/read_gate.hpp"
 
@@ -99,6 +100,24 @@ struct a_node_is_changed_only_by_its_last_owner
     void after() { RL_ASSERT(only.content.read() == -100 || only.content.read() == -99); }
 };
 
+// The same for values, which count their owners by themselves.
+struct bytes_are_overwritten_only_by_their_last_owner
+    : rl::test_suite<bytes_are_overwritten_only_by_their_last_owner, 3> {
+    std::array<std::byte, 20> next{};
+    std::array<short_bytes, 3> copies;
+    plain_number content; // stands for the shared bytes, which Relacy does not watch
+
+    void before() { copies[2] = copies[1] = copies[0] = short_bytes(next); }
+    void thread(unsigned number) {
+        short_bytes mine = std::move(copies[number]);
+        RL_ASSERT(content.read() == 0);
+        if (number != 0) return;
+        const std::byte* shared = mine.view().data();
+        mine.take(short_bytes::lent(next));
+        if (mine.view().data() == shared) content.add(1);
+    }
+};
+
 struct an_idle_thread_does_the_work_that_it_took
     : rl::test_suite<an_idle_thread_does_the_work_that_it_took, 3> {
     idle_thread idle;
@@ -153,6 +172,7 @@ int main() {
     std::array good{CHECK(readers_see_whole_changes_that_have_ended, acq_rel),
                     CHECK(callers_and_the_loop_take_turns, relaxed),
                     CHECK(a_node_is_changed_only_by_its_last_owner, relaxed),
+                    CHECK(bytes_are_overwritten_only_by_their_last_owner, relaxed),
                     CHECK(an_idle_thread_does_the_work_that_it_took, relaxed)};
     return std::ranges::count(good, false) == 0 ? 0 : 1;
 }

@@ -402,6 +402,53 @@ BOOST_AUTO_TEST_CASE(deleted_numbers_come_back_below_later_increments) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(increments_that_survived_a_deletion_do_not_come_back_again) {
+    reverting world;
+    host& a = world.open("a", {"b"});
+    host& b = world.open("b", {"a"});
+    world.expect_equal();
+    auto add = [&](std::int64_t by) {
+        BOOST_REQUIRE(a->counter("c").increment(by) && a->lww_register("r").increment(by));
+    };
+    add(10);
+    world.expect_equal();
+    BOOST_REQUIRE(a->pause_peer("b").has_value());
+    add(5);
+    world.run_ms(1'500);
+    std::uint64_t moment = world.now_at(a);
+    world.run_ms(1'500);
+    BOOST_REQUIRE(b->remove("c") && b->remove("r") && a->resume_peer("b"));
+    add(1);
+    world.expect_equal();
+    BOOST_TEST(count_of(a, "c") == 6);
+    world.begin(a, {.all = true, .to = {at(moment)}, .deleted = true});
+    (void)world.expect_done();
+    BOOST_TEST(count_of(a, "c") == 16);
+    BOOST_TEST(*a->lww_register<std::int64_t>("r").get().value() == 16);
+}
+
+BOOST_AUTO_TEST_CASE(a_key_that_was_begun_anew_does_not_get_its_old_expiry) {
+    reverting world;
+    host& a = world.open("a", {"b"});
+    (void)world.open("b", {"a"});
+    world.expect_equal();
+    for (auto [key, seconds] : {std::pair{"past", 5}, {"coming", 60}}) {
+        BOOST_REQUIRE(a->counter(key).increment(10).has_value());
+        BOOST_REQUIRE(a->counter(key).expire_after(std::chrono::seconds(seconds)).has_value());
+    }
+    world.run_ms(1'500);
+    std::uint64_t moment = world.now_at(a);
+    world.run_ms(1'500);
+    for (const char* key : {"past", "coming"})
+        BOOST_REQUIRE(a->remove(key) && a->counter(key).increment(1));
+    world.run_ms(5'000);
+    world.begin(a, {.all = true, .to = {at(moment)}, .deleted = true});
+    (void)world.expect_done();
+    world.run_ms(60'000);
+    BOOST_TEST(count_of(a, "past") == 1);
+    BOOST_TEST(count_of(a, "coming") == 11);
+}
+
 BOOST_AUTO_TEST_CASE(one_change_is_undone_once_and_later_ones_stay) {
     reverting world;
     host& a = world.open("a", {"b"});

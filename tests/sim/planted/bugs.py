@@ -287,7 +287,7 @@ ARCHIVE_BUGS = [
     ("revert_undoes_what_is_written_meanwhile", "replica/way_back.cpp",
      "out = out || !begun_at_.covers(at);", "out = out || (!PLANTED && !begun_at_.covers(at));"),
     ("revert_takes_back_new_increments", "replica/way_back.cpp",
-     "0 : count(of.begun);", "0 : count(PLANTED ? of.now : of.begun);"),
+     " : count(of.begun);", " : count(PLANTED ? of.now : of.begun);"),
     ("interrupted_revert_repeats_itself", "recovery/archive/revert.cpp",
      "next_ = resumes_ ? keys_.upper_bound", "next_ = resumes_ && !PLANTED ? keys_.upper_bound"),
 ]
