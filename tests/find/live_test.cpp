@@ -176,6 +176,8 @@ BOOST_AUTO_TEST_CASE(a_result_equals_a_search_and_never_holds_half_of_a_change) 
     place here;
     auto a = here.open("a", {here.socket("a")});
     auto b = here.open("b", {}, {here.socket("a")});
+    // A register is not incremented before the peer has said that it can read that.
+    BOOST_REQUIRE(b->wait_for_peer(here.socket("a"), peer_wait::until_it_gave_all));
     auto all = a->collection<chore>("c:");
     std::atomic<int> halves = 0;
     board sums(all.live(order_by(&chore::points)), [&](const chores& drawn) {
