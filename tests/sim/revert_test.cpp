@@ -371,7 +371,7 @@ BOOST_AUTO_TEST_CASE(deleted_numbers_come_back_below_later_increments) {
         reverting world;
         host& a = world.open("a", {"b"});
         host& b = world.open("b", {"a"});
-        world.expect_equal();
+        world.run_ms(3'000); // until each knows what the other can read
         auto number = [&](std::string_view key) { return a->lww_register<std::int64_t>(key); };
         BOOST_REQUIRE(number("set").set(10) && number("replaced").set(10));
         BOOST_REQUIRE(number("summed").increment(10) && a->sorted_set("best").set("ann", 10));
@@ -406,7 +406,7 @@ BOOST_AUTO_TEST_CASE(increments_that_survived_a_deletion_do_not_come_back_again)
     reverting world;
     host& a = world.open("a", {"b"});
     host& b = world.open("b", {"a"});
-    world.expect_equal();
+    world.run_ms(3'000); // until each knows what the other can read
     auto add = [&](std::int64_t by) {
         BOOST_REQUIRE(a->counter("c").increment(by) && a->lww_register("r").increment(by));
     };
@@ -431,7 +431,7 @@ BOOST_AUTO_TEST_CASE(a_key_that_was_begun_anew_does_not_get_its_old_expiry) {
     reverting world;
     host& a = world.open("a", {"b"});
     (void)world.open("b", {"a"});
-    world.expect_equal();
+    world.run_ms(3'000); // until each knows what the other can read
     for (auto [key, seconds] : {std::pair{"past", 5}, {"coming", 60}}) {
         BOOST_REQUIRE(a->counter(key).increment(10).has_value());
         BOOST_REQUIRE(a->counter(key).expire_after(std::chrono::seconds(seconds)).has_value());
