@@ -75,6 +75,15 @@ public:
     friend bool operator==(const kept_content& one, const std::optional<Other>& other) {
         return one.copy_ == other;
     }
+    // GCC does not reverse the two above. It takes the operators of std::optional, for which this is a value.
+    template <class Other>
+    friend auto operator<=>(const std::optional<Other>& other, const kept_content& one) {
+        return other <=> one.copy_;
+    }
+    template <class Other>
+    friend bool operator==(const std::optional<Other>& other, const kept_content& one) {
+        return other == one.copy_;
+    }
     template <std::convertible_to<View> Other>
     friend auto operator<=>(const kept_content& one, const Other& other) {
         return one.copy_ <=> View(other);

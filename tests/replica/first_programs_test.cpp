@@ -149,6 +149,8 @@ BOOST_AUTO_TEST_CASE(the_text_of_a_temporary_value_is_used_like_a_view) {
     BOOST_TEST((text().as_text() == named.as_text() && named.as_text() == text().as_text()));
     BOOST_TEST((number().as_text() == number().as_text() && number().as_text() == std::nullopt));
     BOOST_TEST((number().as_text() == other.as_text() && other.as_text() == number().as_text()));
+    BOOST_TEST(!(number().as_text() != other.as_text() || other.as_text() != number().as_text()));
+    BOOST_TEST((number().as_text() >= other.as_text() && other.as_text() >= number().as_text()));
     BOOST_TEST((number().as_text() < text().as_text() && text().as_text() < "b"));
     std::optional<std::string> kept = text().as_text();
     BOOST_TEST((kept == text().as_text()));

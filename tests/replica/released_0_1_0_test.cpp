@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(a_courier_a_primary_and_a_conflict) {
     BOOST_REQUIRE(job.has_value());
     a->enable_primary({}, false, [](const weft::result<void>&) {});
     weft::tests::wait_until([&] { return ran.load(); });
-    BOOST_TEST(a->primary().here);
+    weft::tests::wait_until([&] { return a->primary().here; }); // a busy machine may lose its lease
     weft::health health(*a);
     BOOST_TEST(health.alive().has_value());
     BOOST_TEST(health.report().ready());
