@@ -69,6 +69,7 @@ target_compile_definitions(weft_objects PRIVATE _GLIBCXX_ASSERTIONS)
 target_include_directories(weft_objects BEFORE PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 # Messages name sources, and not where they were on the machine that compiled them.
 target_compile_options(weft_objects PRIVATE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+target_compile_options(weft_objects PRIVATE -ffp-contract=off) # all processors must round alike
 # A program that names no build type would have weft without optimisation, and many times slower.
 get_directory_property(weft_given COMPILE_OPTIONS)
 if(NOT "${CMAKE_CXX_FLAGS};${weft_given}" MATCHES "(^|[ ;])-O")
