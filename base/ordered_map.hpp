@@ -4,6 +4,7 @@
 #include "base/count_below.hpp"
 #include "base/counted_pointer.hpp"
 #include "base/map_entry.hpp"
+#include "base/map_iterator.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <new>
+#include <span>
 #include <type_traits>
 #include <utility>
 
@@ -112,61 +114,8 @@ private:
     };
 
 public:
-    class const_iterator {
-    public:
-        using reference = const entry&;
-        using value_type = entry;
-        using difference_type = std::ptrdiff_t;
-
-        const_iterator() = default;
-
-        reference operator*() const { return items<entry>(nodes_[0])[at_[0]]; }
-        const entry* operator->() const { return &**this; }
-        const_iterator& operator++() {
-            ++at_[0];
-            settle();
-            return *this;
-        }
-        const_iterator operator++(int) {
-            auto before = *this;
-            ++*this;
-            return before;
-        }
-        bool operator==(const const_iterator& other) const {
-            return nodes_[0] == other.nodes_[0] && (nodes_[0] == nullptr || at_[0] == other.at_[0]);
-        }
-
-    private:
-        friend class ordered_map;
-        const_iterator(const node* root, const path& at) : at_(at) {
-            if (root == nullptr) return;
-            height_ = root->height;
-            nodes_[height_] = root;
-            descend(height_);
-            settle();
-        }
-        void descend(std::size_t from) {
-            for (std::size_t h = from; h > 0; --h) {
-                nodes_[h - 1] = items<fence>(nodes_[h])[at_[h]].below.get();
-            }
-        }
-        void settle() { // behind the last entry of a leaf is the first of the next
-            std::size_t h = 0;
-            while (at_[h] == nodes_[h]->count) {
-                if (h == height_) {
-                    *this = {};
-                    return;
-                }
-                at_[h++] = 0;
-                ++at_[h];
-            }
-            descend(h);
-        }
-
-        std::array<const node*, height_max + 1> nodes_{};
-        path at_{};
-        std::size_t height_ = 0;
-    };
+    using const_iterator = map_iterator<ordered_map>;
+    friend const_iterator;
 
     ordered_map() = default;
     ordered_map(const ordered_map&) = default;
@@ -258,13 +207,25 @@ public:
             __builtin_prefetch(marks<entry>(where_.leaf) + cache_line_bytes);
         }
     };
-    template <class K>
-    [[nodiscard]] glimpse approach(const K& key) const
+    // Fills `all`; `key_of(i)` is the key of `all[i]`. The keys go down the tree together, level by level.
+    template <class KeyOf>
+    void approach(std::span<glimpse> all, KeyOf key_of) const
         requires tagged
     {
+        for (glimpse& one : all) {
+            one.where_.leaf = root_.get();
+            one.moves_ = moves_;
+            one.seen_ = false;
+        }
+        for (std::uint32_t height = root_ ? root_->height : 0; height > 0; --height) {
+            for (std::size_t i = 0; i < all.size(); ++i)
+                step_down(all[i].where_, height, key_of(i));
+        }
+    }
+    template <class K>
+    [[nodiscard]] glimpse approach(const K& key) const {
         glimpse out;
-        out.where_ = descend(key);
-        out.moves_ = moves_;
+        approach(std::span(&out, 1), [&](std::size_t) -> const K& { return key; });
         return out;
     }
     // The entry that probably has that key: the first one with its tag. Called again, it gives the next one
@@ -310,7 +271,10 @@ public:
         if (where.found) return items<entry>(own(where))[where.at[0]].value;
         entry fresh{make(), Key(key)};
         if (!root_) root_ = make_node<entry>(0, 1);
-        if (tagged && where.leaf != nullptr) where.at[0] = lower_bound(where.leaf, key);
+        if (tagged && where.leaf != nullptr) {
+            fetch_entries(where.leaf);
+            where.at[0] = lower_bound(where.leaf, key);
+        }
         tell_neighbours(where.at, between);
         node_pointer right = insert(root_, where.at, fresh, true);
         ++size_;
@@ -373,29 +337,38 @@ private:
             return Less::head(key);
         }
     }
+    // Goes from the node `where.leaf`, which has that height, to the node below it that is for `key`.
+    template <class K>
+    void step_down(place& where, std::uint32_t height, const K& key) const {
+        const fence* first = items<fence>(where.leaf);
+        const fence* begin = first + 1;
+        const fence* end = first + where.leaf->count;
+        if constexpr (headed) { // only those of the same head are left to compare
+            auto [below, same] = count_below_and_same(
+                marks<fence>(where.leaf) + 1, where.leaf->count - 1U, head_in(where.leaf, key));
+            begin += below;
+            end = begin + same;
+        }
+        auto after = std::upper_bound(
+            begin, end, key, [this](const K& k, const fence& f) { return less_(k, f.first); });
+        where.at[height] = static_cast<std::uint16_t>(after - first - 1);
+        where.leaf = (after - 1)->below.get();
+    }
     // The leaf that holds or would hold `key`.
     template <class K>
     [[nodiscard]] place descend(const K& key) const {
         place out;
         out.leaf = root_.get();
-        if (out.leaf == nullptr) return out;
         // Heights are counted, not read: the leaf, which is mostly not in a cache, is not looked at here.
-        for (std::uint32_t height = out.leaf->height; height > 0; --height) {
-            const fence* first = items<fence>(out.leaf);
-            const fence* begin = first + 1;
-            const fence* end = first + out.leaf->count;
-            if constexpr (headed) { // only those of the same head are left to compare
-                auto [below, same] = count_below_and_same(
-                    marks<fence>(out.leaf) + 1, out.leaf->count - 1U, head_in(out.leaf, key));
-                begin += below;
-                end = begin + same;
-            }
-            auto after = std::upper_bound(
-                begin, end, key, [this](const K& k, const fence& f) { return less_(k, f.first); });
-            out.at[height] = static_cast<std::uint16_t>(after - first - 1);
-            out.leaf = (after - 1)->below.get();
-        }
+        for (std::uint32_t height = root_ ? root_->height : 0; height > 0; --height)
+            step_down(out, height, key);
         return out;
+    }
+    // Before an insertion. Its search would wait for one entry after the other, and half of them move anyway.
+    [[gnu::always_inline]] static void fetch_entries(const node* leaf) {
+        const auto* first = reinterpret_cast<const std::byte*>(items<entry>(leaf));
+        for (std::size_t at = 0; at < leaf->count * sizeof(entry); at += cache_line_bytes)
+            __builtin_prefetch(first + at, 1);
     }
     // The first entry of a leaf that is not less than `key`.
     template <class K>

@@ -200,22 +200,29 @@ void keyspace::apply_to_sums(object& target, const path_hash& here, const operat
     if (fetched_ == 0) return;
     auto& places = places_ ? *places_ : places_.emplace();
     if (readers_ != nullptr) readers_->open();
-    std::array<const map_store::children_type::entry*, together> entries;
     auto name = [&](std::size_t i) { return child_ref{left_[i].path[0], type_at(left_[i], 0)}; };
+    struct sighting {
+        const map_store::children_type::entry* entry;
+        std::size_t of;
+    };
+    std::array<sighting, together> unsure;
+    std::array<const object*, together> found;
     // Leaves and values lie in pages of their own. In a short loop the processor looks up several at once.
-    for (std::size_t i = 0; i < fetched_; ++i) places[i] = all.approach(name(i));
-    for (std::size_t i = 0; i < fetched_; ++i) places[i].fetch();
-    for (std::size_t i = 0; i < fetched_; ++i) entries[i] = all.sight(places[i], name(i));
-    std::size_t found = 0;
-    for (std::size_t i = 0; i < fetched_; ++i) {
-        if (entries[i] == nullptr) continue;
-        if (child_less::equal(entries[i]->key, name(i))) {
-            entries[found++] = entries[i];
-        } else {
-            (void)all.sight(places[i], name(i));
+    all.approach(std::span(places).first(count), name);
+    for (std::size_t i = 0; i < count; ++i) places[i].fetch();
+    for (std::size_t i = 0; i < count; ++i) unsure[i] = {all.sight(places[i], name(i)), i};
+    while (count > 0) { // about every tenth key shares its tag with an earlier one in its leaf
+        std::size_t sure = 0;
+        for (auto [entry, i] : std::span(unsure).first(std::exchange(count, 0))) {
+            if (entry == nullptr) continue;
+            if (child_less::equal(entry->key, name(i))) {
+                found[sure++] = &entry->value;
+            } else {
+                unsure[count++] = {all.sight(places[i], name(i)), i};
+            }
         }
+        for (std::size_t i = 0; i < sure; ++i) found[i]->fetch();
     }
-    for (std::size_t i = 0; i < found; ++i) entries[i]->value.fetch();
     if (readers_ != nullptr) readers_->close();
 }
 

@@ -99,8 +99,13 @@ void does_what_a_map_does() {
                     for (std::uint32_t i = 0; i < 10; ++i)
                         keys.push_back(key_of(choice * (2 * i + 1)));
                     if constexpr (std::same_as<Tested, tagged>) { // looked for together, some twice
-                        std::vector<typename Tested::glimpse> seen;
-                        for (std::string_view k : keys) seen.push_back(mine.approach(k));
+                        std::vector<typename Tested::glimpse> seen(keys.size());
+                        auto name = [&](std::size_t i) { return std::string_view(keys[i]); };
+                        mine.approach(std::span(seen), name);
+                        for (std::size_t i = 0; i < keys.size(); ++i) { // never, once or twice
+                            for (std::size_t n = 0; n < i % 3; ++n)
+                                (void)mine.sight(seen[i], name(i));
+                        }
                         for (std::size_t i = 0; i < keys.size(); ++i) {
                             if (choice / 97 % 16 == i) reference.erase(keys.back());
                             if (choice / 97 % 16 == i) mine.erase(std::string_view(keys.back()));
