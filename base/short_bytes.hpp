@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <cstring>
@@ -39,17 +40,17 @@ public:
             hold(other.view());
             return;
         }
-        std::memcpy(store_, other.store_, sizeof store_);
+        copy_store(other);
         if (size_ == on_heap) shared()->owners.fetch_add(1, std::memory_order_relaxed);
     }
     short_bytes(short_bytes&& other) noexcept : size_(std::exchange(other.size_, std::uint8_t{0})) {
-        std::memcpy(store_, other.store_, sizeof store_);
+        copy_store(other);
     }
     short_bytes& operator=(const short_bytes& other) { return *this = short_bytes(other); }
     short_bytes& operator=(short_bytes&& other) noexcept {
         if (this == &other) return *this;
         if (size_ == on_heap) release();
-        std::memcpy(store_, other.store_, sizeof store_);
+        copy_store(other);
         size_ = std::exchange(other.size_, std::uint8_t{0});
         return *this;
     }
@@ -100,6 +101,16 @@ private:
         auto short_size = static_cast<std::uint32_t>(size);
         std::memcpy(store_, &short_size, sizeof short_size);
         std::memcpy(store_ + pointer_at, static_cast<const void*>(&where), sizeof where);
+    }
+    // In the pieces that `refer_to` writes. One memcpy would read across them, and a read that spans several
+    // recent writes has to wait until these have reached the cache.
+    void copy_store(const short_bytes& from) {
+        auto size = from.load<std::uint32_t>();
+        auto between = from.load<std::array<std::byte, pointer_at - sizeof size>>(sizeof size);
+        auto pointer = from.load<std::uintptr_t>(pointer_at);
+        std::memcpy(store_, &size, sizeof size);
+        std::memcpy(store_ + sizeof size, between.data(), between.size());
+        std::memcpy(store_ + pointer_at, &pointer, sizeof pointer);
     }
     void hold(byte_view content) {
         if (content.size() > inside_max) return hold_outside(content);

@@ -58,11 +58,6 @@ child_key::child_key(const child_ref& of) {
     name_and_type_ = short_bytes(as_bytes(both));
 }
 
-bool is_set(type_kind kind) {
-    return kind == type_kind::add_wins_set || kind == type_kind::remove_wins_set ||
-           kind == type_kind::grow_set;
-}
-
 std::string to_string(type_id type) {
     std::string out = "unknown";
     for (const auto& [kind, name] : kind_names) {

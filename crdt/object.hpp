@@ -65,7 +65,10 @@ struct type_id {
 // Less than the type of every object: the objects of one name begin at child_ref{name, before_all_types}.
 inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 
-[[nodiscard]] bool is_set(type_kind kind);
+[[nodiscard]] constexpr bool is_set(type_kind kind) {
+    return kind == type_kind::add_wins_set || kind == type_kind::remove_wins_set ||
+           kind == type_kind::grow_set;
+}
 [[nodiscard]] constexpr bool is_sequence(type_kind kind) {
     return kind == type_kind::text || kind == type_kind::list;
 }

@@ -120,12 +120,6 @@ std::optional<std::int64_t> value::as_time_ms() const {
     return content_.load<std::int64_t>();
 }
 
-std::size_t value::content_bytes() const {
-    bool has_content = kind_ == value_kind::text || kind_ == value_kind::binary ||
-                       kind_ == value_kind::json || kind_ == value_kind::object;
-    return has_content ? content().size() : 0;
-}
-
 bool value::operator==(const value& other) const { return (*this <=> other) == 0; }
 
 std::strong_ordering value::operator<=>(const value& other) const {

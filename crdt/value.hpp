@@ -202,7 +202,11 @@ public:
     [[gnu::always_inline]] void fetch() const { content_.fetch(); }
 
     // Bytes of text, binary or JSON; 0 for the others.
-    [[nodiscard]] std::size_t content_bytes() const;
+    [[nodiscard]] std::size_t content_bytes() const {
+        bool has_content = kind_ == value_kind::text || kind_ == value_kind::binary ||
+                           kind_ == value_kind::json || kind_ == value_kind::object;
+        return has_content ? content().size() : 0;
+    }
     // The content bytes that lie on the heap.
     [[nodiscard]] std::size_t heap_bytes() const { return heap_bytes_of_text(content_bytes()); }
     [[nodiscard]] static std::size_t heap_bytes_of_text(std::size_t size) {

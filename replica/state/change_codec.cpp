@@ -9,6 +9,10 @@
 
 #include <algorithm>
 
+// XXH3_64bits with the widest vectors that the processor has. Only some builds of xxHash have this function.
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" [[gnu::weak]] XXH64_hash_t XXH3_64bits_dispatch(const void* input, std::size_t size);
+
 namespace weft {
 namespace {
 
@@ -262,7 +266,8 @@ bool is_of_format_3(byte_view run) {
 }
 
 run_hash hash_of(byte_view run) {
-    std::uint64_t hash = XXH3_64bits(run.data(), run.size());
+    auto* fastest = XXH3_64bits_dispatch != nullptr ? XXH3_64bits_dispatch : XXH3_64bits;
+    std::uint64_t hash = fastest(run.data(), run.size());
     return run_hash{hash == 0 ? 1 : hash};
 }
 

@@ -12,13 +12,9 @@ std::string shown(std::span<const std::string_view> path) {
 }
 
 object_path object_path::child(std::string_view name) const {
+    if (!has_key_) return object_path(name);
     object_path out = *this;
-    if (!out.has_key_) {
-        out.key_ = name;
-        out.has_key_ = true;
-    } else {
-        out.fields_.emplace_back(name);
-    }
+    out.fields_.emplace_back(name);
     return out;
 }
 

@@ -40,6 +40,8 @@ public:
     };
 
 private:
+    explicit object_path(std::string_view key) : key_(key), has_key_(true) {}
+
     std::string key_;
     bool has_key_ = false; // else this is the keyspace
     std::vector<std::string> fields_;
