@@ -1,6 +1,7 @@
 // For programs that allocate with mimalloc.
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <fcntl.h>
 #include <memory>
 #include <mimalloc.h>
@@ -12,8 +13,10 @@
 namespace {
 
 constexpr std::size_t block = std::size_t{64} << 20U;
-// Each thread allocates in a segment of its own. The beginnings of the first two keep small pages.
+// Each thread allocates in a segment of its own. The beginnings of the first segments keep small pages, so
+// that a thread which needs little memory takes no large page.
 constexpr std::size_t segment = block / 2;
+constexpr std::size_t thread_segments = 8;
 constexpr std::size_t small_bytes = std::size_t{4} << 20U;
 constexpr std::size_t range_max = std::size_t{16} << 30U; // mimalloc 3 refuses larger ones
 // Version 3 asks for less than a large page at a time, so it gets memory that is writable already.
@@ -36,6 +39,10 @@ bool memory_may_be_refused() {
     return policy == '2' || limits(RLIMIT_AS) || limits(RLIMIT_DATA);
 }
 
+void ask_behind_beginning(std::byte* of_segment) {
+    (void)madvise(of_segment + small_bytes, segment - small_bytes, MADV_HUGEPAGE);
+}
+
 // A state lives in large pages, also where the system gives them only to programs that ask. Starts take half
 // to two thirds of the time then. A small node uses little more than the small pages. Addresses are
 // reserved for as much as the machine has; memory is taken as it is needed.
@@ -51,12 +58,22 @@ void ask_for_large_pages() {
     if (start == MAP_FAILED) return;
     std::align(block, size, start, space);
     auto* first = static_cast<std::byte*>(start);
-    (void)madvise(first + small_bytes, segment - small_bytes, MADV_HUGEPAGE);
-    (void)madvise(first + segment + small_bytes, size - segment - small_bytes, MADV_HUGEPAGE);
+    std::size_t of_threads = std::min(size, thread_segments * segment);
+    for (std::size_t at = 0; at < of_threads; at += segment) ask_behind_beginning(first + at);
+    (void)madvise(first + of_threads, size - of_threads, MADV_HUGEPAGE);
     for (std::size_t at = 0; at < size; at += range_max) {
         (void)mi_manage_os_memory(first + at, std::min(range_max, size - at), writable, false, true,
                                   -1);
     }
+#if MI_MALLOC_VERSION / 100 == 2
+    // The main thread has its first segment before the program starts, outside of the range.
+    auto* inside = static_cast<std::byte*>(mi_malloc(1));
+    if (inside != nullptr)
+        ask_behind_beginning(inside - reinterpret_cast<std::uintptr_t>(inside) % segment);
+    mi_free(inside);
+    // Else the first segment of each other thread becomes writable in pieces smaller than a large page.
+    mi_option_set_default(mi_option_eager_commit_delay, 0);
+#endif
 }
 
 // Where something is freed, version 2.0 gives back what was freed there 25 ms before. But each such call
