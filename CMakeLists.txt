@@ -77,7 +77,7 @@ if(NOT "${CMAKE_CXX_FLAGS};${weft_given}" MATCHES "(^|[ ;])-O")
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU) # why: meson.build
   target_compile_options(weft_objects PRIVATE -fno-semantic-interposition -Wno-restrict -Wno-maybe-uninitialized
-    -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage)
+    -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-free-nonheap-object -Wno-subobject-linkage)
 endif()
 set(weft_needs Boost::url OpenSSL::SSL ZLIB::ZLIB PkgConfig::weft_found Threads::Threads)
 if(weft_sqlite_FOUND)
