@@ -5,6 +5,9 @@ test_arguments = ['-DBOOST_TEST_DYN_LINK']
 test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cpp_args: test_arguments,
   include_directories: root)
 
+# Test cases do little work of their own. Where the build's time counts, they are not optimized.
+of_cases = meson.is_cross_build() or get_option('optimization') == '1' ? ['optimization=0'] : without_work
+
 # One program per folder; each folder names its sources.
 subdir('sim')
 modules = ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'replica', 'recovery', 'health',
@@ -17,7 +20,7 @@ foreach module : modules
   if sources.length() > 0
     program = executable('test_' + module, sources,
       link_whole: test_main, link_with: sim_world, dependencies: test_needs, cpp_args: test_arguments,
-      include_directories: root, override_options: meson.is_cross_build() ? ['optimization=0'] : without_work)
+      include_directories: root, override_options: of_cases)
     # The simulator's take longest, so they run in two processes.
     parts = {module: []}
     if module == 'sim'
