@@ -214,6 +214,7 @@ public:
     {
         for (glimpse& one : all) {
             one.where_.leaf = root_.get();
+            one.where_.at[0] = 0; // where an empty map takes the key
             one.moves_ = moves_;
             one.seen_ = false;
         }

@@ -176,6 +176,20 @@ BOOST_AUTO_TEST_SUITE(ordered_map_test)
 BOOST_AUTO_TEST_CASE(it_does_what_a_map_does) { does_what_a_map_does<untagged>(); }
 BOOST_AUTO_TEST_CASE(with_tags_it_does_the_same) { does_what_a_map_does<tagged>(); }
 
+BOOST_AUTO_TEST_CASE(a_glimpse_may_be_used_again_after_the_map_was_emptied) {
+    tagged mine;
+    auto make = [] { return wide{}; };
+    for (std::string_view key : {"a", "b", "c"}) mine.find_or_insert(key, make);
+    std::array<tagged::glimpse, 1> seen;
+    auto last = [](std::size_t) { return std::string_view("c"); };
+    mine.approach(seen, last);
+    BOOST_REQUIRE(mine.sight(seen[0], last(0)) != nullptr);
+    mine.clear();
+    mine.approach(seen, last);
+    mine.find_or_insert(last(0), make, [](const auto*, const auto*) {}, seen.data()).text = "again";
+    BOOST_TEST(same(mine, {{"c", "again"}}));
+}
+
 // Several levels, whose nodes have beginnings of all lengths in common.
 BOOST_AUTO_TEST_CASE(heads_behind_a_common_beginning_lead_to_the_same_entries) {
     struct by_text : std::less<> {
