@@ -16,7 +16,7 @@ constexpr std::size_t block = std::size_t{64} << 20U;
 // Each thread allocates in a segment of its own. The beginnings of the first segments keep small pages, so
 // that a thread which needs little memory takes no large page.
 constexpr std::size_t segment = block / 2;
-constexpr std::size_t thread_segments = 8;
+constexpr std::size_t thread_segments = MI_MALLOC_VERSION < 300 ? 8 : 2; // version 3 shares them
 constexpr std::size_t small_bytes = std::size_t{4} << 20U;
 constexpr std::size_t range_max = std::size_t{16} << 30U; // mimalloc 3 refuses larger ones
 // Version 3 asks for less than a large page at a time, so it gets memory that is writable already.
@@ -40,6 +40,7 @@ bool memory_may_be_refused() {
 }
 
 void ask_behind_beginning(std::byte* of_segment) {
+    (void)madvise(of_segment, small_bytes, MADV_NOHUGEPAGE); // some systems give them unasked
     (void)madvise(of_segment + small_bytes, segment - small_bytes, MADV_HUGEPAGE);
 }
 
