@@ -248,9 +248,11 @@ inline void a_queue_may_be_given_up_for_a_last_frame(link_rig& rig) {
     scene s(rig);
     s.pair.dialed->start();
     link& own = *s.pair.dialed->own;
-    // More than sockets hold, and so little that an emulator writes it before a closed link gives up.
-    for (int i = 0; i < 8; ++i) own.send(bytes(mib));
-    s.settle();
+    // Only a little more than the sockets hold: an emulator has to write it before the closed link gives up.
+    while (own.queued_bytes() < 3 * mib) {
+        own.send(bytes(mib));
+        s.settle();
+    }
     own.close_with(patterned(100, 1));
     s.pair.accepted->start();
     s.until([&] { return !s.pair.accepted->closed.empty(); });
