@@ -2,11 +2,16 @@ boost_test = dependency('boost', version: '>=1.81', modules: ['unit_test_framewo
 rapidcheck = meson.get_compiler('cpp').find_library('rapidcheck')
 test_needs = [weft, boost_test, rapidcheck]
 test_arguments = ['-DBOOST_TEST_DYN_LINK']
+# A build of `./dev test`, with sanitizers or plain: its time counts.
+for_dev_test = get_option('b_sanitize') != 'none' or get_option('optimization') == '1'
+if for_dev_test
+  test_arguments += '-DWEFT_TESTS_IN_PARTS'
+endif
 test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cpp_args: test_arguments,
   include_directories: root)
 
 # Test cases do little work of their own. Where the build's time counts, they are not optimized.
-of_cases = meson.is_cross_build() or get_option('optimization') == '1' ? ['optimization=0'] : without_work
+of_cases = for_dev_test or meson.is_cross_build() ? ['optimization=0'] : []
 
 # One program per folder; each folder names its sources.
 subdir('sim')

@@ -29,8 +29,14 @@
 
 namespace weft::tests {
 
-// Under sanitizers long tests do only a part of their work in one run. The seed of the property tests chooses
-// the part: in CI another with each commit.
+// In the builds of `./dev test` long tests do only a part of their work in one run.
+#ifdef WEFT_TESTS_IN_PARTS
+inline constexpr bool in_parts = true;
+#else
+inline constexpr bool in_parts = false;
+#endif
+
+// The seed of the property tests chooses the part: in CI another with each commit.
 inline std::size_t this_turn() {
     const char* seed = std::getenv("RC_PARAMS");
     return std::hash<std::string_view>()(seed == nullptr ? "" : seed);

@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(a_leak_detector_finds_all_that_a_replica_holds) {
 #endif
 
 // UBSan opens a pipe to look at an object, so where no file is left it takes each for a wrong one. These two
-// run in the build with TSan.
+// run in the other builds.
 #if !WEFT_ADDRESS_SANITIZER
 BOOST_AUTO_TEST_CASE(a_replica_goes_on_when_the_application_has_used_up_all_files) {
     application app;

@@ -13,9 +13,9 @@ void run_area_world(const world_options& options) {
     BOOST_TEST(world.converged(), wrong << "replay: ./dev sim " << command_line(options));
 }
 
-// Runs the seeds 1 to `all`. Under sanitizers it runs `few` of them, and others with each commit.
+// Runs the seeds 1 to `all`. In parts it runs `few` of them, and others with each commit.
 void run_area_worlds(world_options options, std::uint64_t all, std::uint64_t few) {
-    std::uint64_t step = WEFT_ADDRESS_SANITIZER == 1 ? all / few : 1;
+    std::uint64_t step = tests::in_parts ? all / few : 1;
     for (options.seed = 1 + tests::this_turn() % step; options.seed <= all; options.seed += step)
         run_area_world(options);
 }
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_cloned_disk_that_writes_in_one_area_stops_that_area_alone
 
 BOOST_AUTO_TEST_CASE(a_power_cut_in_a_change_of_several_areas_leaves_all_or_nothing) {
     constexpr std::uint64_t operations_max = 100;
-    std::uint64_t crashes = WEFT_ADDRESS_SANITIZER == 1 ? 4 : 20;
+    std::uint64_t crashes = tests::in_parts ? 4 : 20;
     for (const char* first : {"site:1", ""}) {
         for (sync_policy sync : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
             bool acknowledged = false;

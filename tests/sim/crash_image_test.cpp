@@ -16,15 +16,10 @@ std::string text_of(const problems& found) {
     return out;
 }
 
-// Sanitizers make an image cost 24 times as much. So each run under them has one of the six lives, and opens
-// every fourth image of it.
-#if WEFT_ADDRESS_SANITIZER
-constexpr std::size_t lives_turns = 6;
-constexpr std::size_t image_turns = 4;
-#else
-constexpr std::size_t lives_turns = 1;
-constexpr std::size_t image_turns = 1;
-#endif
+// Sanitizers make an image cost 24 times as much. So a run in parts has one of the six lives, and opens every
+// fourth image of it.
+constexpr std::size_t lives_turns = tests::in_parts ? 6 : 1;
+constexpr std::size_t image_turns = tests::in_parts ? 4 : 1;
 
 // Opens an image beside the world that it was taken from, and lets some of them go on.
 problems examine(life& from, std::unique_ptr<sim_directory> image,

@@ -7,8 +7,8 @@ using namespace weft::sim;
 
 namespace {
 
-// Under sanitizers each combination of a fault tries every third operation, beginning with another.
-constexpr std::size_t turns = WEFT_ADDRESS_SANITIZER ? 3 : 1;
+// In parts, each combination of a fault tries every third operation, beginning with another.
+constexpr std::size_t turns = weft::tests::in_parts ? 3 : 1;
 
 // A life in which that operation of the disk fails, and what is found afterwards on a good disk.
 bool survive(const sim_fault& fault) {

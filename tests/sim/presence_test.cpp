@@ -43,7 +43,7 @@ struct present_story : member_story {
 template <class World>
 void run_present_worlds(world_options options, std::uint64_t count) {
     options.presence = true;
-    if (WEFT_ADDRESS_SANITIZER == 1) count /= 4;
+    if (tests::in_parts) count /= 4;
     for (options.seed = 1; options.seed <= count; ++options.seed) {
         World one(options);
         one.run();

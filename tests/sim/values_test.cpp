@@ -65,7 +65,7 @@ errc refusal_of(const result<T>& outcome) {
 BOOST_AUTO_TEST_SUITE(values_test)
 
 BOOST_AUTO_TEST_CASE(worlds_agree_with_the_model) {
-    std::uint64_t step = WEFT_ADDRESS_SANITIZER == 1 ? 5 : 1;
+    std::uint64_t step = tests::in_parts ? 5 : 1;
     sim::world_options options;
     options.values = true;
     for (options.seed = 1 + tests::this_turn() % step; options.seed <= 20; options.seed += step) {
