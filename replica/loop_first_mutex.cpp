@@ -16,12 +16,16 @@ constexpr int turn_pauses = 512;
 
 // Each look takes the mutex's memory from the thread that holds it, and each turn takes everything that the
 // mutex guards. So looks are far apart: one thread has several turns in a row, and then another one has.
+// Only the first waiting caller looks. Others sleep at once, so they keep no processor from the holder.
 void loop_first_mutex::wait_for_turn() {
-    for (int look = 0; look < turn_looks; ++look) {
+    bool is_first = waiting_.fetch_add(1, std::memory_order_relaxed) == 0;
+    bool has_turn = false;
+    for (int look = 0; is_first && !has_turn && look < turn_looks; ++look) {
         for (int i = 0; i < turn_pauses; ++i) pause_processor();
-        if (callers_.try_lock()) return;
+        has_turn = callers_.try_lock();
     }
-    callers_.lock();
+    if (!has_turn) callers_.lock();
+    waiting_.fetch_sub(1, std::memory_order_relaxed);
 }
 
 void loop_first_mutex::wait_for_loop() {

@@ -55,6 +55,7 @@ private:
     void wake();
 
     std::mutex callers_; // locked by the caller who holds the mutex or is the next to get it
+    std::atomic<std::uint32_t> waiting_{0}; // how many callers wait for callers_
     std::atomic<std::uint32_t> word_{0};
     task work_;
     std::atomic<progress> loop_{progress::done};
