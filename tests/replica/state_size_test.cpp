@@ -1,6 +1,7 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/state/conflicts.hpp"
 #include "tests/replica/operations.hpp"
+#include "tests/sanitized.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -9,6 +10,9 @@
 #include <functional>
 #include <malloc.h>
 #include <new>
+
+// Clang's TSan has its own operator new, which no program can replace.
+#if !WEFT_THREAD_SANITIZER
 
 using namespace weft;
 using tests::author;
@@ -179,3 +183,5 @@ BOOST_AUTO_TEST_CASE(nothing_is_counted_once_all_is_removed) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+#endif
