@@ -226,7 +226,7 @@ public:
     template <class K>
     [[nodiscard]] glimpse approach(const K& key) const {
         glimpse out;
-        approach(std::span(&out, 1), [&](std::size_t) -> const K& { return key; });
+        approach(std::span(&out, 1), [one = &key](std::size_t) -> const K& { return *one; });
         return out;
     }
     // The entry that probably has that key: the first one with its tag. Called again, it gives the next one

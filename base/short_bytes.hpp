@@ -73,6 +73,7 @@ public:
     template <class T>
     [[nodiscard]] T load(std::size_t at = 0) const {
         T out;
+        // NOLINTNEXTLINE(bugprone-sizeof-expression): T may be a pointer
         std::memcpy(static_cast<void*>(&out), store_ + at, sizeof out);
         return out;
     }

@@ -1,5 +1,8 @@
 #include "replica/state/object_path.hpp"
 
+#include "crdt/member_name.hpp"
+#include "crdt/sequence/object_name.hpp"
+
 namespace weft {
 
 std::string shown(std::span<const std::string_view> path) {

@@ -1,6 +1,4 @@
 #pragma once
-#include "crdt/sequence/object_name.hpp"
-
 #include <array>
 #include <span>
 #include <string>
