@@ -363,9 +363,11 @@ result<audit_page> replica::audit(audit_query asked) {
 void replica::unsubscribe(subscription_id id) {
     if (driver_->left_by_fork()) return;
     auto end = [&](core& c) {
-        driver_->unsubscribe(c, id);
+        // The gate is taken while the subscription keeps it alive. To find it gone afterwards would not
+        // order the writes of the last call before those of the caller.
         auto found = driver_->gates().find(id);
         auto calls = found == driver_->gates().end() ? nullptr : found->second.lock();
+        driver_->unsubscribe(c, id);
         if (calls) calls->end();
         return calls;
     };
