@@ -239,21 +239,21 @@ BOOST_AUTO_TEST_CASE(strangers_are_refused_with_a_reason) {
     std::string url = (*accepting)->url();
     auto port = static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
     auto dial = [&](int version) {
+        boost::system::error_code failure;
         std::thread client([&] {
             net::io_context context;
             net::ssl::context how(net::ssl::context::tls_client);
             SSL_CTX_set_max_proto_version(how.native_handle(), version);
             net::ssl::stream<net::ip::tcp::socket> stream(context, how);
-            boost::system::error_code failure;
             stream.next_layer().connect({net::ip::address_v4::loopback(), port}, failure);
             stream.handshake(net::ssl::stream_base::client, failure);
             std::array<char, 1> one{};
             if (!failure) stream.read_some(net::buffer(one), failure);
-            BOOST_TEST(failure.failed());
         });
         std::string before = events.all;
         turn_until(rig, [&] { return events.all != before; });
         client.join();
+        BOOST_TEST(failure.failed()); // Boost.Test is for one thread
     };
     dial(TLS1_2_VERSION);
     check_contains(events.all, "speaks TLS 1.2 or older");
