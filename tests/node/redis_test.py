@@ -7,6 +7,7 @@ import socket
 import ssl
 import subprocess
 import threading
+import time
 
 from program import DATA, DONE, NO_NODE, Case, Node, clean_environment, eventually, main, run
 from redis_wire import Door, Error, RealRedis, free_port, request
@@ -190,9 +191,12 @@ class Members(Case):
                        == [b"%d" % self.marks] * len(nodes))
 
     def apart(self, at_a, at_b):
+        """Both members write while their link is paused. The writes of b have the later stamps."""
         self.settle()
         self.b.do("link pause", "a")
         self.a.client().all([line.split() for line in at_a.split(";")])
+        written_ms = time.time_ns() // 10**6
+        eventually("the next millisecond", lambda: time.time_ns() // 10**6 > written_ms)
         self.b.client().all([line.split() for line in at_b.split(";")])
         self.b.do("link resume", "a")
         self.settle()
