@@ -12,7 +12,7 @@ scoped_subscription::scoped_subscription(replica& of, subscription_id id)
     : driver_(of.driver_), id_(id) {
     (void)of.driver_->with_open_core([&](core& /*locked*/) -> result<void> {
         if (auto found = of.driver_->gates().find(id); found != of.driver_->gates().end())
-            calls_ = found->second;
+            calls_ = found->second.lock();
         return {};
     });
 }
@@ -27,7 +27,7 @@ scoped_subscription& scoped_subscription::operator=(scoped_subscription&& other)
 }
 
 void scoped_subscription::end() {
-    auto calls = std::exchange(calls_, {}).lock();
+    auto calls = std::exchange(calls_, {});
     auto engine = std::exchange(driver_, {}).lock();
     if (!calls || !engine || engine->left_by_fork()) return;
     calls->end();

@@ -33,7 +33,8 @@ public:
 
 private:
     std::weak_ptr<driver> driver_;
-    std::weak_ptr<call_gate> calls_; // gone when the callback is
+    std::shared_ptr<call_gate>
+        calls_; // outlives the callback, so that `end` comes after its last call
     subscription_id id_{};
 };
 

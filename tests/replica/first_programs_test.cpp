@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -301,6 +302,25 @@ BOOST_AUTO_TEST_CASE(a_subscription_ends_with_its_object) {
         durable_replica gone = std::move(r);
     }
     lasting.end(); // long after the replica
+}
+
+// Only `end` orders the two threads here, so TSan sees it if it does not.
+BOOST_AUTO_TEST_CASE(the_end_comes_after_a_callback_that_unsubscribed_itself) {
+    place here;
+    auto r = here.open("a");
+    int calls = 0;
+    auto held = std::make_shared<subscription_id>();
+    std::weak_ptr<subscription_id> id = held;
+    auto once = [&, own = std::move(held)](const change_event&) {
+        r->unsubscribe(*own);
+        ++calls;
+    };
+    *id.lock() = r->subscribe_key("n", std::move(once)).value();
+    scoped_subscription scoped(*r, *id.lock());
+    BOOST_REQUIRE(r->counter("n").increment());
+    wait_until([&] { return id.expired(); });
+    scoped.end();
+    BOOST_TEST(calls == 1);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
