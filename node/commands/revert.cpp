@@ -90,7 +90,9 @@ void print_end(const json::object& done, const revert_request& asked) {
             (asked.dry_run ? "" : ", in " + plain(done.at("took_ms")) + " ms"));
     }
     auto kept = number_in(done, "kept");
-    if (kept > 0 && (asked.deleted || !asked.change.empty())) {
+    if (kept > 0 && asked.deleted) {
+        say("what was written there since stays; increments since are added to the old numbers");
+    } else if (kept > 0 && !asked.change.empty()) {
         say("what was written there since stays");
     } else if (kept > 0) {
         say(counted(kept, "part") + " not reverted: somebody wrote there meanwhile");

@@ -42,6 +42,10 @@ result<archived_past> read_past(object_store& whole, const std::string& area,
                                 const key_filter& wanted) {
     std::unique_ptr<object_store> part = area.empty() ? nullptr : open_area_objects(whole, area);
     auto archive = archive_reader::open(part ? *part : whole);
+    if (!archive && part && archive.error().code == errc::not_found) {
+        if (auto about = read_about(whole); !about) return fail(about.error());
+        return fail(errc::not_found, whole.place() + " has nothing of area '" + area + "' yet");
+    }
     if (!archive) return fail(archive.error());
     result<moment> when = known;
     if (known.upto.empty())

@@ -196,10 +196,15 @@ private:
             *found = read_past(*from, area, to, known, now, wanted);
         };
         bool finds = known.upto.empty();
-        worker_->run(build, [weak = weak_from_this(), found, finds, take] {
+        worker_->run(build, [weak = weak_from_this(), found, finds, take, why_not_here] {
             auto self = weak.lock();
             if (!self || !self->done_) return;
-            if (!*found) return self->finish(fail(found->error()));
+            if (!*found) {
+                error why = found->error();
+                if (why.code == errc::not_found && !why_not_here.detail.empty())
+                    why.detail = why_not_here.detail + ". In the archive: " + why.detail;
+                return self->finish(fail(std::move(why)));
+            }
             if (finds) self->to_ = std::move((*found)->when);
             if (finds && self->to_.change) self->take_change(*self->to_.change);
             ((*self).*take)(std::move((*found)->objects));
