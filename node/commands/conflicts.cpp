@@ -58,6 +58,22 @@ void print_all(const json::array& conflicts, bool as_json) {
     }
 }
 
+// Without --area, the list is of the common area alone.
+void warn_of_conflicts_in_areas(client& node) {
+    std::uint64_t count = 0;
+    std::string first;
+    (void)each_area(node, "", [&](const json::object& one) { // an older node has none
+        const json::value* waiting = one.if_contains("conflicts_waiting");
+        if (waiting == nullptr || !waiting->is_number()) return;
+        if (count == 0) first = one.at("name").as_string();
+        count += waiting->to_number<std::uint64_t>();
+    });
+    if (count == 0) return;
+    say_error("weft: this list is of the common area alone. The other areas have " +
+              counted(count, "waiting conflict") + "; see: weft conflicts list" +
+              area_option(first));
+}
+
 std::string user_name() {
     if (const passwd* user = ::getpwuid(::geteuid())) return user->pw_name;
     return std::to_string(::geteuid());
@@ -156,7 +172,10 @@ int run(const conflicts_command& given) {
         const json::array& page = answer->at("conflicts").as_array();
         print_all(page, given.json);
         const json::value& next = answer->at("next");
-        if (next.is_null()) return done;
+        if (next.is_null()) {
+            if (!show && given.to.area.empty()) warn_of_conflicts_in_areas(*node);
+            return done;
+        }
         if (given.limit > 0 && (left -= page.size()) == 0) {
             say_error("weft: there are more; raise --limit, or name a prefix");
             return done;

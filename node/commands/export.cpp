@@ -39,6 +39,10 @@ int run(const export_command& given) {
         if (progress.due()) progress.show(std::to_string(written) + " objects");
     }
     flush_output();
+    if (written + left_out == 0 && !given.prefix.empty()) {
+        say_error("weft: nothing is exported: no key begins with '" + given.prefix +
+                  "'. To export into a file, write: weft export > FILE");
+    }
     if (given.area.empty() && given.prefix.empty()) warn_of_other_areas(*node, "export");
     return left_out == 0 ? done : data_problem;
 }

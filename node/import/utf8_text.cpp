@@ -20,7 +20,7 @@ struct foreign_format {
 };
 
 constexpr std::array foreign_formats{
-    foreign_format{"PK\x03\x04", 0, "a ZIP archive (or a spreadsheet)", "unzip -p FILE"},
+    foreign_format{"PK\x03\x04", 0, "a ZIP archive", "unzip -p FILE"},
     foreign_format{"BZh", 0, "packed with bzip2", "bzcat FILE"},
     foreign_format{"\xfd"
                    "7zXZ",
@@ -32,6 +32,16 @@ constexpr std::array foreign_formats{
                    "sqlite3 -json FILE 'select * from TABLE'"},
     foreign_format{"PAR1", 0, "a Parquet file", "duckdb -json -c \"from 'FILE'\""},
 };
+
+// An .xls file has bytes of its own. An .xlsx or .ods file is a ZIP archive, known by its first file's name.
+bool is_spreadsheet(std::string_view first) {
+    constexpr std::size_t name_at = 30;
+    constexpr std::array names{"[Content_Types].xml", "_rels/", "docProps/", "xl/", "mimetype"};
+    if (first.starts_with("\xd0\xcf\x11\xe0")) return true;
+    return first.starts_with("PK\x03\x04") && first.size() > name_at &&
+           std::ranges::any_of(
+               names, [&](const char* name) { return first.substr(name_at).starts_with(name); });
+}
 
 // The file as a command takes it.
 std::string word_of_file(const std::string& name) {
@@ -66,6 +76,11 @@ bool is_legacy(std::string_view text) {
 } // namespace
 
 result<void> utf8_text::recognise(std::string_view first) {
+    if (is_spreadsheet(first)) {
+        return fail(errc::invalid_argument,
+                    file_ + " is a spreadsheet or another office document: save it as CSV in "
+                            "UTF-8, and import that file");
+    }
     for (const foreign_format& one : foreign_formats) {
         if (first.size() < one.at || !first.substr(one.at).starts_with(one.begins)) continue;
         return fail(errc::invalid_argument, file_ + " is " + std::string(one.what) + ": " +

@@ -136,6 +136,7 @@ class Alone(Case):
         self.assertIn("common area alone", self.node.weft("bundle", self.place / "common").err)
         self.assertIn("door", far.do("conflicts list", *HERE))
         self.assertEqual(far.do("conflicts list", "--json"), "")
+        self.assertIn("1 waiting conflict; see: weft conflicts list --area site:42", far.weft("conflicts list").err)
         self.assertEqual(areas(far)[SITE]["conflicts_waiting"], 1)
         self.assertIn("conflict waits", far.weft("area move", "--all", "--to", OTHER, *HERE).out)
         far.do("conflicts resolve", "door", "--value", "ajar", "--who", "ada", *HERE)

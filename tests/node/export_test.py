@@ -65,7 +65,9 @@ class Export(Case):
         outcome = self.node.weft("import", "-", "--prefix", "copy/", stdin=self.node.do("export", "q").encode())
         self.assertEqual(outcome.returncode, DONE, outcome.err)
         self.assertEqual(self.node.value("copy/q"), ["old"])
-        self.assertEqual(self.node.do("export", "nothing"), "")
+        outcome = self.node.weft("export", "all.jsonl")
+        self.assertEqual((outcome.returncode, outcome.out), (DONE, ""))
+        self.assertIn("no key begins with 'all.jsonl'", outcome.err)
 
     def test_a_format_of_a_later_release_is_named(self):
         outcome = self.node.weft("import", "-", stdin=b'{"weft":2,"key":"a","type":"register","value":1}\n')

@@ -118,6 +118,11 @@ class Files(Case):
         with zipfile.ZipFile(self.place / "f.zip", "w") as archive:
             archive.write(path)
         self.told((self.place / "f.zip").read_bytes(), "a ZIP archive", "unzip -p", name="f.zip")
+        for first in ("[Content_Types].xml", "_rels/.rels", "docProps/app.xml", "xl/workbook.xml", "mimetype"):
+            with zipfile.ZipFile(self.place / "book", "w") as archive:
+                archive.writestr(first, "<?xml")
+            self.told((self.place / "book").read_bytes(), "a spreadsheet", "save it as CSV")
+        self.told(bytes.fromhex("d0cf11e0a1b11ae1"), "save it as CSV", name="book.xls")
         with tarfile.open(self.place / "f.tar.gz", "w:gz") as archive:
             archive.add(path)
         self.told((self.place / "f.tar.gz").read_bytes(), "a tar archive", "tar xOf", name="f.tar.gz")
