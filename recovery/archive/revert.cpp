@@ -202,7 +202,7 @@ private:
             if (!*found) {
                 error why = found->error();
                 if (why.code == errc::not_found && !why_not_here.detail.empty())
-                    why.detail = why_not_here.detail + ". In the archive: " + why.detail;
+                    why.detail = why_not_here.detail + ". Also, " + why.detail;
                 return self->finish(fail(std::move(why)));
             }
             if (finds) self->to_ = std::move((*found)->when);

@@ -55,14 +55,15 @@ class Areas(Case):
     def test_a_revert_that_finds_no_past_says_why_for_the_log_and_for_the_archive(self):
         url = self.place / "backups"
         hub = Node(self, "hub", "--archive", url, "--archive-interval", "3600")
+        hub.do("set", "first", "word")
         hub.do("backup", url)
         hub.do("set", "door", "open", "--area", "young")
         too_early = ("revert", "--all", "--to", "10m", "--area", "young")
         outcome = hub.weft(*too_early)
-        self.refused(outcome, DATA, "own log does not reach back", "In the archive")
+        self.refused(outcome, DATA, "own log does not reach back", ". Also, ")
         self.assertNotIn("mounted", outcome.err)
         self.refused(hub.weft(*too_early, "--archive", self.place / "nowhere"), DATA, "nowhere: no repository")
-        self.refused(hub.weft("revert", "--all", "--to", "yesterday"), DATA, "10m", "there is no backup 'yesterday'")
+        self.refused(hub.weft("revert", "--all", "--to", "yesterday"), DATA, "30m", "there is no backup 'yesterday'")
 
     def test_an_office_archives_its_gateway_in_an_encrypted_bucket(self):
         key = self.place / "key"
