@@ -16,10 +16,10 @@ project('weft', 'cpp',
 add_project_arguments('-Wshadow', '-Wconversion', language: 'cpp')
 # The standard library's own assertions stay on in release, as ours do.
 add_project_arguments('-D_GLIBCXX_ASSERTIONS', language: 'cpp')
-# GCC reports false positives of these in the standard library's own code, at -O2 and with sanitizers; the last
-# one wherever sources are compiled together.
+# GCC reports false positives of these in the code of the standard library and of Asio, when it optimizes and with
+# sanitizers; the last one wherever sources are compiled together.
 foreach flag : ['-Wno-restrict', '-Wno-maybe-uninitialized', '-Wno-stringop-overflow', '-Wno-stringop-overread',
-    '-Wno-array-bounds', '-Wno-free-nonheap-object', '-Wno-subobject-linkage']
+    '-Wno-array-bounds', '-Wno-free-nonheap-object', '-Wno-mismatched-new-delete', '-Wno-subobject-linkage']
   if meson.get_compiler('cpp').get_id() == 'gcc'
     add_project_arguments(flag, language: 'cpp')
   endif

@@ -1,6 +1,6 @@
 #include "base/bytes.hpp"
 #include "base/path_text.hpp"
-#include "json/values.hpp"
+#include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
@@ -176,7 +176,8 @@ int run(const conflicts_command& given) {
             if (!show && given.to.area.empty()) warn_of_conflicts_in_areas(*node);
             return done;
         }
-        if (given.limit > 0 && (left -= page.size()) == 0) {
+        if (given.limit > 0) left -= page.size();
+        if (given.limit > 0 && left == 0) {
             say_error("weft: there are more; raise --limit, or name a prefix");
             return done;
         }
