@@ -21,7 +21,7 @@ repository_user user(std::uint64_t replica) {
     out.cluster = "weft";
     out.member = "m" + std::to_string(replica);
     out.fresh_id = 1'000 + replica;
-    out.now_ms = today - 100 * day;
+    out.now_ms = today - 100 * one_day;
     out.self = replica_id{replica};
     out.known = {out.self};
     return out;
@@ -62,7 +62,7 @@ struct place {
         BOOST_REQUIRE(in.put_runs(all).has_value());
     }
     void write_backup(std::uint64_t at_ms, std::uint64_t counter) const {
-        auto put = store()->put(std::string(backups_prefix) + std::to_string(at_ms / day),
+        auto put = store()->put(std::string(backups_prefix) + std::to_string(at_ms / one_day),
                                 encode(full_backup(at_ms, counter)));
         BOOST_REQUIRE(put.has_value());
     }
@@ -229,21 +229,21 @@ BOOST_AUTO_TEST_CASE(the_directory_keeps_which_archives_it_had) {
 BOOST_AUTO_TEST_CASE(a_clock_years_ahead_expires_nothing) {
     place there;
     BOOST_REQUIRE(there.open(user(1)).has_value());
-    for (std::uint64_t n = 3; n > 0; --n) there.write_backup(today - n * day, 10 - n);
+    for (std::uint64_t n = 3; n > 0; --n) there.write_backup(today - n * one_day, 10 - n);
     auto store = there.store();
-    std::uint64_t wrong = today + 5 * 365 * day;
+    std::uint64_t wrong = today + 5 * 365 * one_day;
     for (std::uint64_t keep_days : {3U, 30U}) {
-        auto gone = expire(*store, keep_days * day, 1, wrong, false);
+        auto gone = expire(*store, keep_days * one_day, 1, wrong, false);
         BOOST_REQUIRE(gone.has_value());
         BOOST_TEST(gone->backups.empty());
         BOOST_TEST(gone->doubt.find("clock") != std::string::npos);
     }
     // Its own backup by that clock changes nothing.
     there.write_backup(wrong, 10);
-    BOOST_TEST(expire(*store, 30 * day, 1, wrong, false)->backups.empty());
+    BOOST_TEST(expire(*store, 30 * one_day, 1, wrong, false)->backups.empty());
     BOOST_TEST(there.backups().size() == 4U);
     // The right clock does what it should.
-    auto gone = expire(*store, day + 1, 1, today, false);
+    auto gone = expire(*store, one_day + 1, 1, today, false);
     BOOST_REQUIRE(gone.has_value());
     BOOST_TEST(gone->doubt == "");
     BOOST_TEST(gone->backups.size() == 1U); // the second one is where the last day begins
@@ -254,10 +254,10 @@ BOOST_AUTO_TEST_CASE(a_state_dated_too_early_expires_no_runs) {
     place there;
     BOOST_REQUIRE(there.open(user(1)).has_value());
     there.write_runs(3);
-    there.write_backup(today - 50 * day, 1'000);
-    there.write_backup(today - 2 * day, 1);
-    there.write_backup(today - day, 2);
-    auto gone = expire(*there.store(), 30 * day, 1, today, false);
+    there.write_backup(today - 50 * one_day, 1'000);
+    there.write_backup(today - 2 * one_day, 1);
+    there.write_backup(today - one_day, 2);
+    auto gone = expire(*there.store(), 30 * one_day, 1, today, false);
     BOOST_REQUIRE(gone.has_value());
     BOOST_TEST(gone->marked == 0U);
 }
@@ -265,10 +265,10 @@ BOOST_AUTO_TEST_CASE(a_state_dated_too_early_expires_no_runs) {
 BOOST_AUTO_TEST_CASE(marks_by_a_wrong_clock_are_made_anew) {
     place there;
     BOOST_REQUIRE(there.open(user(1)).has_value());
-    there.write_backup(today - day, 1);
+    there.write_backup(today - one_day, 1);
     auto store = there.store();
     std::string part = std::string(states_prefix) + "00";
-    for (std::uint64_t at : {std::uint64_t{1'000}, today + 1'000 * day}) {
+    for (std::uint64_t at : {std::uint64_t{1'000}, today + 1'000 * one_day}) {
         BOOST_REQUIRE(store->put(part, {}).has_value());
         std::string mark = std::string(expired_prefix) + to_hex(at) + "/" + part;
         BOOST_REQUIRE(store->put(mark, {}).has_value());
@@ -312,10 +312,10 @@ BOOST_AUTO_TEST_CASE(the_clock_of_a_bucket_counts) {
     BOOST_REQUIRE(in.open(user(1)).has_value());
     auto there = in.store().clock_ms();
     BOOST_REQUIRE(there.has_value());
-    auto gone = expire(in.store(), day, 1, *there + 5 * 365 * day, false);
+    auto gone = expire(in.store(), one_day, 1, *there + 5 * 365 * one_day, false);
     BOOST_REQUIRE(gone.has_value());
     BOOST_TEST(gone->doubt.find("which counts") != std::string::npos);
-    BOOST_TEST(expire(in.store(), day, 1, *there, false)->doubt == "");
+    BOOST_TEST(expire(in.store(), one_day, 1, *there, false)->doubt == "");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
