@@ -31,6 +31,10 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
 template <class What>
 void core::dispatch(const What& what) {
     using std::same_as;
+    if constexpr (same_as<What, received>) {
+        // The answer to a ping states what is sealed, and a peer that waits takes that for all that is here.
+        if (std::holds_alternative<heartbeat_message>(what.what)) data.history.seal();
+    }
     // clang-format off
     if constexpr (same_as<What, link_up>) links.handshake.on_link_up(what);
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);

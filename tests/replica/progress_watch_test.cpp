@@ -37,4 +37,18 @@ BOOST_AUTO_TEST_CASE(who_waits_for_all_that_a_peer_has_gets_what_it_had_then) {
     BOOST_TEST(given);
 }
 
+// While the disk syncs, own changes gather in the open run. The ping may be the next event.
+BOOST_AUTO_TEST_CASE(the_answer_to_a_ping_states_the_changes_of_the_open_run) {
+    engine a;
+    a.meets("b", replica_id{20});
+    core::committed made = a.writes();
+    heartbeat_message question;
+    question.ping = 7;
+    a.happens(received{wire, question, 100});
+    auto answers = a.sent<heartbeat_message>();
+    BOOST_REQUIRE(!answers.empty());
+    BOOST_TEST(answers[0].pong == 7U);
+    BOOST_TEST(answers[0].applied.covers(made.first));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
