@@ -38,6 +38,8 @@ class Electing(Case):
             more = ["--join", self.nodes[names[0]].url] if self.nodes else []
             more += ["--region", regions[name]] if regions else []
             self.nodes[name] = Node(self, name, *more, *options)
+        first = self.nodes[names[0]]
+        eventually("all are listed", lambda: len(json.loads(first.do("members", "--json"))["members"]) == len(names))
         return list(self.nodes.values())
 
     def elect(self, names, *how, regions=None):
@@ -559,7 +561,6 @@ timeout = 20
 
     def test_a_drill_that_is_killed_leaves_a_copy_that_can_be_removed(self):
         a, c = self.cluster(["a", "c"], regions=self.north_and_south)
-        eventually("both are listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 2)
         a.do("set", "k", "v")
         self.converged(a, c)
         book = self.place / "book.toml"
@@ -577,7 +578,6 @@ timeout = 20
 
     def test_a_drill_runs_no_program_to_undo_a_step_and_tells_of_an_unwritten_report(self):
         a, c = self.cluster(["a", "c"], regions=self.north_and_south)
-        eventually("both are listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 2)
         self.converged(a, c)
         book, touched = self.place / "book.toml", self.place / "touched"
         book.write_text('undo_on_failure = true\n'
@@ -593,7 +593,6 @@ timeout = 20
         config = self.place / "node.toml"
         config.write_text("[dr]\nrto_s = 1\n")
         a, c = self.cluster(["a", "c"], "--config", config, regions=self.north_and_south)
-        eventually("both are listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 2)
         self.converged(a, c)
         book = self.place / "book.toml"
         book.write_text('[[step]]\nname = "slow"\nafter = { weft = "get nothing" }\ntimeout = 2\n')
