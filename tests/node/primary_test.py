@@ -38,8 +38,9 @@ class Electing(Case):
             more = ["--join", self.nodes[names[0]].url] if self.nodes else []
             more += ["--region", regions[name]] if regions else []
             self.nodes[name] = Node(self, name, *more, *options)
-        first = self.nodes[names[0]]
-        eventually("all are listed", lambda: len(json.loads(first.do("members", "--json"))["members"]) == len(names))
+        if len(names) > 1:  # a member that is alone writes no list
+            eventually("all are listed", lambda: len(names) == len(
+                json.loads(self.nodes[names[0]].do("members", "--json"))["members"]))
         return list(self.nodes.values())
 
     def elect(self, names, *how, regions=None):

@@ -16,7 +16,7 @@ BOOST_AUTO_TEST_SUITE(ages)
 BOOST_AUTO_TEST_CASE(a_clock_far_ahead_of_all_that_is_there_is_not_believed) {
     times daily{today - 3 * one_day, today - 2 * one_day, today - one_day};
     BOOST_TEST(believed_now(daily, today) == today);
-    BOOST_TEST(believed_now(daily, today + 5 * 365 * one_day) == today - one_day);
+    BOOST_TEST(believed_now(daily, today + one_day * 5 * 365) == today - one_day);
     BOOST_TEST(believed_now(daily, today + 30 * one_day) == today - one_day);
     BOOST_TEST(believed_now({}, today) == today);
     // One that is behind makes nothing old.
@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(what_is_kept_is_counted_by_days) {
 
 // The machine made a backup while its clock was wrong, so the newest time there is wrong, too.
 BOOST_AUTO_TEST_CASE(years_in_which_nothing_happened_make_nothing_old) {
-    std::uint64_t wrong = today + 5 * 365 * one_day;
+    std::uint64_t wrong = today + one_day * 5 * 365;
     times then{today - 3 * one_day, today - 2 * one_day, today - one_day, wrong - one_day, wrong};
     BOOST_TEST(believed_now(then, wrong) == wrong);
     std::uint64_t since = kept_since(then, wrong, 30 * one_day);

@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(a_clock_years_ahead_expires_nothing) {
     BOOST_REQUIRE(there.open(user(1)).has_value());
     for (std::uint64_t n = 3; n > 0; --n) there.write_backup(today - n * one_day, 10 - n);
     auto store = there.store();
-    std::uint64_t wrong = today + 5 * 365 * one_day;
+    std::uint64_t wrong = today + one_day * 5 * 365;
     for (std::uint64_t keep_days : {3U, 30U}) {
         auto gone = expire(*store, keep_days * one_day, 1, wrong, false);
         BOOST_REQUIRE(gone.has_value());
@@ -312,7 +312,7 @@ BOOST_AUTO_TEST_CASE(the_clock_of_a_bucket_counts) {
     BOOST_REQUIRE(in.open(user(1)).has_value());
     auto there = in.store().clock_ms();
     BOOST_REQUIRE(there.has_value());
-    auto gone = expire(in.store(), one_day, 1, *there + 5 * 365 * one_day, false);
+    auto gone = expire(in.store(), one_day, 1, *there + one_day * 5 * 365, false);
     BOOST_REQUIRE(gone.has_value());
     BOOST_TEST(gone->doubt.find("which counts") != std::string::npos);
     BOOST_TEST(expire(in.store(), one_day, 1, *there, false)->doubt == "");
