@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace weft {
 
@@ -77,15 +78,18 @@ result<void> past::open(reader& into, replica_id origin, shared_bytes run) {
                                           " does not continue the state before it: two histories "
                                           "under one replica id");
     }
-    if (header.who) origin_of(origin).who = *header.who;
-    origin_of(origin).last = hash_of(run.view);
     into = {std::move(run), std::move(*decoded), 0};
     while (into.run->changes[into.next].end <= next) ++into.next;
     return {};
 }
 
+// An open run may wait for its causes for ever. So the state names it only when a change of it is applied.
 void past::apply(reader& from, const change_view& change) {
     replica_id origin = from.run->header.origin;
+    if (!std::exchange(from.begun, true)) {
+        if (from.run->header.who) origin_of(origin).who = *from.run->header.who;
+        origin_of(origin).last = hash_of(from.bytes.view);
+    }
     apply_change(image_, origin, change, wanted_);
     applied_.advance(origin, change.end - 1);
     newest_ = std::max(newest_, change.stamp);

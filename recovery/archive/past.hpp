@@ -43,6 +43,7 @@ private:
         shared_bytes bytes;
         std::unique_ptr<decoded_run> run;
         std::size_t next = 0; // of its changes
+        bool begun = false;   // one of them was applied here
     };
     struct waiter {
         std::uint64_t counter = 0;

@@ -110,6 +110,18 @@ BOOST_AUTO_TEST_CASE(what_is_missing_is_named_and_the_rest_is_built) {
     BOOST_CHECK(latest.applied() == (version_vector{{id_a, 2}}));
 }
 
+// Peers compare that hash with theirs, and take a wrong one for a fork.
+BOOST_AUTO_TEST_CASE(a_run_that_is_not_applied_leaves_the_hash_of_the_one_before) {
+    written_runs all = a_and_b();
+    past stopped({});
+    REQUIRE_GOOD(stopped.go_towards({{id_a, 4}}, all.source())); // a3 waits for b1
+    BOOST_CHECK(stopped.take_image().header.origins[0].last == hash_of(all.runs[id_a][0].view));
+    past inside({});
+    REQUIRE_GOOD(inside.go_towards({{id_a, 4}}, all.source()));
+    REQUIRE_GOOD(inside.go_to({{id_a, 4}, {id_b, 2}}, all.source()));
+    BOOST_CHECK(inside.take_image().header.origins[0].last == hash_of(all.runs[id_a][1].view));
+}
+
 BOOST_AUTO_TEST_CASE(only_wanted_keys_are_built) {
     written_runs all = a_and_b();
     past state({}, [](std::string_view key) { return key == "of b"; });
