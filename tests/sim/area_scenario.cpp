@@ -5,7 +5,8 @@
 namespace weft::sim {
 namespace {
 
-using step_weights = std::array<std::uint64_t, area_step_names.size()>;
+using step_weights =
+    std::array<std::uint64_t, static_cast<std::size_t>(area_step_kind::put_back) + 1>;
 
 step_weights draw_step_weights(random_generator& random, bool one_disk_lost) {
     step_weights out{60,
@@ -47,6 +48,31 @@ void draw_steps(area_scenario& out, random_generator& random, bool one_disk_lost
     if (one_disk_lost) out.steps[random.below(out.steps.size())].kind = area_step_kind::lose_disk;
 }
 
+// The steps of features take the place of others. A feature that is left out changes no step of the rest.
+void draw_feature_steps(area_scenario& out, random_generator& random,
+                        const world_options& options) {
+    struct share {
+        area_step_kind kind;
+        feature of;
+        std::int64_t most;
+    };
+    constexpr std::array<share, 9> shares = {{{area_step_kind::guarded, feature::guards, 6},
+                                              {area_step_kind::announce, feature::messages, 6},
+                                              {area_step_kind::moment, feature::archive, 3},
+                                              {area_step_kind::backup, feature::archive, 2},
+                                              {area_step_kind::store_fails, feature::archive, 1},
+                                              {area_step_kind::slow_clock, feature::archive, 1},
+                                              {area_step_kind::away, feature::expiry, 1},
+                                              {area_step_kind::replace, feature::replace, 1},
+                                              {area_step_kind::roll_back, feature::rollback, 1}}};
+    for (const share& one : shares) {
+        for (std::int64_t left = random.between(0, one.most); left > 0; --left) {
+            area_step& step = out.steps[random.below(out.steps.size())];
+            if (options.has(one.of)) step.kind = one.kind;
+        }
+    }
+}
+
 } // namespace
 
 area_scenario area_scenario::draw(const world_options& options) {
@@ -75,6 +101,7 @@ area_scenario area_scenario::draw(const world_options& options) {
         out.log_bytes_max = random.below(random.chance(0.5) ? 2'000 : 30'000);
     }
     draw_steps(out, random, options.one_disk_lost);
+    draw_feature_steps(out, random, options);
     if (options.events) {
         std::erase_if(out.steps,
                       [&](const area_step& s) { return !options.events->contains(s.number); });

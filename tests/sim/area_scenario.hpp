@@ -30,11 +30,24 @@ enum class area_step_kind : std::uint8_t {
     trouble_at_news, // power fails just after the next acknowledgement, release or arrival of an area
     lose_disk,
     put_back, // an office goes back to an older copy of its directory
+    // The steps of features.
+    away,        // a member is cut off, and keeps renewing an expiry
+    guarded,     // a member takes an area, and at once writes a default if it reads nothing
+    announce,    // a write, and then a message and an entry of presence about it
+    backup,      // while changes in several areas are made
+    moment,      // its time is restored in the end
+    store_fails, // for a while
+    slow_clock,  // a gateway starts without links, and with a clock that is behind
+    replace,
+    roll_back,
 };
-inline constexpr std::array<std::string_view, 18> area_step_names = {
-    "write",     "joint write",     "look",      "hold",      "release",   "snapshot", "kill",
-    "power cut", "blackout",        "stop",      "I/O error", "full disk", "pause",    "partition",
-    "cut",       "trouble at news", "lost disk", "put back"};
+inline constexpr std::array<std::string_view, 27> area_step_names = {
+    "write",           "joint write", "look",      "hold",          "release",
+    "snapshot",        "kill",        "power cut", "blackout",      "stop",
+    "I/O error",       "full disk",   "pause",     "partition",     "cut",
+    "trouble at news", "lost disk",   "put back",  "away",          "guarded write",
+    "announcement",    "backup",      "moment",    "failing store", "slow clock",
+    "replaced",        "rolled back"};
 
 // Each step has a seed of its own, so it stays much the same when other steps are left out.
 struct area_step {

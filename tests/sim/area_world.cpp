@@ -25,6 +25,8 @@ area_world::area_world(world_options options)
         traced(from, to, body);
         check_frame(from, to, body);
     };
+    if (options_.has(feature::archive))
+        store_ = std::make_unique<store_contents>(cluster_.timeline(), options_.seed);
     build();
 }
 
@@ -76,6 +78,12 @@ void area_world::build() {
         fresh.machine = &cluster_.add(std::move(options));
         fresh.machine->set_sync_ms(0, drawn_.sync_ms_max);
         fresh.machine->set_skew_ms(random.between(-5'000, 5'000));
+        if (store_ && fresh.full) {
+            constexpr std::array<std::int64_t, 4> intervals_ms = {200, 2'000, 10'000, 30'000};
+            fresh.machine->set_archive(store_->doors());
+            fresh.machine->options().archive = {
+                .url = "sim", .interval_ms = intervals_ms[random.below(intervals_ms.size())]};
+        }
         members_.push_back(std::move(fresh));
     }
 }
@@ -95,6 +103,7 @@ void area_world::stock_up() {
         if (!set) return problem("no plan can be set: " + to_string(set.error()));
     }
     run_ms(3'000);
+    std::vector<std::size_t> stocked;
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         if (random_.chance(0.3)) continue; // whoever writes first makes the area
         auto made = at(0)
@@ -102,7 +111,9 @@ void area_world::stock_up() {
                         .bounded_counter("stock")
                         .create_at_least(0, area_model::first_stock);
         if (!made) problem(place(0, area) + ": no stock: " + to_string(made.error()));
+        stocked.push_back(area);
     }
+    if (options_.has(feature::guards)) spread_settings(stocked);
     run_ms(random_.chance(0.5) ? 3'000 : 40'000);
 }
 
@@ -165,6 +176,15 @@ std::vector<std::size_t> area_world::holders(std::size_t area) const {
     return out;
 }
 
+std::int64_t area_world::wall_ms() const {
+    return static_cast<std::int64_t>(sim_time(cluster_.timeline(), 0, 0).wall_ms());
+}
+
+std::size_t area_world::disks_lost() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(losses_, [](const copy_loss& one) { return !one.released; }));
+}
+
 void area_world::after_ms(std::int64_t ms, std::function<void()> then) {
     cluster_.timeline().at(cluster_.timeline().now().after_ms(ms), std::move(then));
 }
@@ -178,9 +198,9 @@ void area_world::run_ms(std::int64_t ms) {
 
 void area_world::run() {
     stock_up();
-    instant begin = cluster_.timeline().now();
+    begin_ = cluster_.timeline().now();
     auto run_to = [&](std::int64_t at_us) {
-        instant then{begin.ns + 1'000 * at_us};
+        instant then{begin_.ns + 1'000 * at_us};
         run_ms(then.ms_since(cluster_.timeline().now()) - 1);
         if (cluster_.timeline().now() < then) cluster_.timeline().run_until(then);
         tend();
@@ -192,8 +212,9 @@ void area_world::run() {
     if (problems_.empty()) run_to(drawn_.end_us);
     for (auto phase :
          {&area_world::heal, &area_world::settle, &area_world::check_promises,
-          &area_world::check_rights, &area_world::check_presence, &area_world::check_quiet,
-          &area_world::check_last_writes, &area_world::check_restarts, &area_world::check_events}) {
+          &area_world::check_rights, &area_world::check_expired, &area_world::check_archive,
+          &area_world::check_presence, &area_world::check_quiet, &area_world::check_last_writes,
+          &area_world::check_restarts, &area_world::check_events}) {
         if (problems_.empty()) (this->*phase)();
     }
 }
@@ -204,8 +225,14 @@ void area_world::perform(const area_step& step) {
     std::size_t gateway = drawn_.full + random.below(drawn_.partial);
     std::size_t area = random.below(model_.areas());
     std::size_t named = 1 + random.below(model_.areas() - 1);
-    if (step.kind == area_step_kind::hold || step.kind == area_step_kind::release) index = gateway;
-    if (step.kind == area_step_kind::put_back) index %= drawn_.full;
+    auto is_one_of = [&](std::initializer_list<area_step_kind> kinds) {
+        return std::ranges::count(kinds, step.kind) > 0;
+    };
+    if (is_one_of({area_step_kind::hold, area_step_kind::release, area_step_kind::slow_clock}))
+        index = gateway;
+    if (is_one_of({area_step_kind::put_back, area_step_kind::backup, area_step_kind::moment,
+                   area_step_kind::replace}))
+        index %= drawn_.full;
     bool at_any_time = step.kind == area_step_kind::lose_disk;
     if (members_[index].gone || (!at(index).active() && !at_any_time)) return;
     std::string name(area_step_names[static_cast<std::size_t>(step.kind)]);
@@ -226,8 +253,12 @@ void area_world::perform(const area_step& step) {
             if (held(index, area).is == tenure::held)
                 at(index)->area(model_.name(area)).snapshot([](const result<snapshot_info>&) {});
             return;
-        default: ++counts_[name]; return perform_fault(step.kind, index, random);
+        default: ++counts_[name];
     }
+    if (step.kind < area_step_kind::away) return perform_fault(step.kind, index, random);
+    instant before = cluster_.timeline().now();
+    perform_feature(step.kind, index, random);
+    begin_.ns += cluster_.timeline().now().ns - before.ns;
 }
 
 // Writes.
@@ -237,6 +268,7 @@ std::optional<area_write> area_world::draw_write(std::size_t index, std::size_t 
     auto has = look(index, area);
     if (!has) return std::nullopt;
     area_write out = area_model::draw(area, *has, random);
+    vary(index, out, random);
     if (joint && random.chance(0.6)) out.what = area_write::kind::count;
     if (out.what != area_write::kind::sell && out.what != area_write::kind::give) return out;
     replica opened = at(index)->area(model_.name(area));
@@ -263,7 +295,6 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
         if (held(index, area).is != tenure::none) left.push_back(area);
     }
     std::vector<area_write> parts;
-    std::vector<std::string> names;
     std::int64_t sum = 0;
     while (parts.size() < areas && !left.empty()) {
         auto chosen = left.begin() + static_cast<std::ptrdiff_t>(random.below(left.size()));
@@ -276,9 +307,16 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
             sum += part->amount;
         }
         parts.push_back(*part);
-        names.push_back(model_.name(part->area));
     }
-    if (model_.size() + parts.size() > area_writes_max) return;
+    (void)commit_parts(index, parts, random);
+}
+
+bool area_world::commit_parts(std::size_t index, const std::vector<area_write>& parts,
+                              random_generator& random) {
+    if (model_.size() + parts.size() > area_writes_max) return false;
+    std::vector<std::string> names;
+    names.reserve(parts.size());
+    for (const area_write& part : parts) names.push_back(model_.name(part.area));
     auto all_parts = [&](transaction& t) -> result<void> {
         for (const area_write& part : parts) {
             auto done = model_.perform(part, t.area(model_.name(part.area)));
@@ -289,7 +327,10 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
     auto one_part = [&](transaction& t) { return model_.perform(parts[0], t); };
     auto made = parts.size() == 1 ? at(index)->area(names[0]).transact(one_part)
                                   : at(index)->transact(names, all_parts);
-    if (!made) return expect_refusal(index, parts, made.error());
+    if (!made) {
+        expect_refusal(index, parts, made.error());
+        return false;
+    }
     std::vector<std::size_t> numbers;
     for (const area_write& part : parts) {
         note("write " + std::to_string(part.number) + " of kind " +
@@ -297,6 +338,7 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
         if (held(index, part.area).refuses)
             problem(place(index, part.area) + " takes a write while it is released");
         model_.add(part);
+        written_ms_.push_back(wall_ms());
         held(index, part.area).seen.set(part.number);
         numbers.push_back(part.number);
         if (part.what == area_write::kind::give) note_gift(part);
@@ -309,6 +351,7 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
     constexpr std::array levels{ack_level::disk(), ack_level::disk(), ack_level::replicated(2),
                                 ack_level::majority()};
     if (random.chance(0.6)) await(index, *made, numbers, levels[random.below(levels.size())]);
+    return true;
 }
 
 // A giver may still know the id that the taker had before a release. Nobody spends the rights of that id.
@@ -437,6 +480,7 @@ void area_world::release(std::size_t index, std::size_t area, std::int64_t timeo
         std::erase(at(index).options().hold, model_.name(area));
         check_erased(index, area);
         if (calm == calm_from_ms_) check_handed_over(index, area, had);
+        check_majority(index, area, had);
         on_news(index);
     };
     at(index)->release(model_.name(area), timeout_ms, answer);

@@ -1,4 +1,6 @@
 #pragma once
+#include "recovery/archive/restore.hpp"
+#include "simulator/store.hpp"
 #include "tests/sim/area_model.hpp"
 #include "tests/sim/area_scenario.hpp"
 #include "tests/sim/chatter.hpp"
@@ -14,7 +16,8 @@ namespace weft::sim {
 
 // A cluster of full members, the offices, and partial ones, the gateways, drawn from a seed. They write, take
 // areas and release them while things go wrong. Then all is healed, and each member must have what the plain
-// model says of the areas that it holds.
+// model says of the areas that it holds. world_options::features add expiry, the archive and more to the
+// same world.
 //
 // A look at an area opens it. So the checkers look at one area now and then, and at all only in the end.
 class area_world {
@@ -56,6 +59,8 @@ private:
         std::uint64_t life = 0;          // how many processes have ended
         std::int64_t full_until_ms = -1; // so long it may believe that its disk is full
         std::vector<holding> areas;
+        bool slow_clock = false; // now or earlier
+        bool wiped = false;      // it has lost a disk
     };
     // A write that must be there in the end, unless `disks` of the disks that may have it are lost.
     struct area_promise {
@@ -75,11 +80,19 @@ private:
         std::vector<std::size_t> parts; // writes
         bool may_be_half = false; // a part may have left the origin before that lost the change
     };
-    // A subscription at a receiver of a change in several areas.
+    // Subscriptions at a receiver of a change in several areas, or of an announcement.
     struct area_watch {
         std::size_t member = 0;
         std::shared_ptr<replica> area;
-        subscription_id id{};
+        std::vector<scoped_subscription> subscriptions;
+    };
+    // A backup or a time, and what a restore of it must have.
+    struct restore_point {
+        std::string name;
+        write_set least;
+        write_set whole =
+            {}; // changes in several areas with these parts are there whole or not at all
+        std::int64_t wall_ms = 0; // of a time
     };
 
     // area_world.cpp: the cluster, and what people do.
@@ -88,6 +101,8 @@ private:
     void stock_up();
     void perform(const area_step& step);
     void write(std::size_t index, std::size_t areas, random_generator& random);
+    bool commit_parts(std::size_t index, const std::vector<area_write>& parts,
+                      random_generator& random);
     [[nodiscard]] std::optional<area_write> draw_write(std::size_t index, std::size_t area,
                                                        bool joint, random_generator& random);
     void note_gift(const area_write& gift);
@@ -115,6 +130,32 @@ private:
     void partition(std::int64_t for_ms, random_generator& random);
     void disturb(std::int64_t for_ms);
     void heal();
+    void cut_off(std::size_t index, std::int64_t for_ms);
+    void roll_back(std::size_t index, random_generator& random);
+
+    // area_world_features.cpp
+    void perform_feature(area_step_kind kind, std::size_t index, random_generator& random);
+    [[nodiscard]] std::size_t draw_held(std::size_t index, random_generator& random);
+    void vary(std::size_t index, area_write& write, random_generator& random);
+    [[nodiscard]] time_bounds clock_of(std::size_t index) const;
+    void stay_away(std::size_t index, random_generator& random);
+    void sleep_ms(std::int64_t ms);
+    void check_expired();
+    void spread_settings(const std::vector<std::size_t>& areas);
+    void write_guarded(std::size_t index, std::size_t area);
+    void announce(std::size_t index, random_generator& random);
+    void listen(std::size_t index, std::size_t area);
+    void check_majority(std::size_t index, std::size_t area, const version_vector& had);
+
+    // area_world_archive.cpp
+    void make_backup(std::size_t index, random_generator& random);
+    void note_moment(std::size_t index);
+    void slow_down_clock(std::size_t index, random_generator& random);
+    void replace(std::size_t index, random_generator& random);
+    [[nodiscard]] result<restore_report> restore_into(sim_directory& into,
+                                                      const restore_options& how);
+    void check_archive();
+    void check_restore(const restore_point& point);
 
     // area_world_checks.cpp
     std::optional<area_content> look(std::size_t index, std::size_t area);
@@ -126,9 +167,12 @@ private:
     void check_erased(std::size_t index, std::size_t area);
     void check_frame(const std::string& from, const std::string& to, byte_view body);
     void watch(const joint_change& change, random_generator& random);
+    void keep_watch(std::size_t index, std::shared_ptr<replica> area,
+                    std::vector<scoped_subscription> subscriptions);
     void end_watches(std::size_t index);
     [[nodiscard]] std::string unsettled(std::size_t area);
     void settle();
+    void await_equal(bool unwatched);
     void check_promises();
     [[nodiscard]] bool is_void(const area_promise& given) const;
     void check_rights();
@@ -146,7 +190,9 @@ private:
     }
     [[nodiscard]] std::vector<std::size_t> holders(std::size_t area) const;
     [[nodiscard]] std::string place(std::size_t index, std::size_t area) const;
-    void note_links(std::size_t area); // of each holder, for who looks for a cause
+    void note_links(std::size_t area);          // of each holder, for who looks for a cause
+    [[nodiscard]] std::int64_t wall_ms() const; // by a clock that is right
+    [[nodiscard]] std::size_t disks_lost() const;
     void after_ms(std::int64_t ms, std::function<void()> then);
     void run_ms(std::int64_t ms);
     void note(const std::string& what) const;
@@ -172,6 +218,13 @@ private:
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
+    instant begin_; // the times of steps count from here; it moves on by what steps take
+    std::vector<std::int64_t> written_ms_;   // of each write, by wall_ms
+    std::set<std::size_t> with_setting_;     // areas
+    std::optional<std::size_t> rolled_back_; // the member, until its fork must have healed
+    std::set<std::string> fork_reports_;     // that a rollback explains
+    std::vector<restore_point> restore_points_;
+    std::unique_ptr<store_contents> store_; // outlives the hosts
     simulation cluster_;
     chatter chatter_{cluster_, options_.seed};
     std::vector<std::shared_ptr<area_watch>> watches_;

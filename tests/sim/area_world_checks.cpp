@@ -53,7 +53,12 @@ std::optional<area_content> area_world::look(std::size_t index, std::size_t area
     area_content has = content_of(**opened);
     if (std::string wrong = model_.check(area, has); !wrong.empty())
         problem(place(index, area) + ": " + wrong);
-    if (write_set lost = h.seen & ~has.writes; lost.any())
+    if (std::string wrong = model_.check_leases(**opened, has.writes, clock_of(index));
+        !wrong.empty() && !one.disk_fault())
+        problem(place(index, area) + ": " + wrong);
+    // While a fork heals, the member's state is replaced, and its own changes are written again.
+    if (rolled_back_ == index) h.here = false;
+    if (write_set lost = h.seen & ~has.writes; lost.any() && rolled_back_ != index)
         problem(place(index, area) + " has lost the writes " + tell_writes(lost));
     h.seen = has.writes;
     if (has.durable) h.kept = has.writes;
@@ -126,6 +131,7 @@ void area_world::check_holdings(std::size_t index) {
 // After a start, before anything has come from peers: of its own changes the member has all parts or none.
 void area_world::check_own_joints(std::size_t index) {
     constexpr std::size_t newest_max = 4;
+    if (rolled_back_ == index) return;
     std::size_t checked = 0;
     for (auto change = joints_.rbegin(); change != joints_.rend() && checked < newest_max;
          ++change) {
@@ -218,21 +224,21 @@ void area_world::watch(const joint_change& change, random_generator& random) {
     auto id = (*opened)->subscribe_key("journal", told);
     if (!id) return;
     ++counts_["watched"];
-    auto fresh = std::make_shared<area_watch>(area_watch{index, *opened, *id});
-    watches_.push_back(fresh);
-    after_ms(limits::parts_wait_ms / 2, [this, weak = std::weak_ptr(fresh)] {
-        auto ended = weak.lock();
-        if (!ended) return;
-        ended->area->unsubscribe(ended->id);
-        std::erase(watches_, ended);
-    });
+    std::vector<scoped_subscription> subscriptions;
+    subscriptions.emplace_back(**opened, *id);
+    keep_watch(index, *opened, std::move(subscriptions));
+}
+
+void area_world::keep_watch(std::size_t index, std::shared_ptr<replica> area,
+                            std::vector<scoped_subscription> subscriptions) {
+    watches_.push_back(
+        std::make_shared<area_watch>(area_watch{index, std::move(area), std::move(subscriptions)}));
+    after_ms(limits::parts_wait_ms / 2,
+             [this, weak = std::weak_ptr(watches_.back())] { std::erase(watches_, weak.lock()); });
 }
 
 void area_world::end_watches(std::size_t index) {
-    std::erase_if(watches_, [&](const auto& one) {
-        if (one->member == index) one->area->unsubscribe(one->id);
-        return one->member == index;
-    });
+    std::erase_if(watches_, [&](const auto& one) { return one->member == index; });
 }
 
 // In the healed world.
@@ -262,8 +268,9 @@ std::string area_world::unsettled(std::size_t area) {
 
 // A look opens an area, and an open area may catch up where a closed one would not. So in half of the worlds
 // nobody looks until the time is over, and then the very first look must find all equal.
-void area_world::settle() {
-    bool unwatched = random_.chance(0.5);
+void area_world::settle() { await_equal(random_.chance(0.5)); }
+
+void area_world::await_equal(bool unwatched) {
     std::int64_t end_ms = cluster_.now_ms() + settle_ms_max;
     std::string why = "no time";
     for (std::int64_t ms = unwatched ? settle_ms_max : 100; !why.empty() && problems_.empty();
@@ -438,7 +445,9 @@ void area_world::check_restarts() {
 }
 
 void area_world::check_events() {
-    for (std::string& wrong : check_reports(cluster_.all())) problem(std::move(wrong));
+    for (std::string& wrong : check_reports(cluster_.all())) {
+        if (!fork_reports_.contains(wrong)) problem(std::move(wrong));
+    }
 }
 
 } // namespace weft::sim

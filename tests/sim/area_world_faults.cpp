@@ -87,6 +87,19 @@ void area_world::partition(std::int64_t for_ms, random_generator& random) {
     }
 }
 
+// Timers of earlier partitions may bring a link back sooner.
+void area_world::cut_off(std::size_t index, std::int64_t for_ms) {
+    disturb(for_ms);
+    const std::string& name = at(index).name();
+    cluster_.partition({&name, 1}, sim_partition::lose);
+    after_ms(for_ms, [this, &name] {
+        for (const auto& other : cluster_.all()) {
+            cluster_.network().heal(name, other->name());
+            cluster_.network().heal(other->name(), name);
+        }
+    });
+}
+
 // Processes.
 
 void area_world::start(std::size_t index) {
@@ -97,6 +110,8 @@ void area_world::start(std::size_t index) {
     if (!started) return problem(one.name() + " does not start: " + to_string(started.error()));
     check_holdings(index);
     check_own_joints(index);
+    if (!with_setting_.empty() && random_.chance(0.5))
+        write_guarded(index, draw_held(index, random_));
 }
 
 void area_world::plan_start(std::size_t index, std::int64_t ms) {
@@ -172,6 +187,8 @@ void area_world::on_news(std::size_t index) {
 void area_world::forget_disk(std::size_t index) {
     member_state& m = members_[index];
     losses_.push_back({index, std::nullopt});
+    m.wiped = true;
+    model_.doubt_renewals();
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         rights_in_doubt_.insert(area);
         holding& h = m.areas[area];
@@ -220,10 +237,57 @@ void area_world::put_back(std::size_t index, std::int64_t after) {
     });
 }
 
+// A virtual machine goes back to a snapshot, and writes before it meets anybody. All other holders have what
+// it lost, so its forked changes cannot leave it, and the fork must heal without an operator.
+void area_world::roll_back(std::size_t index, random_generator& random) {
+    auto write_some = [&](std::int64_t least) {
+        for (std::int64_t left = random.between(least, 4); left > 0; --left) {
+            write(index, 1 + random.below(4) / 3, random);
+            run_ms(random.between(0, 300));
+        }
+    };
+    heal();
+    await_equal(false);
+    if (!problems_.empty()) return;
+    std::unique_ptr<sim_directory> snapshot =
+        at(index).directory().copy(at(index).directory().facts());
+    std::vector<holding> then = members_[index].areas;
+    write_some(1);
+    await_equal(false);
+    check_events();
+    if (!problems_.empty()) return;
+
+    take_down(index, true, 0);
+    at(index).directory().restore_in_place(*snapshot);
+    note(at(index).name() + " is rolled back");
+    rolled_back_ = index;
+    for (std::size_t area = 0; area < model_.areas(); ++area) {
+        rights_in_doubt_.insert(area);
+        holding& h = held(index, area);
+        h.kept &= then[area].kept;
+        h.seen = h.kept;
+        h.wanted = {};
+    }
+    constexpr std::int64_t alone_ms = 2'000;
+    cut_off(index, alone_ms);
+    start(index);
+    if (problems_.empty()) write_some(0);
+    run_ms(random.between(0, 2 * alone_ms));
+    if (random.chance(0.3)) take_down(index, random.chance(0.5), 0);
+    run_ms(alone_ms);
+    await_equal(true);
+    rolled_back_.reset();
+    for (std::string& one : check_reports(cluster_.all())) {
+        if (one.find("digest.mismatch") == std::string::npos) fork_reports_.insert(std::move(one));
+    }
+    healed_ = false;
+}
+
 void area_world::heal() {
     note("all is healed");
     healed_ = true;
     cluster_.network().heal_all();
+    if (store_) store_->unreachable = false;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         host& one = at(i);
         if (one.paused()) one.resume();

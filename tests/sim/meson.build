@@ -21,6 +21,8 @@ sim_sources = files(
   'world.cpp',
   'world_faults.cpp',
   'world_members.cpp',
+  'area_world_archive.cpp',
+  'area_world_features.cpp',
 )
 sim_world = static_library('sim_world', sim_sources, dependencies: weft, include_directories: root)
 sim_tests = files(

@@ -125,6 +125,23 @@ std::string tell_events(const std::set<std::size_t>& events) {
     return out.empty() ? "none" : out;
 }
 
+std::optional<feature_set> parse_features(std::string_view text) {
+    feature_set out;
+    for (std::size_t first = 0; first <= text.size();) {
+        std::string_view name = text.substr(first, text.find(',', first) - first);
+        first += name.size() + 1;
+        bool known = false;
+        for (std::size_t i = 0; i < feature_names.size(); ++i) {
+            if (name != "all" && name != feature_names[i]) continue;
+            out.insert(static_cast<feature>(i));
+            known = true;
+        }
+        if (!known) return std::nullopt;
+    }
+    if (out.contains(feature::replace)) out.insert(feature::archive);
+    return out;
+}
+
 std::string command_line(const world_options& options) {
     std::string out = std::to_string(options.seed);
     if (options.replicas != world_options{}.replicas) {
@@ -138,6 +155,11 @@ std::string command_line(const world_options& options) {
     if (options.values) out += " --values";
     if (options.presence) out += " --presence";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";
+    if (options.features.size() == feature_names.size()) return out + " --features all";
+    for (feature one : options.features) {
+        out += one == *options.features.begin() ? " --features " : ",";
+        out += feature_names[static_cast<std::size_t>(one)];
+    }
     return out;
 }
 

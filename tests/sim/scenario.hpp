@@ -13,6 +13,24 @@
 
 namespace weft::sim {
 
+// What a world with areas may have besides, in any combination.
+enum class feature : std::uint8_t {
+    documents, // and sorted sets
+    expiry,    // and members that are away for long
+    archive,   // with backups and restores, and a gateway whose clock is slow
+    replace,   // an office comes back by `restore --replace`; needs the archive
+    rollback,  // a member is rolled back unnoticed, and writes before it meets anybody
+    majority,  // a release is judged by the disks of all remaining holders
+    guards,    // a transaction writes a default if it reads nothing
+    messages,  // a member writes, and then tells others of it
+};
+inline constexpr std::array<std::string_view, 8> feature_names = {
+    "documents", "expiry", "archive", "replace", "rollback", "majority", "guards", "messages"};
+using feature_set = std::set<feature>;
+
+// "expiry,archive" or "all"; nothing if a name is unknown.
+[[nodiscard]] std::optional<feature_set> parse_features(std::string_view text);
+
 // What a command line says of a world. Everything else is drawn from the seed.
 struct world_options {
     std::uint64_t seed = 1;
@@ -28,7 +46,9 @@ struct world_options {
     bool values = false;        // a value_world
     bool one_disk_lost = false; // with `areas`: exactly one disk is lost
     bool presence = false;      // members put entries and publish messages, too
+    feature_set features = {};  // with `areas`
 
+    [[nodiscard]] bool has(feature one) const { return features.contains(one); }
     bool operator==(const world_options&) const = default;
 };
 

@@ -102,6 +102,13 @@ void explain(const world_options& failing) {
     }
 }
 
+void choose_kind(world_options& options) {
+    std::uint64_t turn = options.seed % 16;
+    options.features = turn == 13 ? *parse_features("documents") : feature_set();
+    options.areas = turn % 8 == 0 || !options.features.empty();
+    options.values = turn == 4 || turn == 11;
+}
+
 int usage(const char* wrong) {
     if (wrong != nullptr) std::fprintf(stderr, "sim_main: %s\n", wrong);
     std::fprintf(
@@ -118,9 +125,13 @@ int usage(const char* wrong) {
         "  --conflicts      rules of every strategy, and people who settle what waits\n"
         "  --areas          full and partial members, which take and release areas\n"
         "  --one-disk-lost  the same, and exactly one disk is lost\n"
+        "  --features LIST  areas with `all` or some of: "
+        "documents,expiry,archive,replace,rollback,\n"
+        "                   majority,guards,messages\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
-        "  --mixed          of eight seeds one has areas, and one values; so without options\n"
+        "  --mixed          of 16 seeds two have areas, two values, and one all features; the "
+        "default\n"
         "  --verbose        prints what replicas report\n"
         "  --speed          how fast is simulated time under load and faults?\n"
         "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
@@ -178,13 +189,21 @@ int main(int count, char** words) {
         }
         bool named = word.starts_with("--");
         if (named && word != "--seed" && word != "--seeds" && word != "--replicas" &&
-            word != "--ms" && word != "--events") {
+            word != "--ms" && word != "--events" && word != "--features") {
             return usage(("unknown option " + word).c_str());
         }
         if (named && ++i == count) return usage((word + " wants a value").c_str());
         if (word == "--events") {
             options.events = parse_events(words[i]);
             if (!options.events) return usage((std::string(words[i]) + " is no list").c_str());
+            continue;
+        }
+        if (word == "--features") {
+            auto named_features = parse_features(words[i]);
+            if (!named_features)
+                return usage(("unknown feature in " + std::string(words[i])).c_str());
+            options.areas = true;
+            options.features = *named_features;
             continue;
         }
         char* end = nullptr;
@@ -207,8 +226,7 @@ int main(int count, char** words) {
     totals all;
     while ((all.worlds < seeds || seeds == 0) && !(until_failure && all.failed > 0)) {
         options.seed = first + all.worlds++;
-        if (mixed) options.areas = options.seed % 8 == 0;
-        if (mixed) options.values = options.seed % 16 == 4 || options.seed % 16 == 11;
+        if (mixed) choose_kind(options);
         outcome told = run_apart(options);
         all.tried += told.available.tried;
         all.taken += told.available.taken;
