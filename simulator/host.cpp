@@ -177,9 +177,15 @@ result<host::kept_runs> host::read_log() {
     auto names = copied->names();
     auto is_segment = [](const std::string& name) { return parse_segment_name(name).has_value(); };
     auto oldest = std::find_if(names.begin(), names.end(), is_segment);
-    for (const auto& [name, content] : directory_->removed()) {
-        bool dropped = is_segment(name) && oldest != names.end() && name < *oldest;
-        if (dropped) copied->overwrite(name, content);
+    // A replica that starts afresh begins another log, far behind the end of the old one.
+    constexpr std::uint64_t segment_runs_max = 500'000;
+    std::uint64_t next = oldest == names.end() ? 0 : parse_segment_name(*oldest).value_or(0);
+    const auto& removed = directory_->removed();
+    for (auto one = removed.rbegin(); one != removed.rend(); ++one) {
+        auto first = parse_segment_name(one->first);
+        if (!first || *first >= next || next - *first > segment_runs_max) continue;
+        copied->overwrite(one->first, one->second);
+        next = *first;
     }
     kept_runs out;
     for (const std::string& name : copied->names()) {
