@@ -10,6 +10,7 @@ import sys
 
 CASES_MAX = 10  # that are named of one program
 ERROR_LETTERS_MAX = 400
+SLOWEST_SHOWN = 10
 
 
 def shortened(text):
@@ -58,7 +59,21 @@ def tally(build):
     return passed, failures
 
 
+def slowest(build):
+    """The cases of Boost.Test, and the other programs, that took longest: seconds and name."""
+    out = []
+    log = build / "meson-logs" / "testlog.json"
+    for test in map(json.loads, log.read_text().splitlines() if log.exists() else []):
+        name = test["name"].split("/")[-1].split(" ")[-1]
+        cases = re.findall(r'Leaving test case "([^"]+)"; testing time: (\d+)us', test.get("stdout") or "")
+        out += [(int(us) / 1e6, f"{name}: {case}") for case, us in cases] or [(test["duration"], name)]
+    return sorted(out, reverse=True)[:SLOWEST_SHOWN]
+
+
 def main():
+    print("the slowest tests:")
+    for seconds, name in slowest(pathlib.Path(sys.argv[1])):
+        print(f"{seconds:8.1f} s  {name}")
     passed, failures = tally(pathlib.Path(sys.argv[1]))
     for command in failures:
         print(f"replay: RC_PARAMS='{os.environ.get('RC_PARAMS', '')}' {command}")
