@@ -134,6 +134,9 @@ inline constexpr std::size_t published_bytes_max = 64U << 10U; // the text of on
 // Messages wait for slow links up to this age and this size in memory. The same size may wait for one
 // callback.
 inline constexpr std::int64_t message_age_ms_max = 10'000;
+// A message or step waits at most this long for the writes that its sender made before it. Then it is
+// dropped.
+inline constexpr std::int64_t earlier_writes_wait_ms = 60'000;
 inline constexpr std::size_t messages_waiting_bytes_max = 8U << 20U;
 inline constexpr std::size_t message_gaps_max = 256; // in the numbers that came of one publisher
 // A frame is filled with this many bytes of steps, and then with as many bytes of messages.
@@ -157,9 +160,12 @@ inline constexpr std::size_t strategy_says_bytes_max = 1'024; // its reason for 
 inline constexpr std::size_t rules_max = 1'000;
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
-// An expired object is hidden for this long before it is removed. An extension that arrives meanwhile counts.
+// A clock that nobody confirms must have run evenly for this long before it ends objects. Members before
+// format level 5 keep an expired object hidden for as long.
 inline constexpr std::int64_t expired_kept_ms = 3'600'000;
-inline constexpr std::int64_t expiry_look_ms = 5'000; // between looks for objects to remove
+// The default for how long expired objects stay hidden while a holder of their area is away.
+inline constexpr std::uint64_t expired_wait_ms_max = 30 * std::uint64_t{86'400'000};
+inline constexpr std::int64_t expiry_look_ms = 1'000; // between looks for objects to remove
 // Between two searches for increments that a write has replaced.
 inline constexpr std::int64_t leftovers_look_ms = 1'000;
 

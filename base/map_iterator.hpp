@@ -1,4 +1,6 @@
 #pragma once
+#include "base/map_timer.hpp"
+
 #include <array>
 #include <cstddef>
 
@@ -17,6 +19,9 @@ public:
 
     reference operator*() const { return Map::template items<value_type>(nodes_[0])[at_[0]]; }
     const value_type* operator->() const { return &**this; }
+    [[nodiscard]] map_timer timer() const {
+        return nodes_[0]->timed ? Map::template timers<value_type>(nodes_[0])[at_[0]] : map_timer();
+    }
     map_iterator& operator++() {
         ++at_[0];
         settle();
@@ -33,6 +38,7 @@ public:
 
 private:
     friend Map;
+    friend map_timers<Map>;
     using node = typename Map::node;
     using path = typename Map::path;
 

@@ -33,6 +33,7 @@ namespace weft {
 //            that are never greater for the lesser key: then the way to the leaf mostly compares these.
 //            In its place `text(key)` may give bytes with that property: then the heads of a node are the
 //            eight bytes behind what all its keys begin with
+//   timers   an entry can have a due time beside it: base/map_timer.hpp
 //   copy     O(1): one atomic increment. Later each of the two maps copies a leaf before it changes it
 //   threads  one map belongs to one thread at a time; different copies are independent
 //   invalid  insert and erase move other entries. After a copy, so does every access that may change an
@@ -48,16 +49,18 @@ private:
     // A node is this header, then the marks of its items, then the items. There is room for `room` items, and
     // `count` of them are there. The items of a leaf (height 0) are entries; those of other nodes are fences.
     // Marks are the tags of entries or the heads of fences, if Less has such. They lie together, so comparing
-    // them touches less memory than comparing items.
+    // them touches less memory than comparing items. A `timed` node has timers behind the items.
     struct alignas(std::uint64_t) node {
         std::atomic<std::uint32_t> owners{1};
         std::uint16_t count = 0;
         std::uint16_t room;
-        std::uint32_t height;
+        std::uint16_t height;
+        bool timed;
         std::uint32_t common = 0; // bytes that the texts of all fences but the first begin with
 
-        node(std::uint32_t h, std::size_t items)
-            : room(static_cast<std::uint16_t>(items)), height(h) {}
+        node(std::uint32_t h, std::size_t items, bool with_timers)
+            : room(static_cast<std::uint16_t>(items)), height(static_cast<std::uint16_t>(h)),
+              timed(with_timers) {}
         void destroy() {
             height == 0 ? (void)std::destroy_n(items<entry>(this), count)
                         : (void)std::destroy_n(items<fence>(this), count);
@@ -91,10 +94,18 @@ private:
         return reinterpret_cast<Item*>(reinterpret_cast<std::byte*>(const_cast<node*>(of)) +
                                        items_at<Item>(of->room));
     }
+    template <class Item>
+    static map_timer* timers(const node* of) {
+        return reinterpret_cast<map_timer*>(items<Item>(of) + of->room);
+    }
+    static map_timer earliest_timer(const node* of) {
+        const map_timer* all = of->height == 0 ? timers<entry>(of) : timers<fence>(of);
+        return map_timer::earliest({all, of->timed ? of->count : 0U});
+    }
 
     template <class Item>
-    static std::size_t bytes_of(std::size_t room) {
-        return items_at<Item>(room) + room * sizeof(Item);
+    static std::size_t bytes_of(std::size_t room, bool timed) {
+        return items_at<Item>(room) + room * (sizeof(Item) + (timed ? sizeof(map_timer) : 0));
     }
     template <class Item>
     static constexpr std::size_t items_max =
@@ -104,8 +115,10 @@ private:
 
     using node_pointer = counted_pointer<node>;
     template <class Item>
-    static node_pointer make_node(std::uint32_t height, std::size_t room) {
-        return node_pointer(::new (::operator new(bytes_of<Item>(room))) node(height, room));
+    static node_pointer make_node(std::uint32_t height, std::size_t room, bool timed) {
+        auto* out = ::new (::operator new(bytes_of<Item>(room, timed))) node(height, room, timed);
+        if (timed) std::uninitialized_fill_n(timers<Item>(out), room, map_timer());
+        return node_pointer(out);
     }
     struct fence { // no key below is less than `first`, but for the first fence of a node
         Key first;
@@ -116,6 +129,7 @@ private:
 public:
     using const_iterator = map_iterator<ordered_map>;
     friend const_iterator;
+    friend map_timers<ordered_map>;
 
     ordered_map() = default;
     ordered_map(const ordered_map&) = default;
@@ -250,6 +264,12 @@ public:
         return out;
     }
 
+    // The place of `key`, or `end()`. `from` is as in find_or_insert.
+    template <class K>
+    [[nodiscard]] const_iterator locate(const K& key, const glimpse* from = nullptr) const {
+        place where = seek(key, from);
+        return {where.found ? root_.get() : nullptr, where.at};
+    }
     // The value under `key`; if there is none, `make()` gives the entry's value and `Key(key)` its key.
     template <class K, class Make>
     Value& find_or_insert(const K& key, Make make) {
@@ -261,17 +281,10 @@ public:
     // moved since.
     template <class K, class Make, class Between>
     Value& find_or_insert(const K& key, Make make, Between between, const glimpse* from = nullptr) {
-        place where;
-        if (from == nullptr || from->moves_ != moves_) {
-            where = seek(key);
-        } else {
-            where = from->where_;
-            where.found = from->seen_ && is_at(where, key);
-            if (!where.found && where.leaf != nullptr) seek_in_leaf(where, key);
-        }
+        place where = seek(key, from);
         if (where.found) return items<entry>(own(where))[where.at[0]].value;
         entry fresh{make(), Key(key)};
-        if (!root_) root_ = make_node<entry>(0, 1);
+        if (!root_) root_ = make_node<entry>(0, 1, false);
         if (tagged && where.leaf != nullptr) {
             fetch_entries(where.leaf);
             where.at[0] = lower_bound(where.leaf, key);
@@ -382,9 +395,11 @@ private:
     }
     // Where `key` is. If it is not there and entries have no tags, where it would be.
     template <class K>
-    [[nodiscard]] place seek(const K& key) const {
-        place out = descend(key);
-        if (out.leaf != nullptr) seek_in_leaf(out, key);
+    [[nodiscard, gnu::always_inline]] place seek(const K& key, const glimpse* from = {}) const {
+        bool is_known = from != nullptr && from->moves_ == moves_;
+        place out = is_known ? from->where_ : descend(key);
+        out.found = is_known && from->seen_ && is_at(out, key);
+        if (!out.found && out.leaf != nullptr) seek_in_leaf(out, key);
         return out;
     }
     template <class K>
@@ -431,7 +446,7 @@ private:
         if ((before != nullptr || first) && (after != nullptr || last)) between(before, after);
     }
 
-    // Moves the marks of items that move.
+    // Moves the marks and timers of items that move.
     template <class Item>
     static void move_marks(node* to, std::size_t at, const node* from, std::size_t begin,
                            std::size_t end) {
@@ -439,11 +454,17 @@ private:
             std::memmove(marks<Item>(to) + at, marks<Item>(from) + begin,
                          (end - begin) * sizeof(mark<Item>));
         }
+        if (from->timed) relocate(timers<Item>(from) + begin, end - begin, timers<Item>(to) + at);
     }
     // Of an item that is in its place.
     template <class Item>
     static void put_mark(node* into, std::size_t at) {
         const Item& item = items<Item>(into)[at];
+        if (into->timed) {
+            timers<Item>(into)[at] = {};
+            if constexpr (std::same_as<Item, fence>)
+                timers<Item>(into)[at] = earliest_timer(item.below.get());
+        }
         if constexpr (marked<Item> && std::same_as<Item, entry>) {
             marks<entry>(into)[at] = Less::tag(item.key);
         } else if constexpr (marked<Item>) {
@@ -472,8 +493,8 @@ private:
     // are moved, and those behind go: a split has copied them just before the last other owner left.
     template <class Item>
     static node_pointer taken(node_pointer& from, std::size_t begin, std::size_t end,
-                              std::size_t room) {
-        auto out = make_node<Item>(from->height, room);
+                              std::size_t room, bool timed = false) {
+        auto out = make_node<Item>(from->height, room, timed || from->timed);
         Item* there = items<Item>(from.get()) + begin;
         Item* here = items<Item>(out.get());
         std::size_t count = end - begin;
@@ -492,10 +513,10 @@ private:
     }
     // The room for a node of `count` items and at least one more. The node fills its block.
     template <class Item>
-    static std::size_t roomy(std::size_t count) {
-        std::size_t block = allocator_block_bytes(bytes_of<Item>(count + 1));
+    static std::size_t roomy(std::size_t count, bool timed) {
+        std::size_t block = allocator_block_bytes(bytes_of<Item>(count + 1, timed));
         std::size_t room = count + 1;
-        while (bytes_of<Item>(room + 1) <= block) ++room;
+        while (bytes_of<Item>(room + 1, timed) <= block) ++room;
         return std::min(room, items_max<Item>);
     }
 
@@ -539,22 +560,23 @@ private:
     static node_pointer insert_item(node_pointer& which, std::size_t at, Item& fresh, bool last) {
         std::size_t count = which->count;
         constexpr std::size_t most = items_max<Item>;
+        bool timed = which->timed;
         if (count < most) {
             bool full = count == which->room;
-            if (full || which.shared()) {
-                which = taken<Item>(which, 0, count, full ? roomy<Item>(count) : which->room);
-            }
+            if (full || which.shared())
+                which =
+                    taken<Item>(which, 0, count, full ? roomy<Item>(count, timed) : which->room);
             put(which.get(), at, fresh);
             return {};
         }
         if (last && at == count) {
-            auto right = make_node<Item>(which->height, most);
+            auto right = make_node<Item>(which->height, most, timed);
             put(right.get(), 0, fresh);
             return right;
         }
         std::size_t half = count / 2;
-        auto right = taken<Item>(which, half, count, roomy<Item>(count - half));
-        which = taken<Item>(which, 0, half, roomy<Item>(half));
+        auto right = taken<Item>(which, half, count, roomy<Item>(count - half, timed));
+        which = taken<Item>(which, 0, half, roomy<Item>(half, timed));
         if (at <= half) {
             put(which.get(), at, fresh);
         } else {
@@ -577,7 +599,7 @@ private:
     }
     void raise(node_pointer right) {
         WEFT_CHECK(root_->height < height_max);
-        auto top = make_node<fence>(root_->height + 1, items_max<fence>);
+        auto top = make_node<fence>(root_->height + 1U, items_max<fence>, root_->timed);
         fence left{first_of(root_.get()), root_};
         fence next{first_of(right.get()), std::move(right)};
         put(top.get(), 0, left);
@@ -595,7 +617,7 @@ private:
         // A node keeps room for an insertion and a fourth more.
         bool much_is_free = which->count + which->count / 4U + 1U < which->room;
         if (much_is_free && which->count > 0)
-            which = taken<Item>(which, 0, which->count, roomy<Item>(which->count));
+            which = taken<Item>(which, 0, which->count, roomy<Item>(which->count, which->timed));
     }
     static void erase_at(node_pointer& which, const path& at) {
         if (which->height == 0) {

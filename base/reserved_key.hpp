@@ -21,6 +21,9 @@ inline constexpr std::string_view access_key{"\0weft-access", 12};
 // In an area: the partial members that hold it, as the fields of a map (replica/area_holders.hpp).
 inline constexpr std::string_view holders_key{"\0weft-holders", 13};
 
+// What each holder has seen expire: replica/expiry_reports.hpp.
+inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
+
 // Which indexes all members keep: replica/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 

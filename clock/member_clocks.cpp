@@ -81,9 +81,13 @@ std::uint64_t member_clocks::behind_ms() const {
     return agreed_ > drift_ms && !in_doubt_ ? static_cast<std::uint64_t>(agreed_) : 0;
 }
 
-bool member_clocks::confirms(const std::string& member, std::uint64_t wall_ms) const {
+bool member_clocks::confirms(const std::string& member, std::uint64_t time_ms) const {
     auto found = linked_.find(member);
-    return found != linked_.end() && std::abs(from_to(wall_ms, found->second.said_ms)) <= drift_ms;
+    if (found == linked_.end()) return false;
+    const linked& its = found->second;
+    std::int64_t later = from_to(time_ms, its.said_ms);
+    return std::abs(later) <= drift_ms ||
+           (its.clocks > 1 && std::abs(later + its.agreed - its.wall) <= drift_ms);
 }
 
 std::vector<clock_difference> member_clocks::differing() const {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -66,9 +67,14 @@ public:
 
     // The median minus the wall clock of this replica, however small that is. 0 in doubt.
     [[nodiscard]] std::int64_t median_offset_ms() const { return in_doubt_ ? 0 : agreed_; }
-    // Whether the time that a linked member said last is within the bound of `wall_ms`. A wall clock that was
-    // set since then is not confirmed.
-    [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const;
+    // Whether the time that a linked member said last, by its own clock or by the median that it sees, is
+    // within the bound of `time_ms`. A wall clock that was set since then is not confirmed.
+    [[nodiscard]] bool confirms(const std::string& member, std::uint64_t time_ms) const;
+    // The clock of a linked member minus the one of this replica; nothing if it has not said its time.
+    [[nodiscard]] std::optional<std::int64_t> later_ms(const std::string& member) const {
+        auto found = linked_.find(member);
+        return found == linked_.end() ? std::nullopt : std::optional(found->second.wall);
+    }
 
     // In doubt: the members with a link here whose clocks differ from the one of this replica by more than
     // the bound.

@@ -204,6 +204,16 @@ void map_store::hide(const child_ref& child, bool hidden) {
     live_ += there.live() ? 1 : 0;
 }
 
+void map_store::set_timer(const children_type::const_iterator& where, map_timer timer) {
+    map_timers<children_type>::set(children_, where, timer);
+}
+
+void map_store::take_timers(std::int64_t upto,
+                            const std::function<void(const child_key&, map_timer)>& each) {
+    map_timers<children_type>::take_due(
+        children_, upto, [&](const auto& child, map_timer timer) { each(child.key, timer); });
+}
+
 // Each side first loses what lived by creations that the other side has removed.
 void map_store::join_documents(const map_store& other, const any_seen& my_seen,
                                const any_seen& their_seen) {

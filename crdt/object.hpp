@@ -194,6 +194,10 @@ public:
     // Lets `change` change each child, and settles it.
     void change_children(const std::function<void(const child_key&, object&)>& change);
     void hide(const child_ref& child, bool hidden); // see object::unhidden
+    // As in map_timers. The timers of a keyspace's root are the moments at which its keys expire.
+    void set_timer(const children_type::const_iterator& where, map_timer timer);
+    void take_timers(std::int64_t upto,
+                     const std::function<void(const child_key&, map_timer)>& each);
     // Whether a live object of another type has the same name. O(1) if this map never held another type.
     [[nodiscard]] bool lives_beside(const child_ref& child) const;
 
@@ -203,6 +207,10 @@ public:
     // False if no child of that kind was ever here.
     [[nodiscard]] bool may_hold(type_kind kind) const {
         return (kinds_ >> static_cast<unsigned>(kind) & 1U) != 0;
+    }
+    // True if no child of another kind was ever here.
+    [[nodiscard]] bool holds_only(type_kind kind) const {
+        return kinds_ == 1U << static_cast<unsigned>(kind);
     }
     // Null unless this is a remove_wins_map.
     [[nodiscard]] const creation_store* creations() const {

@@ -110,6 +110,9 @@ void add_storage(text_format& out, const health_facts& now) {
               whole(status.expired_objects));
     out.gauge("state_bytes", "Memory of the state.", whole(status.state_bytes));
     out.gauge("state_limit_bytes", "Its budget.", whole(status.state_bytes_max));
+    out.gauge("memory_bytes", "Memory of the states of all areas.", whole(status.memory_bytes));
+    out.gauge("memory_limit_bytes", "Their budget; 0 if there is none.",
+              whole(status.memory_bytes_max));
     out.gauge("log_bytes", "The log on disk.", whole(status.log_bytes));
     out.gauge("log_limit_bytes", "What is kept for members that are away.",
               whole(status.log_bytes_max));
@@ -162,6 +165,11 @@ void add_areas(text_format& out, const area_totals& areas) {
               whole(areas.not_here_yet));
     out.gauge("areas_stopped", "Held areas that an error has stopped.", whole(areas.stopped));
     out.gauge("areas_objects", "Objects in the held areas.", whole(areas.objects));
+    out.gauge("areas_objects_expired",
+              "Objects in them that have expired, and are not removed yet.",
+              whole(areas.expired_objects));
+    out.gauge("areas_largest_state_bytes", "Memory of the state of the largest one.",
+              whole(areas.largest_state_bytes));
     out.gauge("areas_disk_bytes", "What the held areas take on the disk.", whole(areas.disk_bytes));
     out.gauge("areas_only_here_operations",
               "Operations in areas that no other member and no archive has confirmed.",

@@ -33,22 +33,47 @@ health_finding disk_of(const health_facts& now) {
     return out;
 }
 
+// Of the budget that is nearest to its end. One full area beside the common one is no failure: the member
+// serves the others.
 health_finding memory_of(const replica_status& status) {
-    double share =
-        status.state_bytes_max == 0 ? 0 : share_of(status.state_bytes, status.state_bytes_max);
+    auto share_or_0 = [](std::uint64_t part, std::uint64_t whole) {
+        return whole == 0 ? 0 : share_of(part, whole);
+    };
+    double of_common = share_or_0(status.state_bytes, status.state_bytes_max);
+    double of_area = share_or_0(status.areas.largest_state_bytes, status.state_bytes_max);
+    double of_all = share_or_0(status.memory_bytes, status.memory_bytes_max);
+    double share = std::max({of_common, of_area, of_all});
     health_finding out{"memory",
                        health_level::pass,
                        true,
                        "the state takes " + percent(share) + " of its budget",
                        static_cast<double>(status.state_bytes),
                        "bytes"};
-    if (share >= 1) {
-        out.level = health_level::fail;
-        out.text += ": additions are refused until something is deleted";
-    } else if (share >= much_state_share) {
-        out.level = health_level::warn;
+    if (of_all > std::max(of_common, of_area)) {
+        out.text =
+            "all areas together take " + percent(share) + " of the memory that they may have";
+        out.observed = static_cast<double>(status.memory_bytes);
+    } else if (of_area > of_common) {
+        out.text = "area '" + status.areas.largest + "' takes " + percent(share) + " of its budget";
+        out.observed = static_cast<double>(status.areas.largest_state_bytes);
     }
+    if (share >= much_state_share) out.level = health_level::warn;
+    if (std::max(of_common, of_all) >= 1) out.level = health_level::fail;
+    if (share >= 1) out.text += ": additions are refused until something is deleted";
     return out;
+}
+
+health_finding expiry_of(const replica_status& status) {
+    std::uint64_t hidden = status.expired_objects + status.areas.expired_objects;
+    const std::string& why =
+        status.expiry_waits.empty() ? status.areas.expiry_waits : status.expiry_waits;
+    return {"expiry",
+            why.empty() ? health_level::pass : health_level::warn,
+            false,
+            why.empty() ? "expired objects are being removed"
+                        : std::to_string(hidden) + " expired objects still take memory: " + why,
+            static_cast<double>(hidden),
+            "objects"};
 }
 
 health_finding log_of(const replica_status& status) {
@@ -204,6 +229,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     std::vector<health_finding> out{disk_of(now), log_of(status), memory_of(status),
                                     state_of(status)};
     if (status.areas.held > 0) out.push_back(areas_of(status.areas));
+    if (status.expired_objects + status.areas.expired_objects > 0) out.push_back(expiry_of(status));
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {

@@ -200,7 +200,7 @@ void add_creation(json::object& to, const keyspace& state, std::string_view key)
 }
 
 void add_expiry(json::object& to, const map_store& keys, std::string_view key, type_id type) {
-    if (!keys.may_hold(type_kind::expiry) || type.kind == type_kind::bounded_counter) return;
+    if (type.kind == type_kind::bounded_counter) return;
     std::int64_t moment_ms = expiry_index::moment_of(keys, key);
     if (moment_ms != never_ms) to["expires_at_ms"] = moment_ms;
 }

@@ -215,20 +215,13 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
     if (which != nullptr && !name && !which->is_bool())
         return bad("\"document\" is true, or what the object was read with under that name");
     bool is_there = false;
-    std::string awaited; // the area, if its state has not come
     auto looked = key.look([&](const state_view& now, std::span<const std::string_view> path) {
-        if (now.awaits_state) awaited = now.area;
         const creation_store* made = now.objects.creations_of(path.front());
         is_there = made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
                        return !name || to_string(one.at) == *name;
                    });
     });
     if (!looked || is_there) return looked;
-    if (!awaited.empty()) {
-        return fail(errc::not_here_yet, "no remove_wins_map " + key.place() +
-                                            " yet: the state of area '" + awaited +
-                                            "' has not come. Try again once it is here");
-    }
     return fail(
         errc::not_found,
         "the remove_wins_map " + key.place() +
@@ -437,6 +430,7 @@ result<json::value> json_writer::convert(const untyped_handle& target, type_kind
 
 result<void> json_writer::expect(const untyped_handle& target, std::optional<type_id> type,
                                  const json::value* wanted) {
+    const transaction::blind_reads decides(change_, false);
     std::optional<json::value> found;
     auto looked = target.look([&](const state_view& now, std::span<const std::string_view> path) {
         std::vector<type_id> there = now.objects.types_at(path);
@@ -480,6 +474,7 @@ result<json::value> json_writer::apply(const json::value& given) {
             return fail(there.error());
     }
     if (names_document && of_field) asked->reset(); // no field is of that type
+    const transaction::blind_reads of_types(change_, *what != "convert");
 
     result<json::value> out = json::value();
     if (names_document && !of_field && (*what == "put" || *what == "set")) {
@@ -574,6 +569,7 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
 
 result<std::size_t> json_writer::put_fields(std::string_view key, const json::object& fields,
                                             bool arrays_to_lists, bool as_document) {
+    const transaction::blind_reads of_types(change_);
     untyped_handle map = change_.untyped(key);
     if (as_document) map = map.as(type_id{type_kind::remove_wins_map});
     auto content = content_of(map, fields, arrays_to_lists);

@@ -20,6 +20,7 @@
 #include <boost/beast/http.hpp>
 #include <boost/url.hpp>
 
+#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <chrono>
@@ -396,6 +397,18 @@ result<json::value> client::ask(std::string_view method, std::string_view target
     return parsed;
 }
 
+namespace {
+
+// Prints the warning in the answer to a write, once for a command.
+void pass_warning_on(const std::string& answer) {
+    static std::atomic<bool> printed = false;
+    if (!answer.starts_with(R"({"warning":")") || printed.exchange(true)) return;
+    if (auto parsed = parse_json(answer))
+        std::fprintf(stderr, "weft: warning: %s\n", parsed->at("warning").as_string().c_str());
+}
+
+} // namespace
+
 result<std::string> client::ask_text(std::string_view method, std::string_view target,
                                      const std::string& body) {
     auto give_up = steady::now() + std::chrono::milliseconds(limits::first_answer_ms_max);
@@ -419,7 +432,10 @@ result<std::string> client::ask_text(std::string_view method, std::string_view t
         if (failure) return gave_up(state_->lost(failure));
         state_->last_used = steady::now();
         auto& response = parser.get();
-        if (response.result() == http::status::ok) return std::move(response.body());
+        if (response.result() == http::status::ok) {
+            if (method != "GET") pass_warning_on(response.body());
+            return std::move(response.body());
+        }
         error why = error_in_answer(response.body(), response.result_int(),
                                     response[http::field::location]);
         // The node has not reached a peer of its own yet, perhaps because both have just started.

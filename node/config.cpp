@@ -197,7 +197,10 @@ void command_line::describe_serve() {
                     "these options and more, in TOML; the command line has the last word")
         ->type_name("FILE");
     replica_options& o = given.options;
-    serve.add_option("--name", o.name, "this member's name; by default made of host and directory")
+    serve
+        .add_option(
+            "--name", o.name,
+            "this member's name; by default the directory's own, else made of host and directory")
         ->type_name("NAME");
     o.cluster.clear();
     serve
@@ -227,6 +230,10 @@ void command_line::describe_serve() {
             "the URL at which other members reach this one; by default that of --listen, or what "
             "they find where that is 0.0.0.0 or [::]")
         ->type_name("URL");
+    serve.add_flag(
+        "--new-cluster", o.new_cluster,
+        "at the first start of a cluster's first member that has --join or --peer: do not "
+        "wait for the state of others");
     serve.add_flag("--rejoin", o.rejoin,
                    "this member was removed: with --join it becomes a new one, and writes again "
                    "what only its directory has");
@@ -280,11 +287,20 @@ void command_line::describe_serve() {
         ->transform(size_in_bytes())
         ->type_name("SIZE");
     serve
-        .add_option(
-            "--state-bytes-max", o.state_bytes_max,
-            "refuse writes that add something once the objects take so much memory; 8GB by default")
+        .add_option("--state-bytes-max", o.state_bytes_max,
+                    "refuse writes that add to an area once its objects take so much memory; 8GB "
+                    "by default")
         ->transform(size_in_bytes())
         ->type_name("SIZE");
+    serve
+        .add_option(
+            "--memory-bytes-max", o.memory_bytes_max,
+            "the same for all areas in memory together; by default what the system has left")
+        ->transform(size_in_bytes())
+        ->type_name("SIZE");
+    time("--expired-wait", o.expired_wait_ms_max,
+         "keep expired objects hidden so long while a holder of their area is away; 30 days by "
+         "default");
     serve
         .add_option(
             "--buffer-bytes-max", o.buffer_bytes_max,

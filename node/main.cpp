@@ -10,6 +10,11 @@
 int main(int count, char** words) try {
     weft::streams_reserved until_the_end; // keeps 0 to 2 taken, even if they were closed
     std::signal(SIGPIPE, SIG_IGN);        // a write fails with EPIPE instead
+    std::set_new_handler([] { // in any thread, where the exception may end the process unseen
+        std::fputs("weft: out of memory. Give the process more, or lower --memory-bytes-max\n",
+                   stderr);
+        throw std::bad_alloc();
+    });
     // A thread that talks to an archive may use OpenSSL while the program ends, so OpenSSL must not clean up
     // at exit.
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);

@@ -5,6 +5,7 @@
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
 #include "clock/system_time.hpp"
+#include "recovery/disk/identity.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/silent_events.hpp"
@@ -70,6 +71,36 @@ private:
     std::uint64_t usual_overhead_ = 0; // the same after some was given back
 };
 
+// Keeps the member's memory budget within what the system has left.
+class memory_left {
+public:
+    // On the loop, like all that follows.
+    memory_left(loop& run, time_source& time, std::shared_ptr<memory_budget> budget)
+        : time_(time), budget_(std::move(budget)), next_(run.make_timer([this] { look(); })) {
+        look();
+    }
+
+private:
+    // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
+    // allocator keeps what a state gave back, so the states may grow to their peak again.
+    void look() {
+        std::uint64_t used = budget_->used_bytes();
+        peak_bytes_ = std::max(peak_bytes_, used);
+        if (auto spare = spare_memory_bytes()) {
+            auto held =
+                static_cast<std::int64_t>(std::max(used, std::min(peak_bytes_, resident_bytes())));
+            budget_->fit(static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, 1)));
+        }
+        next_->set(time_.now().after_ms(used == std::exchange(last_bytes_, used) ? 2'000 : 500));
+    }
+
+    time_source& time_;
+    std::shared_ptr<memory_budget> budget_;
+    std::unique_ptr<timer> next_;
+    std::uint64_t peak_bytes_ = 0;
+    std::uint64_t last_bytes_ = 0;
+};
+
 } // namespace
 
 // Destroyed from the last to the first: the replica before the doors it borrows.
@@ -120,6 +151,7 @@ struct durable_replica::parts {
     std::unique_ptr<disk> files;
     std::unique_ptr<replica> opened;
     std::optional<freed_memory> freed;
+    std::optional<memory_left> left;
 
     // Timers and links belong to the loop, so they go there.
     template <class Task>
@@ -142,6 +174,7 @@ struct durable_replica::parts {
         if (opened) (void)opened->close();
         on_loop([&] {
             freed.reset();
+            left.reset();
             opened.reset();
             transports.reset();
             return true;
@@ -177,6 +210,7 @@ replica& durable_replica::get() const {
 
 result<durable_replica> open_replica(std::string directory, replica_options options,
                                      std::function<void(const log_event&)> on_event) {
+    if (options.name.empty()) options.name = member_name_in(directory);
     std::unique_ptr<durable_replica::parts, durable_replica::end> made;
     try {
         made.reset(new durable_replica::parts);
@@ -229,9 +263,20 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.opened = std::move(*opened);
     p.on_loop([&p] {
         p.freed.emplace(p.run, p.time, *p.opened);
+        p.left.emplace(p.run, p.time, p.opened->engine().options().memory);
         return true;
     });
     return durable_replica(std::move(made));
+}
+
+std::string member_name_in(const std::string& directory) {
+    if (!check_replica_in(directory)) return {};
+    asio_loop run; // nothing here waits for it
+    auto files = open_posix_disk(directory, run);
+    if (!files) return {};
+    auto who = load_identity(**files);
+    auto here = (*files)->facts();
+    return who && *who && here && same_directory((*who)->where, *here) ? (*who)->member : "";
 }
 
 result<void> check_replica_in(const std::string& directory) {

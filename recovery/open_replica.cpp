@@ -203,6 +203,12 @@ identity identify(env& doors, const replica_options& options, const std::optiona
         who.awaits_state = !options.peers.empty() || !options.join.empty() || place.expects_state;
     // The snapshot holds a peer's state, and the process died before the identity said so.
     if (!who.base && !log.floor().covers(there.start.floor)) who.base = there.start.at;
+    if (options.new_cluster && options.area.empty() && !who.awaits_state && known) {
+        doors.events.on(
+            {severity::warning, "cluster.not_new",
+             "--new-cluster is given, and the cluster exists. Leave it out: after a lost "
+             "disk this member would take itself for the first again"});
+    }
     if (!decision.keep) {
         bool lost = !known && log.report().exists;
         doors.events.on({lost ? severity::warning : severity::info, "identity.new",
@@ -417,6 +423,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     env& doors = home.doors;
     if (auto good = check_options(given); !good) return fail(good.error());
     replica_options options = given;
+    options.memory = std::make_shared<memory_budget>(options.memory_bytes_max);
     options.conflict_rules = watched(given.conflict_rules, doors);
     fit_disk(options, doors.files.space().size);
     leave_out_self(doors, options);

@@ -86,4 +86,8 @@ open_existing_replica(std::string directory, replica_options options,
 [[nodiscard]] result<repair_report>
 repair_replica(const std::string& directory, const replica_options& options, bool dry_run = false);
 
+// The name of the member whose directory that is. Empty if no replica is there, or if the directory is a
+// copy, which must not take its original's name.
+[[nodiscard]] std::string member_name_in(const std::string& directory);
+
 } // namespace weft

@@ -1,7 +1,10 @@
 #include "recovery/working_memory.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <fstream>
+#include <string>
+#include <sys/resource.h>
 #include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
@@ -12,7 +15,73 @@ namespace {
 
 std::atomic<bool> left_to_application = false;
 
+// The number behind the word `name` in a file; without a name the first word. Nothing if that is no number.
+std::optional<std::int64_t> number_in_file(const std::string& path, std::string_view name = {}) {
+    std::ifstream in(path);
+    for (std::string word; !name.empty() && in >> word && word != name;) {
+    }
+    std::int64_t out = 0;
+    return in >> out ? std::optional(out) : std::nullopt;
+}
+
+// The least of what several bounds leave. Each keeps a reserve for what is not state.
+class spare_memory {
+public:
+    void bound(std::int64_t limit_bytes, std::int64_t used_bytes) {
+        constexpr std::int64_t mebibyte = 1 << 20;
+        std::int64_t reserve =
+            std::min(std::clamp(limit_bytes / 5, 32 * mebibyte, 512 * mebibyte), limit_bytes / 3);
+        least = std::min(least.value_or(INT64_MAX), limit_bytes - reserve - used_bytes);
+    }
+    // A cgroup and those above it. The kernel takes cached files back before it ends a process.
+    void bound_by_cgroups(const std::string& root, std::string path, bool is_version_1) {
+        for (;; path.resize(path.rfind('/'))) {
+            std::string files = root + path + "/memory.";
+            auto limit = number_in_file(files + (is_version_1 ? "limit_in_bytes" : "max"));
+            auto used = limit
+                            ? number_in_file(files + (is_version_1 ? "usage_in_bytes" : "current"))
+                            : std::nullopt;
+            if (limit && used && *limit < INT64_MAX / 2) {
+                for (std::string cached : {"active_file", "inactive_file"})
+                    *used -=
+                        number_in_file(files + "stat", is_version_1 ? "total_" + cached : cached)
+                            .value_or(0);
+                bound(*limit, *used);
+            }
+            if (path.find('/') == std::string::npos) return;
+        }
+    }
+
+    std::optional<std::int64_t> least;
+};
+
 } // namespace
+
+std::optional<std::int64_t> spare_memory_bytes() {
+    spare_memory out;
+    auto total = number_in_file("/proc/meminfo", "MemTotal:");
+    auto available = number_in_file("/proc/meminfo", "MemAvailable:");
+    if (total && available) {
+        std::int64_t swap = number_in_file("/proc/meminfo", "SwapFree:").value_or(0);
+        out.bound(*total * 1024, (*total - *available - swap) * 1024);
+    }
+    for (auto [which, name] :
+         {std::pair(RLIMIT_AS, "VmSize:"), std::pair(RLIMIT_DATA, "VmData:")}) {
+        rlimit limit{};
+        if (::getrlimit(which, &limit) != 0 || limit.rlim_cur > INT64_MAX / 2) continue;
+        if (auto used = number_in_file("/proc/self/status", name))
+            out.bound(static_cast<std::int64_t>(limit.rlim_cur), *used * 1024);
+    }
+    std::ifstream groups("/proc/self/cgroup");
+    for (std::string line; std::getline(groups, line);) {
+        constexpr std::string_view of_version_1 = ":memory:";
+        if (line.starts_with("0::")) out.bound_by_cgroups("/sys/fs/cgroup", line.substr(3), false);
+        if (std::size_t at = line.find(of_version_1); at != std::string::npos)
+            out.bound_by_cgroups("/sys/fs/cgroup/memory", line.substr(at + of_version_1.size()),
+                                 true);
+    }
+    return out.least;
+}
 
 std::uint64_t resident_bytes() {
     std::ifstream all("/proc/self/statm");

@@ -1,10 +1,15 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 
 namespace weft {
 
 // The memory that this process has now; 0 if the system does not say.
 [[nodiscard]] std::uint64_t resident_bytes();
+
+// How much more this process can take before it comes near the end of the machine's memory, of a cgroup's, or
+// of a limit of its own. Negative if it is nearer than that already. Nothing if the system does not say.
+[[nodiscard]] std::optional<std::int64_t> spare_memory_bytes();
 
 // Gives back to the system what the C library keeps of freed memory, for all threads. Where another allocator
 // is in its place, or the C library cannot, nothing happens. It takes some 50 ms for 1 GiB.

@@ -15,14 +15,14 @@ acks::acks(const replica_options& options, const turn& turn, const own_ids& ids,
 void acks::send(session& s) {
     bool waiting = durability_.waits_for_others();
     if (waiting) s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
-    if (auto ack = s.make_ack(history_.applied(), durability_.durable(), waiting))
+    if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), waiting))
         sessions_.send(s, std::move(*ack));
 }
 
 void acks::ask_for_durable(session& s) {
     if (turn_.now < s.acks.next_asking) return;
     s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
-    if (auto ack = s.make_ack(history_.applied(), durability_.durable(), true))
+    if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), true))
         sessions_.send(s, std::move(*ack));
 }
 
@@ -38,7 +38,7 @@ void acks::on_synced() {
 // Sends an Ack to a peer that waits, if more of the ids that it awaits is durable here.
 void acks::ack_at_once(session& s) {
     bool news = std::any_of(s.acks.awaits.begin(), s.acks.awaits.end(), [&](replica_id id) {
-        return durability_.durable().at(id) > s.acks.reported_durable.at(id);
+        return durability_.confirmed().at(id) > s.acks.reported_durable.at(id);
     });
     if (s.open && turn_.now < s.acks.at_once_until && news) send(s);
 }

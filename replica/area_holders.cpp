@@ -6,17 +6,19 @@
 
 namespace weft {
 
-area_holders::area_holders(const replica_options& options, turn& turn, durability& durability,
-                           history& history, first_state& first_state, local_changes& changes,
-                           membership& membership, peers& peers, sessions& sessions,
-                           interests& interests)
-    : options_(options), turn_(turn), durability_(durability), history_(history),
+area_holders::area_holders(const replica_options& options, turn& turn, member_formats& formats,
+                           durability& durability, history& history, first_state& first_state,
+                           local_changes& changes, membership& membership, peers& peers,
+                           sessions& sessions, expiry& expiry, interests& interests)
+    : options_(options), turn_(turn), formats_(formats), durability_(durability), history_(history),
       first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), interests_(interests) {}
+      sessions_(sessions), expiry_(expiry), interests_(interests) {}
 
 void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expected) {
     circle_ = std::move(circle);
     expected_ = expected;
+    formats_.follow(circle_->older);
+    changes_.write_moments(circle_->knows_levels && circle_->older.empty());
     read_partial();
     count_holders();
     look_for_first_state();
@@ -76,6 +78,10 @@ void area_holders::count_holders() {
                   [this](const std::string& name) { return circle_->gone.contains(name); });
     holders.insert(options_.name);
     membership_.take_list(holders, circle_->gone, circle_->complete_mesh, circle_->knows_members);
+    std::vector<std::string> full(circle_->full.begin(), circle_->full.end());
+    std::erase_if(full, [&](const std::string& name) { return !holders.contains(name); });
+    full.insert(full.end(), circle_->distant.begin(), circle_->distant.end());
+    expiry_.follow(circle_->clock, std::move(full), {holders.begin(), holders.end()});
 
     holders.erase(options_.name);
     for (const std::string& name : holders) {

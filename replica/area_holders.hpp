@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/expiry.hpp"
 #include "replica/interests.hpp"
 #include "replica/local_changes.hpp"
 #include "replica/sessions.hpp"
@@ -21,6 +22,10 @@ struct member_circle {
     bool takes_all = false;
     bool complete_mesh = true;
     bool knows_members = true;
+    std::vector<std::string> distant; // as in expiry::distant_members
+    std::vector<std::string> older;   // the members that hold areas, and are of format level 4
+    bool knows_levels = false;        // no member of an unknown format level may come
+    clock_standing clock;
 
     bool operator==(const member_circle&) const = default;
 };
@@ -32,9 +37,10 @@ struct member_circle {
 // area. So only holders of an area learn who else holds it.
 class area_holders {
 public:
-    area_holders(const replica_options& options, turn& turn, durability& durability,
-                 history& history, first_state& first_state, local_changes& changes,
-                 membership& membership, peers& peers, sessions& sessions, interests& interests);
+    area_holders(const replica_options& options, turn& turn, member_formats& formats,
+                 durability& durability, history& history, first_state& first_state,
+                 local_changes& changes, membership& membership, peers& peers, sessions& sessions,
+                 expiry& expiry, interests& interests);
 
     // `expected`: a peer may have something of the area, so a first state is worth waiting for.
     void tell(std::shared_ptr<const member_circle> circle, bool expected);
@@ -57,6 +63,7 @@ private:
 
     const replica_options& options_;
     turn& turn_;
+    member_formats& formats_;
     durability& durability_;
     history& history_;
     first_state& first_state_;
@@ -64,6 +71,7 @@ private:
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
+    expiry& expiry_;
     interests& interests_;
 
     std::shared_ptr<const member_circle> circle_; // null until `tell`

@@ -233,13 +233,25 @@ private:
 
     result<void> move_key(const transaction& from, const transaction& to, const std::string& key) {
         result<void> done;
+        bool is_document = false;
+        std::vector<type_id> types;
         look(from, [&](const state_view& state) {
+            std::string_view path[] = {key};
+            is_document = state.objects.creations_of(key) != nullptr;
+            types = state.objects.types_at(path);
             object_copier copier(state, to);
             done = copier.copy_key(key, new_key(key));
             parts_ += copier.parts;
             batch.bytes += copier.bytes;
         });
-        if (done) done = from.untyped(key).remove();
+        // An edit that is not here yet stays in the old area.
+        std::string_view path[] = {key};
+        if (done && is_document)
+            done = from.apply(operation_at(path, type_kind::map, action::retract));
+        for (type_id type : types) {
+            if (done && !(is_document && type.kind == type_kind::map))
+                done = from.untyped(key).as(type).remove();
+        }
         if (done) ++batch.keys;
         return done;
     }

@@ -40,6 +40,12 @@ struct area_status {
     std::uint64_t only_here = 0;
     std::uint64_t conflicts_waiting = 0; // for a person
     bool open = false;                   // it is in memory
+    // As in replica_status.
+    std::uint64_t expired_objects = 0;
+    std::string expiry_waits = {};
+    std::uint64_t conflicts_failing = 0;
+    std::uint64_t conflicts_out_of_bounds = 0;
+    std::uint64_t unclaimed_counters = 0;
 };
 
 // Totals over all areas of a member, except the common area.
@@ -53,6 +59,13 @@ struct area_totals {
     std::uint64_t disk_bytes = 0;
     std::uint64_t only_here = 0;
     std::uint64_t conflicts_waiting = 0;
+    std::uint64_t expired_objects = 0;
+    std::string expiry_waits = {}; // of the first area where they do, with its name
+    std::uint64_t conflicts_failing = 0;
+    std::uint64_t conflicts_out_of_bounds = 0;
+    std::uint64_t unclaimed_counters = 0;
+    std::string largest = {}; // the area that is nearest to replica_options::state_bytes_max
+    std::uint64_t largest_state_bytes = 0;
 };
 
 // The state of an area has changed.

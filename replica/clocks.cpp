@@ -98,10 +98,6 @@ void clocks::follow_median() {
     if (median_ms == 0 || std::abs(earlier_ms) >= offset_ms_min) offset_ms_ = median_ms;
 }
 
-bool clocks::is_like_median() const {
-    return std::abs(offset_ms()) <= std::int64_t{limits::clock_drift_ms_max};
-}
-
 void clocks::describe(replica_status& out, instant now) const {
     out.clocks_ahead = members_.ahead(options_.name, own_.last(), turn_.wall_ms, now);
     for (const auto& one : out.clocks_ahead)

@@ -5,6 +5,7 @@
 #include "replica/status.hpp"
 #include "replica/turn.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <string>
 
@@ -41,25 +42,28 @@ public:
     void hear(const std::string& member, const clock_report& said);
     void forget(const std::string& member);
 
-    // The time by which objects expire: the median of the clocks that this member sees. From any thread.
-    [[nodiscard]] std::int64_t shared_ms(std::uint64_t wall_ms) const {
+    // The median of the clocks that this member sees. From any thread, like the next.
+    [[nodiscard]] std::int64_t median_ms(std::uint64_t wall_ms) const {
         return static_cast<std::int64_t>(wall_ms) + offset_ms();
     }
+    // The time by which objects expire: the median, but no earlier than this member has reported to others.
+    [[nodiscard]] std::int64_t shared_ms(std::uint64_t wall_ms) const {
+        return std::max(median_ms(wall_ms), promised_ms_.load(std::memory_order_relaxed));
+    }
+    void promise(std::int64_t expired_upto_ms) { promised_ms_ = expired_upto_ms; }
     [[nodiscard]] std::int64_t offset_ms() const {
         return offset_ms_.load(std::memory_order_relaxed);
     }
     // In an area: takes the offset of the member's core.
     void follow_offset(std::int64_t offset_ms) { offset_ms_ = offset_ms; }
-    [[nodiscard]] bool is_like_median() const;
-    [[nodiscard]] bool confirms(const std::string& member, std::uint64_t wall_ms) const {
-        return members_.confirms(member, wall_ms);
-    }
+    [[nodiscard]] const member_clocks& of_members() const { return members_; }
 
     // Whether most others say that this machine's clock is wrong, or that it may be.
     [[nodiscard]] bool is_doubted() const { return !fault_.event.empty(); }
     // By how much stamps are ahead of this machine's clock, because most others say that it is behind.
     [[nodiscard]] std::uint64_t behind_ms() const {
-        return members_.time_ms(turn_.wall_ms) - turn_.wall_ms;
+        // Between two clocks that differ, neither counts as wrong.
+        return members_.differing().empty() ? members_.time_ms(turn_.wall_ms) - turn_.wall_ms : 0;
     }
     [[nodiscard]] bool is_behind() const { return behind_; }
     // Fills in the fields of a status that are about clocks.
@@ -74,6 +78,7 @@ private:
     hybrid_clock own_;
     member_clocks members_;
     std::atomic<std::int64_t> offset_ms_{0};
+    std::atomic<std::int64_t> promised_ms_{0};
     // Since when the median has been a little earlier than `offset_ms_` says.
     instant earlier_since_ = instant::never();
     version_vector stamped_ahead_;

@@ -17,13 +17,20 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     data.history.start(who, there.log_floor);
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
-    data.first_state.start(is_area()
-                               ? who.awaits_state
-                               : (who.awaits_state || applied().empty()) && !links.peers.empty());
+    bool may_lack = !links.peers.empty() && !basics.options.new_cluster;
+    data.first_state.start(is_area() ? who.awaits_state
+                                     : (who.awaits_state || applied().empty()) && may_lack);
     data.snapshots.start(there.log_first, std::move(there.snapshots));
     data.transfer.start(there.staged);
     links.peers.start(who.met);
     links.progress.start(applied());
+    links.expiry.start();
+    data.changes.count_memory();
+}
+
+bool core::knows_levels() const {
+    return !data.first_state.awaits() && links.membership.knows_members() &&
+           links.peers.unmet().empty();
 }
 
 // ---- a step
@@ -154,6 +161,9 @@ std::vector<effect> core::close() {
 std::vector<effect> core::end_turn(std::vector<effect> spare) {
     data.arbiter.hand_out_audits();
     basics.subscribers.read_now(view());
+    if (!is_area())
+        data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
+    data.changes.count_memory();
     if (basics.turn.wants_identity()) basics.turn.give_identity(identity());
     return basics.turn.end(std::move(spare));
 }

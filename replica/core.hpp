@@ -78,6 +78,9 @@ public:
                        progress_watch::callback done);
     void wait_for_linked(instant now, instant until, progress_watch::callback done);
 
+    // In the common area: whether the format level of every member is known.
+    [[nodiscard]] bool knows_levels() const;
+
     // What most callers read.
     [[nodiscard]] const std::string& name() const { return basics.options.name; }
     // Whether this is the core of another area than the common one. Then the member's core has the list of

@@ -28,6 +28,9 @@ public:
                              const std::function<void(const state_view&)>& look) const override {
         return to_->read_locked(key, look);
     }
+    [[nodiscard]] result<void> check_known(const object_path& where) const override {
+        return to_->check_known(where);
+    }
 
 private:
     access_ref to_;

@@ -36,6 +36,17 @@ public:
     void note_disk(bool full);
 
     [[nodiscard]] const version_vector& durable() const { return durable_; }
+    // What peers are told to be durable here. A member that gives an area up confirms nothing beyond `most`,
+    // because it is about to erase it. Nothing: no such limit.
+    void confirm_at_most(std::optional<version_vector> most) {
+        confirms_at_most_ = std::move(most);
+    }
+    [[nodiscard]] const version_vector& confirmed() {
+        if (!confirms_at_most_) return durable_;
+        confirmed_ = durable_;
+        confirmed_.meet(*confirms_at_most_);
+        return confirmed_;
+    }
     [[nodiscard]] log_index durable_end() const { return durable_end_; }
     [[nodiscard]] log_index spent_end() const { return spent_end_; }
     [[nodiscard]] bool disk_full() const { return disk_full_; }
@@ -80,6 +91,8 @@ private:
     log_index durable_end_{0};
     log_index spent_end_{0}; // behind the newest own run that spends rights
     version_vector durable_;
+    std::optional<version_vector> confirms_at_most_;
+    version_vector confirmed_;
     std::deque<dot> undurable_; // the last operation of each run from `durable_end_` on
     bool syncing_ = false;
     bool sync_asked_ = false;

@@ -1,48 +1,122 @@
 #include "replica/expiry.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
+#include "base/reserved_key.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
 
 constexpr std::size_t removed_at_once = 500;
-constexpr std::int64_t turn_of_a_name_ms = 2 * limits::expiry_look_ms;
+constexpr std::size_t removed_in_one_change = 50;
+constexpr std::int64_t turn_of_a_holder_ms = 5'000;
+constexpr std::int64_t unconsented_event_ms = 10'000; // between two such events
+constexpr std::int64_t notable_wait_ms = 15'000;      // of an expired object
+constexpr auto jump_ms_min = std::int64_t{limits::clock_drift_ms_max};
 // Moments that follow each other closely share a step. Readers do not wait for it.
 constexpr std::int64_t hiding_pause_ms = 20;
 constexpr std::int64_t expiry_sleep_ms_max = 60'000; // the wall clock may be set meanwhile
 
+std::string first_names(const std::vector<std::string>& all) {
+    constexpr std::size_t named_max = 3;
+    std::string out;
+    for (std::size_t i = 0; i < std::min(all.size(), named_max); ++i) add_quoted(out, all[i]);
+    if (all.size() > named_max) out += " and " + std::to_string(all.size() - named_max) + " more";
+    return out;
+}
+
 } // namespace
 
-expiry::expiry(const replica_options& options, turn& turn, const clocks& clocks, history& history,
-               const first_state& first_state, local_changes& changes, const membership& membership,
-               const peers& peers, const sessions& sessions)
-    : options_(options), turn_(turn), clocks_(clocks), history_(history), first_state_(first_state),
-      changes_(changes), membership_(membership), peers_(peers), sessions_(sessions) {}
+expiry::expiry(const replica_options& options, turn& turn, clocks& clocks,
+               const member_formats& formats, history& history, const first_state& first_state,
+               local_changes& changes, const membership& membership, const peers& peers,
+               const sessions& sessions)
+    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
+      first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
+      sessions_(sessions) {
+    changes_.when_full([this] { return free_one(); });
+}
 
-// In a ring or a tree nobody hears most members. There all neighbours must confirm the time.
-std::int64_t expiry::removable_upto_ms(std::uint64_t wall_ms) const {
-    if (!options_.area.empty()) return told_upto_ms_;
-    if (options_.is_partial() || !membership_.knows_members() || !clocks_.is_like_median())
-        return 0;
-    std::size_t members = 1;
-    std::size_t confirming = 1;
-    bool neighbours_confirm = true;
-    for (const peer_entry& p : peers_) {
-        if (!peers_.is_member(p)) continue;
-        ++members;
-        const session* s = p.session ? &sessions_.at(*p.session) : nullptr;
-        bool confirms = s != nullptr && clocks_.confirms(p.name, wall_ms);
-        if (confirms && s->is_full() && p.name < options_.name) return 0;
-        confirming += confirms ? 1 : 0;
-        neighbours_confirm = neighbours_confirm && (confirms || (p.listed && !p.plan.should_link));
+void expiry::start() {
+    holder_report own = report_of(history_.objects(), options_.name);
+    clocks_.promise(own.upto_ms);
+    known_ms_ = own.before_jump_ms > 0 ? own.before_jump_ms
+                                       : static_cast<std::int64_t>(clocks_.last().ms());
+    clock_.since = turn_.now;
+}
+
+// ---- the clock
+
+void expiry::look_at_skew(std::int64_t median_ms, instant now) {
+    std::int64_t skew_ms = median_ms - now.ms_since({});
+    if (std::abs(skew_ms - clock_.skew_ms) > jump_ms_min) clock_ = {false, now, skew_ms};
+    clock_.is_steady = now.ms_since(clock_.since) >= limits::expired_kept_ms;
+}
+
+void expiry::look_at_clock(std::uint64_t wall_ms, instant now) {
+    std::int64_t median_ms = clocks_.median_ms(wall_ms);
+    look_at_skew(median_ms, now);
+    std::size_t heard = 0;
+    std::size_t confirming = 0;
+    for (const auto& [id, s] : sessions_) {
+        if (!s.open || !clocks_.of_members().later_ms(s.name)) continue;
+        ++heard;
+        if (clocks_.of_members().confirms(s.name, static_cast<std::uint64_t>(median_ms)))
+            ++confirming;
     }
-    if (2 * confirming <= members && !(neighbours_confirm && confirming > 1)) return 0;
-    auto names_before = std::ranges::count_if(membership_.listed().members, [&](const auto& one) {
-        return !one.what.partial && one.what.name < options_.name;
+    clock_.is_confirmed = confirming > 0 && 2 * (confirming + 1) > heard + 1;
+}
+
+void expiry::find_trusted_time() {
+    std::int64_t now_ms = history_.now_ms();
+    bool is_trusted =
+        clock_.is_confirmed || clock_.is_steady || history_.objects().expiries().size() == 0;
+    trusted_ms_ =
+        is_trusted ? now_ms
+                   : std::min(now_ms, known_ms_ + turn_.now.ms_since(clock_.since) + jump_ms_min);
+    if (trusted_ms_ == now_ms) {
+        known_ms_ = now_ms;
+        jump_.reset();
+    } else if (!jump_) {
+        jump_ = {now_ms, history_.last_operation()};
+    }
+}
+
+// ---- the holders
+
+std::vector<std::string> expiry::distant_members() const {
+    bool is_alone = options_.listen.empty() && peers_.empty();
+    if (membership_.listed().exists || is_alone) return {};
+    std::vector<std::string> out = formats_.counted();
+    std::erase_if(out, [this](const std::string& name) { return peers_.named(name).has_value(); });
+    return out;
+}
+
+void expiry::follow(const clock_standing& clock, std::vector<std::string> full,
+                    const std::vector<std::string>& partial) {
+    clock_ = clock;
+    holders_ = std::move(full);
+    std::ranges::copy_if(partial, std::back_inserter(holders_), [this](const std::string& name) {
+        return std::ranges::count(holders_, name) == 0;
     });
-    return clocks_.shared_ms(wall_ms) - limits::expired_kept_ms - names_before * turn_of_a_name_ms;
+}
+
+void expiry::find_holders() {
+    if (!options_.area.empty()) return;
+    std::set<std::pair<bool, std::string>> all{{options_.is_partial(), options_.name}};
+    for (const listed_member& one : membership_.listed().members) {
+        if (one.what.name != options_.name) all.emplace(one.what.partial, one.what.name);
+    }
+    for (const peer_entry& p : peers_) {
+        if (peers_.is_member(p) && membership_.listed().find(p.name) == nullptr)
+            all.emplace(false, p.shown_name());
+    }
+    for (std::string& name : distant_members()) all.emplace(false, std::move(name));
+    holders_.clear();
+    for (const auto& [is_partial, name] : all) holders_.push_back(name);
 }
 
 bool expiry::has_what_peers_have() const {
@@ -51,43 +125,227 @@ bool expiry::has_what_peers_have() const {
     });
 }
 
-result<void> expiry::remove(std::string_view key) {
-    return changes_.make(turn_.wall_ms, [&] { return changes_.remove_expired(key); });
+// ---- reports
+
+// A directory that was put back from a copy must hear its peers before it writes. So a holder reports only
+// while it is linked with another.
+void expiry::report() {
+    const expiry_index& all = history_.objects().expiries();
+    const holder_report before = report_of(history_.objects(), options_.name);
+    holder_report wanted = before;
+    wanted.before_jump_ms = holders_.size() == 1 && jump_ && all.hides_any() ? known_ms_ : 0;
+    bool is_ahead = before.upto_ms > clocks_.median_ms(turn_.wall_ms) + jump_ms_min;
+    if (all.hides_any() && holders_.size() > 1 &&
+        (all.last_hidden_ms() > before.upto_ms || !before.hidden.covers(all.hidden_dots()))) {
+        wanted.upto_ms = std::max(before.upto_ms, all.last_hidden_ms());
+        wanted.hidden = all.hidden_dots();
+    } else if (is_ahead && clock_.is_confirmed && !all.hides_any()) {
+        wanted = {}; // all clocks were wrong, and what the promise was about is gone
+    }
+    clocks_.promise(before.upto_ms);
+    outlook_.needs_link = wanted != before;
+    if (wanted == before || turn_.now < next_report_) return;
+    bool is_linked =
+        std::ranges::any_of(sessions_, [](const auto& e) { return e.second.caught_up; });
+    if (holders_.size() > 1 && !(is_linked && clock_.is_confirmed)) return;
+    auto written = changes_.make(turn_.wall_ms, [&] {
+        history_.spends(); // a promise leaves only when it is durable
+        return changes_.write_reserved(expiry_reports_key, write_of(options_.name, wanted));
+    });
+    if (!written) return;
+    clocks_.promise(wanted.upto_ms);
+    outlook_.needs_link = false;
+    // All holders together report about ten times a second.
+    next_report_ = turn_.now.after_ms(static_cast<std::int64_t>(holders_.size()) * 100);
 }
 
-void expiry::tend() {
-    const expiry_index& all = history_.objects().expiries();
-    if (!all.hides_any() || turn_.now < next_look_) return;
-    next_look_ = turn_.now.after_ms(limits::expiry_look_ms);
-    std::int64_t upto_ms = std::min(removable_upto_ms(turn_.wall_ms), all.hidden_upto_ms());
-    bool allowed = all.first()->moment_ms <= upto_ms && has_what_peers_have();
-    if (!std::exchange(was_allowed_, allowed) || !allowed) return after_.reset();
-    for (std::size_t count = 0; count < removed_at_once; ++count) {
-        after_ = all.first(after_);
-        if (!after_ || after_->moment_ms > upto_ms) {
-            was_allowed_ = false;
-            return after_.reset();
+// ---- removal
+
+// `awaited` gets the holders that have not reported the key that expired first. Members before format level 5
+// make no reports. They agree to what expired an hour ago, if all their changes are here.
+expiry::permit expiry::find_permit(std::vector<std::string>& awaited) const {
+    const keyspace& state = history_.objects();
+    const expiry_index::due_key first = *state.expiries().first_hidden();
+    std::vector<dot> first_dots = dots_of(state.moments_of(first.key.name()));
+    std::vector<std::string> older = formats_.unable_to_read(moments_level);
+    permit out{std::min(trusted_ms_, state.expiries().last_hidden_ms()),
+               state.expiries().hidden_dots()};
+    for (const std::string& name : holders_) {
+        if (name == options_.name) continue;
+        holder_report its = report_of(state, name);
+        auto peer = std::ranges::count(older, name) > 0 ? peers_.named(name) : std::nullopt;
+        if (peer && peers_[*peer].session && clock_.is_confirmed)
+            its = {trusted_ms_ - limits::expired_kept_ms, out.hidden};
+        auto has_hidden = [&](dot one) { return its.hidden.covers(one); };
+        if (its.upto_ms < first.moment_ms || !std::ranges::all_of(first_dots, has_hidden))
+            awaited.push_back(name);
+        out.upto_ms = std::min(out.upto_ms, its.upto_ms);
+        out.hidden.meet(its.hidden);
+    }
+    // A member that is cut off from most others must not decide for them.
+    if (!options_.is_partial() && 2 * awaited.size() <= holders_.size()) {
+        auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
+        std::int64_t overdue_ms = trusted_ms_ - static_cast<std::int64_t>(wait_ms);
+        if (overdue_ms >= first.moment_ms) out.overdue_ms = overdue_ms;
+    }
+    if (holders_.size() == 1 && jump_) out.since_jump_ms = state.expiries().last_hidden_ms();
+    return out;
+}
+
+void expiry::plan_removal(permit allowed) {
+    if (!next_permit_ && allowed != last_permit_) {
+        auto rank = std::ranges::find(holders_, options_.name) - holders_.begin();
+        next_permit_.emplace(turn_.now.after_ms(rank * turn_of_a_holder_ms), std::move(allowed));
+    }
+    if (!next_permit_ || turn_.now < next_permit_->first || pass_) return;
+    last_permit_ = std::exchange(next_permit_, std::nullopt)->second;
+    pass_ = {last_permit_, std::nullopt};
+}
+
+bool expiry::is_set_since_jump(std::string_view key) const {
+    return jump_ && std::ranges::all_of(history_.objects().moments_of(key), [&](const auto& one) {
+               return one.at.replica == jump_->last.replica && one.at.counter > jump_->last.counter;
+           });
+}
+
+void expiry::remove_some() {
+    const keyspace& state = history_.objects();
+    const permit& allowed = pass_->allowed;
+    std::int64_t without_jump_ms = std::max(allowed.upto_ms, allowed.overdue_ms);
+    std::vector<std::pair<std::string, bool>> keys; // and whether all holders consent
+    bool is_over = false;
+    for (std::size_t seen = 0; seen < removed_at_once && !is_over; ++seen) {
+        auto next = state.expiries().first_hidden(pass_->after);
+        is_over = !next || next->moment_ms > std::max(without_jump_ms, allowed.since_jump_ms);
+        if (is_over) break;
+        pass_->after = next;
+        std::string_view key = next->key.name();
+        auto is_hidden_by_all = [&](const auto& one) { return allowed.hidden.covers(one.at); };
+        if (next->moment_ms > without_jump_ms && jump_ && next->moment_ms < jump_->to_ms) {
+            pass_->after = {jump_->to_ms};
+        } else if (next->moment_ms > without_jump_ms) {
+            if (is_set_since_jump(key)) keys.emplace_back(key, true);
+        } else if (next->moment_ms <= allowed.upto_ms &&
+                   std::ranges::all_of(state.moments_of(key), is_hidden_by_all)) {
+            keys.emplace_back(key, true);
+        } else if (next->moment_ms <= allowed.overdue_ms) {
+            keys.emplace_back(key, false);
         }
-        std::string key(after_->key.name());
-        if (auto removed = remove(key); !removed) {
-            turn_.report_seldom(severity::warning, "expiry.not_removed", "'" + key + "'",
+    }
+    if (is_over) pass_.reset();
+
+    auto remove = [&](std::span<const std::pair<std::string, bool>> some) {
+        auto removed = changes_.make(turn_.wall_ms, [&]() -> result<void> {
+            for (const auto& [key, has_consent] : some) {
+                if (auto done = changes_.remove_expired(key); !done) return done;
+            }
+            return {};
+        });
+        for (const auto& [key, has_consent] : some) unconsented_ += removed && !has_consent ? 1 : 0;
+        return removed;
+    };
+    for (std::span left(std::as_const(keys)); !left.empty();) {
+        auto some = left.first(std::min(left.size(), removed_in_one_change));
+        left = left.subspan(some.size());
+        if (remove(some)) continue;
+        for (const auto& one : some) { // perhaps only one is too large
+            auto removed = remove({&one, 1});
+            if (removed) continue;
+            last_permit_ = {}; // it is tried again
+            turn_.report_seldom(severity::warning, "expiry.not_removed", "'" + one.first + "'",
                                 "it has expired, and stays hidden: " + removed.error().detail);
         }
     }
-    next_look_ = turn_.now.after_ms(1);
+}
+
+// In the open change of a write that needs memory.
+bool expiry::free_one() {
+    const expiry_index& all = history_.objects().expiries();
+    auto first = all.first_hidden();
+    if (first && first->moment_ms > trusted_ms_) {
+        first = jump_ ? all.first_hidden(expiry_index::due_key{jump_->to_ms}) : std::nullopt;
+        if (first && !is_set_since_jump(first->key.name())) return false;
+    }
+    if (!first || !changes_.remove_expired(std::string(first->key.name()))) return false;
+    unconsented_ += holders_.size() > 1 ? 1 : 0;
+    return true;
+}
+
+// ---- steps
+
+void expiry::tell_outlook(const std::vector<std::string>& awaited) {
+    std::int64_t first_ms = history_.objects().expiries().first_hidden()->moment_ms;
+    std::int64_t now_ms = history_.now_ms();
+    auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
+    std::int64_t overdue_ms = first_ms + static_cast<std::int64_t>(wait_ms);
+    outlook_.look_at_ms = overdue_ms > now_ms ? overdue_ms : now_ms + limits::expired_kept_ms;
+    if (now_ms - first_ms < notable_wait_ms) {
+        outlook_.look_at_ms = first_ms + notable_wait_ms;
+    } else if (!awaited.empty()) {
+        outlook_.why = first_names(awaited) +
+                       " may have renewed them, and must first be linked, with a clock that is "
+                       "right. 'weft member remove' takes out a member that is gone for good";
+    } else if (first_ms > trusted_ms_) {
+        std::int64_t left_ms = limits::expired_kept_ms - turn_.now.ms_since(clock_.since);
+        outlook_.why = "the clock is " + std::to_string((now_ms - known_ms_) / 60'000) +
+                       " minutes beyond the last time that was known here, and no linked member "
+                       "confirms it. They go in " +
+                       std::to_string(left_ms / 60'000 + 1) +
+                       " minutes; set the clock if it is wrong";
+    }
+}
+
+void expiry::look() {
+    outlook_ = {};
+    if (first_state_.awaits()) return;
+    find_holders();
+    bool may_write = has_what_peers_have() && membership_.knows_members() && !holders_.empty();
+    if (may_write) report();
+    if (!history_.objects().expiries().hides_any()) return next_permit_.reset();
+    std::vector<std::string> awaited;
+    permit allowed = find_permit(awaited);
+    if (may_write) plan_removal(std::move(allowed));
+    tell_outlook(awaited);
+    if (!may_write) outlook_.needs_link = true;
+}
+
+void expiry::tend() {
+    bool looks = turn_.now >= next_look_;
+    if (looks && options_.area.empty()) look_at_clock(turn_.wall_ms, turn_.now);
+    look_at_skew(clocks_.median_ms(turn_.wall_ms), turn_.now);
+    find_trusted_time();
+    if (looks) {
+        next_look_ = turn_.now.after_ms(limits::expiry_look_ms);
+        if (history_.objects().may_hold_expiries()) look();
+    }
+    if (pass_) remove_some();
+    if (options_.memory && options_.memory->is_exceeded() &&
+        history_.objects().expiries().hides_any()) {
+        (void)changes_.make(turn_.wall_ms,
+                            [this]() -> result<void> { // another area needs the memory
+                                for (std::size_t freed = 0; freed < removed_at_once && free_one();)
+                                    ++freed;
+                                return {};
+                            });
+    }
+    if (unconsented_ == 0 || turn_.now < next_event_) return;
+    next_event_ = turn_.now.after_ms(unconsented_event_ms);
+    turn_.report(severity::warning, "expiry.removed_without_holder",
+                 std::to_string(std::exchange(unconsented_, 0)) +
+                     " expired objects were removed before every holder had confirmed their "
+                     "expiry, because writes needed their memory or the wait was over. A holder "
+                     "that renewed one while it was away loses it");
 }
 
 instant expiry::due() const {
+    if (pass_) return turn_.now.after_ms(1);
     const expiry_index& all = history_.objects().expiries();
-    if (all.size() == 0) return instant::never();
-    std::int64_t now_ms = clocks_.shared_ms(turn_.wall_ms);
-    auto after = [&](std::int64_t at_ms) {
-        return turn_.now.after_ms(std::clamp(at_ms - now_ms, hiding_pause_ms, expiry_sleep_ms_max));
-    };
-    instant out = after(all.next_ms());
-    if (!all.hides_any() || options_.is_partial()) return out;
-    std::int64_t removal_ms = all.first()->moment_ms + limits::expired_kept_ms;
-    return std::min(out, removal_ms <= now_ms ? next_look_ : after(removal_ms));
+    instant out = unconsented_ > 0 ? next_event_ : instant::never();
+    if (all.hides_any() || !outlook_.why.empty() || next_permit_) out = std::min(out, next_look_);
+    if (all.size() == 0) return out;
+    std::int64_t in_ms = all.next_ms() - clocks_.shared_ms(turn_.wall_ms);
+    return std::min(out,
+                    turn_.now.after_ms(std::clamp(in_ms, hiding_pause_ms, expiry_sleep_ms_max)));
 }
 
 } // namespace weft

@@ -48,4 +48,14 @@ bool first_state::look(const version_vector& applied, dialed_peers dialed) {
     return changed;
 }
 
+std::string why_awaited(const replica_options& options) {
+    std::string out = options.area.empty() ? "this replica started empty and awaits the state of "
+                                             "its peers, which may have it. Try "
+                                             "again when its status says that it awaits no state"
+                                           : "the state of area '" + options.area +
+                                                 "' has not come. Try again once it is here";
+    if (options.is_partial()) return out;
+    return out + ". If this is the first member of a new cluster, start it once with --new-cluster";
+}
+
 } // namespace weft

@@ -1,5 +1,6 @@
 #pragma once
 #include "clock/version_vector.hpp"
+#include "replica/options.hpp"
 #include "replica/turn.hpp"
 
 #include <map>
@@ -43,5 +44,8 @@ private:
     bool looks_ = false;
     std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
 };
+
+// Why a replica with these options cannot tell yet what there is, with the remedy.
+[[nodiscard]] std::string why_awaited(const replica_options& options);
 
 } // namespace weft

@@ -62,7 +62,10 @@ std::uint32_t level_of(std::span<const operation> all) {
 }
 
 bool is_readable(byte_view run, std::uint32_t level) {
-    if (is_of_format_3(run)) return level >= run_format_3_level;
+    if (is_of_format_3(run)) {
+        auto header = read_run_header(run);
+        return level >= (header && header->has_moments ? moments_level : run_format_3_level);
+    }
     if (level >= types_level) return true;
     auto whole = decode_run(run);
     return !whole || level_of((*whole)->operations) <= level;
@@ -113,7 +116,7 @@ bool member_formats::let_searches_lapse(instant now) {
 
 bool member_formats::remove(const std::string& member) {
     bool counted = false;
-    for (const std::string& older : unable_to_read(format_level)) {
+    for (const std::string& older : unable_to_read(uncounted)) {
         if (older == member || (older == readers_at(member) && member != self_))
             counted = leave_out(older) || counted;
     }
@@ -123,6 +126,7 @@ bool member_formats::remove(const std::string& member) {
 void member_formats::know(replica_id id, const incarnation& who) {
     if (who.member.empty() || !names_.emplace(id, who.member).second) return;
     too_old_checked_at_ = 0;
+    lowest_level_.reset();
     knowledge& member = members_[who.member];
     member.wrote = true;
     member.newest += replaced_.contains(id) ? 0 : 1;
@@ -146,6 +150,7 @@ void member_formats::take(knowledge& member, std::uint32_t level, std::uint64_t 
     member.version = version;
     member.revision = ++revision_;
     member.lapses = {};
+    lowest_level_.reset();
 }
 
 bool member_formats::learn(std::span<const member_format> stated) {
@@ -211,11 +216,27 @@ bool member_formats::is_search(std::string_view name) { return name.starts_with(
 
 std::vector<std::string> member_formats::unable_to_read(std::uint32_t level) const {
     std::vector<std::string> out;
-    if (of_area_) return out;
+    if (of_area_) return level > areas_level ? older_holders_ : out;
     for (const auto& [name, member] : members_) {
         bool renamed = member.wrote && member.newest == 0;
         if (member.level < level && !renamed && name != self_) out.push_back(name);
     }
+    return out;
+}
+
+bool member_formats::all_read(std::uint32_t level) {
+    if (of_area_) return unable_to_read(level).empty();
+    if (!lowest_level_) {
+        lowest_level_ = uncounted;
+        for (const std::string& name : unable_to_read(uncounted))
+            lowest_level_ = std::min(*lowest_level_, members_.at(name).level);
+    }
+    return *lowest_level_ >= level;
+}
+
+std::vector<std::string> member_formats::counted() const {
+    std::vector<std::string> out = unable_to_read(uncounted);
+    std::erase_if(out, is_search);
     return out;
 }
 

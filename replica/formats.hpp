@@ -33,8 +33,10 @@ public:
 
     // `kept` is what was known in an earlier life of the process. `searches`: see above.
     void start(std::string self, std::span<const member_format> kept, bool searches = false);
-    // In an area: all who hold one read the newest level. Nothing is learned, and nothing waits.
+    // In an area: all who hold one read `areas_level`. Nothing is learned here.
     void leave_to_member() { of_area_ = true; }
+    // In an area: the members that read `areas_level` and no more, as the member's core knows them.
+    void follow(std::vector<std::string> older) { older_holders_ = std::move(older); }
 
     // Notes the member behind a replica id whose changes are here. May be called again for the same id.
     void know(replica_id id, const incarnation& who);
@@ -52,12 +54,16 @@ public:
     // Ends the searches of others that had their time; says whether that is news.
     [[nodiscard]] bool let_searches_lapse(instant now);
     [[nodiscard]] instant next_lapse() const { return next_lapse_; }
-    // An operator took that member out: it becomes uncounted, and so does its search. True if new types were
-    // waiting for either.
+    // An operator took that member out: it becomes uncounted, and so does its search. True if either was
+    // counted.
     [[nodiscard]] bool remove(const std::string& member);
 
     // The known members that cannot read what is of that level, in order.
     [[nodiscard]] std::vector<std::string> unable_to_read(std::uint32_t level) const;
+    // Whether that list is empty. O(1) while nothing was learned.
+    [[nodiscard]] bool all_read(std::uint32_t level);
+    // All known members but this one that are not uncounted, in order.
+    [[nodiscard]] std::vector<std::string> counted() const;
     // incompatible, with the remedy, if a known member cannot read `what`, which is of that level.
     // outdated: such a member may come back, and it is known soon.
     [[nodiscard]] result<void> check_readable(std::uint32_t level, std::string_view what) const;
@@ -103,6 +109,9 @@ private:
     bool own_level_corrected_ = false; // see state_own
     bool searches_ = false;
     bool of_area_ = false;
+    std::optional<std::uint32_t>
+        lowest_level_; // of the others; nothing if it has to be found again
+    std::vector<std::string> older_holders_;
     instant next_lapse_ = instant::never();
     std::uint64_t lapses_checked_at_ = 0; // a revision; see let_searches_lapse
     std::uint32_t held_ = 1;              // as held_level, if `knows_held_`
@@ -116,7 +125,7 @@ private:
 [[nodiscard]] std::uint32_t level_of(const operation& op);
 [[nodiscard]] std::uint32_t level_of(std::span<const operation> all);
 [[nodiscard]] std::uint32_t level_in(const map_store& state);
-// Whether a member of that level reads the run. From `types_level` on, the run's first byte decides.
+// Whether a member of that level reads the run. From `types_level` on, the run's header decides.
 [[nodiscard]] bool is_readable(byte_view run, std::uint32_t level);
 
 } // namespace weft

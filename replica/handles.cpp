@@ -21,8 +21,8 @@ result<void> object_handle::find(const std::function<void(const object&)>& see) 
         if (const object* there = now.objects.find(path, type_)) see(*there);
     };
     // A text or list remembers where it was read last: one thread at a time.
-    if (is_sequence(type_.kind)) return access_->read_locked(path_.key(), std::ref(look));
-    return access_->read_object(path_.key(), std::ref(look));
+    if (is_sequence(type_.kind)) return access_->read_alone_at(path_, std::ref(look));
+    return access_->read_at(path_, std::ref(look));
 }
 
 result<bool> object_handle::exists() const {
@@ -43,19 +43,16 @@ result<void> expire(store_access& in, const object_path& what, std::int64_t unix
 }
 
 result<void> expire(store_access& in, const object_path& what, std::chrono::milliseconds life) {
-    return in.together([&](store_access& all) -> result<void> {
-        std::int64_t at_ms = 0;
-        if (auto looked = all.read([&](const state_view& now) { at_ms = now.now_ms; }); !looked)
-            return looked;
-        if (__builtin_add_overflow(at_ms, life.count(), &at_ms)) at_ms = never_ms;
-        return expire(all, what, at_ms);
-    });
+    object_path::parts path(what);
+    operation op = operation_at(path, type_kind::expiry, action::write);
+    op.amount = life.count() == 0 ? -1 : life.count(); // both end it at once
+    return in.write(std::move(op));
 }
 
 result<std::optional<std::int64_t>> object_handle::expires_at() const {
     std::int64_t at_ms = never_ms;
     object_path::parts path(path_);
-    auto looked = access_->read_object(path_.key(), [&](const state_view& now) {
+    auto looked = access_->read_at(path_, [&](const state_view& now) {
         if (type_.kind != type_kind::bounded_counter && now.objects.find(path, type_) != nullptr)
             at_ms = now.objects.moment_of(path_.key());
     });
@@ -82,7 +79,7 @@ result<std::vector<value>> object_handle::read_values() const {
             if (is_present(e.payload.content)) out.push_back(e.payload.content);
         }
     };
-    auto done = access_->read_object(path_.key(), std::ref(look));
+    auto done = access_->read_at(path_, std::ref(look));
     if (!done) return fail(done.error());
     return out;
 }
@@ -101,7 +98,7 @@ result<std::optional<value>> object_handle::read_value() const {
             out = std::move(ruled->values.front());
         }
     };
-    auto done = access_->read_object(path_.key(), std::ref(look));
+    auto done = access_->read_at(path_, std::ref(look));
     if (!done) return fail(done.error());
     return out;
 }
@@ -113,7 +110,7 @@ result<std::vector<sibling>> object_handle::read_siblings() const {
         const object* there = now.objects.find(path, type_);
         if (there != nullptr) out = now.conflicts.siblings(there->as<register_store<value>>());
     };
-    auto done = access_->read_object(path_.key(), std::ref(look));
+    auto done = access_->read_at(path_, std::ref(look));
     if (!done) return fail(done.error());
     return out;
 }
@@ -202,7 +199,7 @@ result<std::int64_t> bounded_counter_handle::read() const {
 result<std::uint64_t> bounded_counter_handle::rights() const {
     std::uint64_t out = 0;
     object_path::parts path(path_);
-    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
+    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found != nullptr)
             out = found->as<bounded_store>().chosen()->rights_of(now.rights.spendable());
@@ -214,7 +211,7 @@ result<std::uint64_t> bounded_counter_handle::rights() const {
 result<std::map<replica_id, std::uint64_t>> bounded_counter_handle::all_rights() const {
     std::map<replica_id, std::uint64_t> out;
     object_path::parts path(path_);
-    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
+    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found == nullptr) return;
         const auto& chosen = *found->as<bounded_store>().chosen();
@@ -254,21 +251,27 @@ result<void> object_scope::remove(std::string_view name) const {
     });
 }
 
+// These two read only to save a write. So they also work before the first state has come.
 result<void> map_handle::remove_if_there(std::string_view name, type_kind kind) {
     return access_->together([&](store_access& all) -> result<void> {
-        map_handle here(all, path_);
-        auto there =
-            kind == type_kind::map ? here.map(name).exists() : here.lww_register(name).exists();
-        if (!there) return fail(there.error());
-        return *there ? here.remove_field(name) : result<void>();
+        const object_path field = path_.child(name);
+        bool is_there = false;
+        auto looked = all.read([&](const state_view& now) {
+            is_there = now.objects.find(object_path::parts(field), {kind}) != nullptr;
+        });
+        return looked && is_there ? map_handle(all, path_).remove_field(name) : looked;
     });
 }
 
 result<void> map_handle::put_value_if_other(std::string_view name, const value& wanted) {
-    auto field = lww_register(name);
-    auto now = field.get();
-    if (!now) return fail(now.error());
-    return *now == wanted ? result<void>() : field.set(wanted);
+    result<std::optional<value>> has;
+    auto looked = access_->read([&](const state_view& now) {
+        view_access seen(now);
+        has = map_handle(seen, path_).lww_register(name).get();
+    });
+    if (!looked) return looked;
+    if (!has) return fail(has.error());
+    return *has == wanted ? result<void>() : lww_register(name).set(wanted);
 }
 
 result<std::vector<std::string>> map_handle::names() const {

@@ -633,7 +633,7 @@ public:
     template <has_fields Struct>
     [[nodiscard]] result<std::optional<Struct>> get() const {
         result<std::optional<Struct>> out;
-        auto looked = access_->read_object(path_.key(), [&](const state_view& now) {
+        auto looked = access_->read_at(path_, [&](const state_view& now) {
             view_access all(now);
             out = map_handle(all, path_).get_members<Struct>();
         });

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/object_path.hpp"
 
 #include <algorithm>
 
@@ -10,6 +11,9 @@ namespace weft {
 namespace {
 
 constexpr std::size_t runs_counted_max = 1'000;
+
+// Reports of expiry come every second, and no part has to read the other reserved keys again for them.
+bool is_setting(std::string_view key) { return is_reserved(key) && key != expiry_reports_key; }
 
 } // namespace
 
@@ -125,6 +129,19 @@ void history::hide_expired() {
     turn_.again();
 }
 
+// Of other types, whoever takes one writes its content again, so that nothing is lost.
+void history::report_clash(const operation& settling, const change_view& of, replica_id origin) {
+    auto erases = [](const operation& op) { return op.what == action::erase; };
+    if (settling.extra->settles != conflict_kind::type_clash ||
+        state_.types_at(settling.path).size() < 2 || std::ranges::none_of(of.operations, erases))
+        return;
+    turn_.report(severity::warning, "conflict.text_dropped",
+                 shown(settling.path) + " is in a type clash again: " + name_of(origin) +
+                     " dropped a text or list that somebody else took or wrote meanwhile. "
+                     "'weft revert --change " +
+                     to_string(dot{origin, of.first}) + "' brings its content back");
+}
+
 void history::note_sums(const operation& op) {
     if (op.what == action::reset && is_register(op.type.kind) && !taken_sums_.anywhere)
         taken_sums_.at.insert(owned_path(op.path));
@@ -145,6 +162,7 @@ result<void> history::apply_own(const operation& op) {
 }
 
 void history::apply_pending(bool at_end) {
+    own_.carry(state_);
     read_gate::change meanwhile(readers_);
     // Readers may go on meanwhile, because they read no key that is pending. That does not hold if the open
     // change has applied operations already: their keys are no longer marked as pending.
@@ -153,7 +171,7 @@ void history::apply_pending(bool at_end) {
     own_.apply_pending(
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
-            reserved_changed_ = reserved_changed_ || is_reserved(op.path.front());
+            reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
             subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, stamp, where);
         },
@@ -169,6 +187,7 @@ open_change::made history::end_change(bool applied_later) {
         roll_back_change();
         return out;
     }
+    own_.carry(state_);
     if (!applied_later || !own_.may_end_pending()) apply_pending(true);
     auto objects = own_.end(state_);
     readers_.open();
@@ -337,17 +356,20 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> said;
         if (told) said = subscribers_.tell(turn_, change, run.header, from.who.member);
+        std::size_t entry = 0; // of `said`
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
-            reserved_changed_ = reserved_changed_ || is_reserved(op.path.front());
+            reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
                 rights_came_ = true;
             note_sums(op);
             contested where = left.take(at, change.stamp, seen, nullptr);
             if (said && (op.what == action::insert || op.what == action::erase))
-                said->show(static_cast<std::size_t>(at.counter - change.first), state_.shown());
+                said->show(entry, state_.shown());
+            entry += op.moment > 0 ? 2 : 1;
             subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, change.stamp, where);
+            if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
         }
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : turn_.wall_ms);

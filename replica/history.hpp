@@ -73,6 +73,7 @@ public:
     // may be open.
     void see_time(std::uint64_t wall_ms) {
         now_ms_ = clocks_.shared_ms(wall_ms);
+        if (own_.pending().earliest_ms() <= now_ms_) apply_pending();
         if (!state_.expiries().is_current(now_ms_)) hide_expired();
     }
     [[nodiscard]] std::int64_t now_ms() const { return now_ms_; } // as in state_view
@@ -84,8 +85,14 @@ public:
     }
     // Adds an operation that needs no read. The state holds it after apply_pending.
     void add_pending(operation&& op) {
+        own_.carry(state_);
         readers_.add_pending(op.path.front());
         own_.add_pending(std::move(op));
+    }
+    // As in open_change.
+    void carry_later() { own_.carry_later(); }
+    [[nodiscard]] bool set_moment(std::string_view key, std::int64_t moment_ms) {
+        return own_.set_moment(key, moment_ms);
     }
     // Adds an operation and applies it, behind those that are pending.
     [[nodiscard]] result<void> apply_own(const operation& op);
@@ -191,7 +198,8 @@ public:
     // What a replica that has `has` lacks of the log. Beyond 1,000 runs, changes and bytes are estimated.
     [[nodiscard]] missing_part lacked_by(const version_vector& has) const;
 
-    // Whether a reserved key may have changed since the last `take_reserved_change`.
+    // Whether a reserved key other than `expiry_reports_key` may have changed since the last
+    // `take_reserved_change`.
     [[nodiscard]] bool reserved_changed() const { return reserved_changed_; }
     bool take_reserved_change() { return std::exchange(reserved_changed_, false); }
     // Whether somebody may have sent rights to this replica since the last call.
@@ -214,6 +222,7 @@ private:
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);
     void hide_expired();
+    void report_clash(const operation& settling, const change_view& of, replica_id origin);
     void note_sums(const operation& op);
     [[nodiscard]] incarnation own_incarnation() const;
     void notify_local(const open_change::made& change, std::vector<object_change> objects);

@@ -11,10 +11,6 @@
 namespace weft {
 namespace {
 
-constexpr const char* awaits_text =
-    ": this replica started empty and awaits the state of its peers, which may have it. Try again "
-    "when its status says that it awaits no state";
-
 // The largest value of an operation that a caller may give, and text that is text.
 result<void> check_value(const operation& op) {
     const value& v = op.argument;
@@ -118,6 +114,20 @@ result<void> has_bound(const bounded_store& counter, const bounded_spec& wanted)
                     ", and a bound never changes; leave it out, or use another key");
 }
 
+// Whether an element of a list stands for the object at `path`. Mostly that is the item that first did.
+bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
+    const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
+    if (list == nullptr) return false;
+    const sequence& items = list->as<sequence_store>().items();
+    bool found = items.is_shown(item_in_object_name(path.back()));
+    if (found) return true;
+    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+        found = element != nullptr && element->as_object() == path.back();
+        return !found;
+    });
+    return found;
+}
+
 // The live counters, incremented registers, texts and lists at and below a path. A removal says of each what
 // it takes away: dots alone do not tell.
 void find_counted(const object& here, type_id type, std::vector<std::string_view>& path,
@@ -144,6 +154,16 @@ local_changes::local_changes(const replica_options& options, member_formats& for
     : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
       history_(history), first_state_(first_state), unmet_peer_(std::move(unmet_peer)) {}
 
+local_changes::~local_changes() {
+    if (options_.memory) options_.memory->count(counted_bytes_, 0);
+}
+
+void local_changes::count_memory() {
+    std::uint64_t now_bytes = history_.state_bytes();
+    if (options_.memory && now_bytes != counted_bytes_)
+        options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+}
+
 result<void> local_changes::begin(std::uint64_t wall_ms) {
     if (history_.own().is_open())
         return fail(errc::nested_transaction, "a transaction is already open");
@@ -156,6 +176,13 @@ result<void> local_changes::begin(std::uint64_t wall_ms) {
                                           "; peers' changes are taken, and reads go on");
     }
     emptied_.clear();
+    unlisted_.clear();
+    allowed_bytes_ = options_.state_bytes_max;
+    if (const memory_budget* all = options_.memory.get()) {
+        std::uint64_t of_others = all->used_bytes() - counted_bytes_;
+        std::uint64_t limit = all->limit_bytes();
+        allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
+    }
     history_.begin_change(wall_ms);
     return {};
 }
@@ -176,6 +203,18 @@ result<void> local_changes::make(std::uint64_t wall_ms, const std::function<resu
 result<void> local_changes::apply(operation&& op) {
     WEFT_CHECK(history_.own().is_open() && !op.path.empty());
     auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
+    if (op.type.kind == type_kind::expiry) [[unlikely]] {
+        if (op.amount != 0) { // a lifetime in place of a moment
+            std::int64_t at_ms = 0;
+            if (__builtin_add_overflow(history_.now_ms(), std::exchange(op.amount, 0), &at_ms))
+                at_ms = never_ms;
+            op.argument = value::of_time_ms(at_ms);
+        }
+        if (joins_last_write(op)) return {};
+    }
+    if (op.moment > 0) [[unlikely]]
+        return apply_expiring(std::move(op));
+    op.moment = 0;
     if (auto good = check_path(op.path); !good) return good;
     if (is_reserved(op.path.front()) && !writes_reserved_)
         return fail(errc::invalid_argument, "keys that begin so are weft's own: take another");
@@ -186,6 +225,8 @@ result<void> local_changes::apply(operation&& op) {
         if (auto good = check_readable(level, where() + kind); !good) return good;
         formats_.may_hold(level);
     }
+    if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
+        return remove_seen(op.path.front());
     const keyspace& state = history_.objects();
     if (op.in_document && op.path.size() == 1) op.in_document = false;
     // Members that cannot read what the state holds already do not count: see old_members.
@@ -230,6 +271,7 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (op.path.size() > 1) {
         if (auto good = check_below_key(op); !good) return good;
+        if (adds_state(op.what)) note_unlisted(op);
     }
     if (is_set(op.type.kind) && op.what != action::remove &&
         !admits(op.type.element, op.argument)) {
@@ -237,29 +279,56 @@ result<void> local_changes::apply(operation&& op) {
                                           std::string(to_string(op.argument.kind())) +
                                           " does not fit");
     }
-    if (!state.may_hold_level_4() && !op.in_document) [[likely]]
+    // What is pending counts, too, and is applied only where that decides.
+    if (adds_state(op.what) && op.type.kind != type_kind::expiry &&
+        history_.state_bytes() + history_.own().pending_state_bytes() >= allowed_bytes_) {
+        if (auto room = make_room(); !room)
+            return fail(room.error().code, where() + room.error().detail);
+    }
+    if (!state.may_hold_level_4() && !op.in_document && history_.own().pending().moments() == 0)
+        [[likely]]
         return write(std::move(op));
+    carries_later_ = false;
     if (auto ready = prepare(op); !ready) return ready;
     std::string_view key = op.path.front();
     bool removes_key =
         op.what == action::remove && op.path.size() == 1 && op.type.kind != type_kind::list_objects;
-    if (auto written = write(std::move(op)); !written || !removes_key) return written;
-    return drop_unused_moment(key);
+    bool carries_later = carries_later_;
+    if (auto written = write(std::move(op)); !written) return written;
+    if (carries_later) history_.carry_later();
+    return removes_key ? drop_unused_moment(key) : result<void>();
+}
+
+// weft's own entries are small, and are written also when the state is full.
+result<void> local_changes::make_room() {
+    constexpr std::size_t freed_max = 1'000; // for one write
+    if (writes_reserved_) return {};
+    if (history_.own().has_pending()) history_.apply_pending();
+    for (std::size_t freed = 0; history_.state_bytes() > allowed_bytes_ || allowed_bytes_ == 0;
+         ++freed) {
+        if (freed < freed_max && free_one_ && free_one_()) continue;
+        if (allowed_bytes_ < options_.state_bytes_max) {
+            count_memory();
+            const memory_budget& all = *options_.memory;
+            return fail(errc::over_budget,
+                        "the states of all areas hold " + std::to_string(all.used_bytes()) +
+                            " bytes, " +
+                            (all.is_of_system()
+                                 ? "and the system has no more memory for this process; remove "
+                                   "something or give it more"
+                                 : "their limit is " + std::to_string(all.limit_bytes()) +
+                                       "; remove something or raise --memory-bytes-max"));
+        }
+        return fail(errc::over_budget, "the state holds " + std::to_string(history_.state_bytes()) +
+                                           " bytes, its limit is " +
+                                           std::to_string(options_.state_bytes_max) +
+                                           "; remove something or raise the limit");
+    }
+    return {};
 }
 
 result<void> local_changes::write(operation&& op) {
     auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
-    // What is pending counts, too, and is applied only where that decides.
-    bool may_be_full =
-        adds_state(op.what) && op.type.kind != type_kind::expiry &&
-        history_.state_bytes() + history_.own().pending_state_bytes() > options_.state_bytes_max;
-    if (may_be_full && history_.own().has_pending()) history_.apply_pending();
-    if (may_be_full && history_.state_bytes() > options_.state_bytes_max) {
-        return fail(errc::over_budget,
-                    where() + "the state holds " + std::to_string(history_.state_bytes()) +
-                        " bytes, its limit is " + std::to_string(options_.state_bytes_max) +
-                        "; remove something or raise the limit");
-    }
     bool blind = op.what == action::write || op.what == action::enable ||
                  op.what == action::disable || op.what == action::add ||
                  op.what == action::retract || op.what == action::resolve;
@@ -287,9 +356,8 @@ result<void> local_changes::write(operation&& op) {
         return fail(why.code, where() + why.detail);
     };
     auto not_yet = [this](const std::string& what) {
-        if (options_.area.empty()) return fail(errc::outdated, what + awaits_text);
-        return fail(errc::not_here_yet, what + ": the state of area '" + options_.area +
-                                            "' has not come. Try again once it is here");
+        return fail(options_.area.empty() ? errc::outdated : errc::not_here_yet,
+                    what + ": " + why_awaited(options_));
     };
     auto nothing_found = [&]() -> result<void> {
         if (!first_state_.awaits()) return {};
@@ -310,9 +378,8 @@ result<void> local_changes::write(operation&& op) {
             if (op.type.kind == type_kind::bounded_counter) {
                 if (there == nullptr) return fail(errc::not_found, where() + "not created yet");
                 // If this replica's disk was lost, its peers may know a counter of that name, whose rights
-                // are spent. A program that opens a new counter may sell from it before any peer answered.
-                if (first_state_.awaits() && op.extra->spec.spends(op.amount) &&
-                    (op.extra->spec.creator != ids_.id() || first_state_.is_on_its_way()))
+                // are spent. Releases up to 0.2.0 could create it again meanwhile.
+                if (first_state_.awaits() && op.extra->spec.spends(op.amount))
                     return not_yet(where() + "nothing is taken from it yet");
                 auto holder = [this](replica_id id) {
                     auto known = history_.origins().find(id);
@@ -350,8 +417,8 @@ result<void> local_changes::write(operation&& op) {
                 return fail(errc::invalid_argument,
                             where() + "starts beyond its bound or too far from it");
             }
-            // A peer has a state that is on its way here, and the counter may be in it.
-            if (there == nullptr && first_state_.is_on_its_way())
+            // The cluster may have the counter, with rights that are spent.
+            if (there == nullptr && first_state_.awaits())
                 return not_yet(where() + "not created yet");
             // Made already, by an earlier life, another thread or another replica: a second creation would
             // mint its rights again.
@@ -459,6 +526,27 @@ result<void> local_changes::check_readable(std::uint32_t level, const std::strin
         what + " is not written before the peer " + unmet +
             " answered once: its release may be too old to read it. Start that peer, or "
             "start this replica without it (--peer): name it to join (--join), or add it later");
+}
+
+// ---- objects in lists
+
+void local_changes::note_unlisted(const operation& op) {
+    for (std::size_t depth = 1; depth < op.path.size(); ++depth) {
+        auto path = op.path.first(depth + 1);
+        if (is_object_name(path.back()) && !is_listed(history_.objects(), path))
+            unlisted_.insert(owned_path(path));
+    }
+}
+
+// An undo writes an object first, and then inserts its element again.
+result<void> local_changes::check_listed() {
+    for (const auto& one : unlisted_) {
+        std::vector<std::string_view> path = path_views(one);
+        if (is_listed(history_.state(), path)) continue;
+        return fail(errc::not_found,
+                    shown(path) + " was deleted from its list, so nobody would read this write");
+    }
+    return {};
 }
 
 // ---- removals

@@ -25,10 +25,20 @@ public:
                   const durability& durability, const arbiter& arbiter, history& history,
                   const first_state& first_state, std::function<std::string()> unmet_peer);
 
+    ~local_changes();
+    local_changes(const local_changes&) = delete;
+    local_changes& operator=(const local_changes&) = delete;
+
+    // Tells the member's memory budget what the state takes.
+    void count_memory();
     // Begins a change. `apply` adds operations, and history::end_change or history::roll_back_change ends it.
     [[nodiscard]] result<void> begin(std::uint64_t wall_ms);
     // Limits and budgets are checked here. The state shows the operation at once.
     [[nodiscard]] result<void> apply(operation&& op);
+    // An error if the open change, as it is now, must not be committed.
+    [[nodiscard]] result<void> check_end() {
+        return unlisted_.empty() ? result<void>() : check_listed();
+    }
     // A change of its own: all that `write` does, or nothing where that fails.
     [[nodiscard]] result<void> make(std::uint64_t wall_ms,
                                     const std::function<result<void>()>& write,
@@ -39,6 +49,11 @@ public:
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
+    // Whether all members read moments that come with a write. The core says so after each step.
+    void write_moments(bool allowed) { writes_moments_ = allowed; }
+    // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
+    // false if there is none to remove.
+    void when_full(std::function<bool()> free_one) { free_one_ = std::move(free_one); }
     // An error, with the remedy, unless all members can read `what`, which is of that format level.
     [[nodiscard]] result<void> check_readable(std::uint32_t level, const std::string& what) const;
 
@@ -47,6 +62,9 @@ private:
 
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
+    [[nodiscard]] result<void> make_room();
+    void note_unlisted(const operation& op);
+    [[nodiscard]] result<void> check_listed();
 
     // local_values.cpp
     // Writes what must come before `op`, and says in `op` whether it lies in a document.
@@ -54,6 +72,13 @@ private:
     [[nodiscard]] result<void> take_sums(std::span<const std::string_view> path);
     [[nodiscard]] result<void> add_to_register(operation& op, const object* there);
     [[nodiscard]] result<void> create_document(const operation& op);
+    [[nodiscard]] result<void> remove_seen(std::string_view key);
+
+    // local_expiry.cpp
+    [[nodiscard]] result<void> apply_expiring(operation&& op);
+    [[nodiscard]] bool joins_last_write(const operation& op);
+    [[nodiscard]] result<void> prepare_expiry(operation& op);
+    [[nodiscard]] result<void> drop_outlived_moments(std::string_view key);
     [[nodiscard]] result<void> change_expiry(const operation& op);
     [[nodiscard]] result<void> write_moment(std::string_view key, std::int64_t moment_ms);
     [[nodiscard]] result<void> end_expired(std::string_view key);
@@ -76,8 +101,15 @@ private:
 
     // Gives the URL of a configured peer that never answered; empty if there is none.
     std::function<std::string()> unmet_peer_;
+    std::function<bool()> free_one_;
+    std::uint64_t counted_bytes_ = 0; // in the member's budget
+    std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
+    // Objects that the open change wrote while no element of their list stood for them.
+    std::set<std::vector<std::string>> unlisted_;
     bool writes_reserved_ = false;
-    bool ends_expired_ = false; // such a remove is not kept, whatever rules say
+    bool writes_moments_ = false;
+    bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
+    bool ends_expired_ = false;  // such a remove is not kept, whatever rules say
     // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
     std::set<std::string, std::less<>> emptied_;
     byte_writer increment_; // of a register, while it is applied

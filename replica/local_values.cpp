@@ -1,32 +1,14 @@
-// What local_changes does about increments of registers, documents and expiry.
+// What local_changes does about increments of registers, and documents.
+#include "base/limits.hpp"
 #include "replica/local_changes.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 namespace weft {
 namespace {
-
-operation operation_at(std::span<const std::string_view> path, type_kind kind, action what,
-                       value argument = {}) {
-    operation out;
-    out.path = path;
-    out.type = {kind};
-    out.what = what;
-    out.argument = std::move(argument);
-    return out;
-}
-
-bool only_takes_away(const operation& op) {
-    return op.what == action::remove || op.what == action::reset || op.what == action::erase ||
-           (op.what == action::remove_element && op.type.kind == type_kind::add_wins_set);
-}
-
-bool has_expiry(const keyspace& state, std::string_view key) {
-    return state.may_hold_expiries() &&
-           state.find_record({&key, 1}, {type_kind::expiry}) != nullptr;
-}
 
 // What a rule makes of the concurrent values of a register, if that is one number.
 std::optional<double> ruled_number(const conflict_index& conflicts,
@@ -38,33 +20,13 @@ std::optional<double> ruled_number(const conflict_index& conflicts,
     return number ? number->as_double() : std::nullopt;
 }
 
-// Whether readers see an object of that key that can expire.
-bool has_object(const keyspace& state, std::string_view key) {
-    for (type_kind usual : {type_kind::lww_register, type_kind::map}) { // found without a search
-        if (state.root().may_hold(usual) && state.find({&key, 1}, {usual}) != nullptr) return true;
-    }
-    const auto& all = state.root().children();
-    for (auto at = all.lower_bound(child_ref{key, before_all_types});
-         at != all.end() && at->key.name() == key; ++at) {
-        if (at->value.live() && at->key.type().kind != type_kind::bounded_counter) return true;
-    }
-    return false;
-}
-
 } // namespace
 
 result<void> local_changes::prepare(operation& op) {
     const keyspace& state = history_.objects();
     std::string_view key = op.path.front();
     if (op.type.kind == type_kind::expiry) return {};
-    if (op.type.kind != type_kind::bounded_counter && state.moment_of(key) != never_ms) {
-        if (only_takes_away(op)) {
-            emptied_.emplace(key);
-        } else if (state.find(op.path.first(1), root_type(op.path, op.type)) ==
-                   nullptr) { // else it is shown
-            if (auto ended = end_expired(key); !ended) return ended;
-        }
-    }
+    if (auto ready = prepare_expiry(op); !ready) return ready;
     bool is_field = op.path.size() > 1 && op.type.kind != type_kind::remove_wins_map;
     bool must_be_there = op.in_document && is_field;
     op.in_document = is_field && container_of(op.path[1]).kind == type_kind::map &&
@@ -155,66 +117,27 @@ result<void> local_changes::create_document(const operation& op) {
     return write_moment(op.path.front(), never_ms);
 }
 
-// ---- expiry
-
-result<void> local_changes::write_moment(std::string_view key, std::int64_t moment_ms) {
-    return history_.apply_own(
-        operation_at({&key, 1}, type_kind::expiry, action::write, value::of_time_ms(moment_ms)));
-}
-
-result<void> local_changes::remove_objects(std::string_view key) {
-    for (type_id type : history_.objects().types_at({&key, 1})) {
-        if (type.kind == type_kind::bounded_counter) continue;
-        operation removal = operation_at({&key, 1}, type.kind, action::remove);
-        removal.type = type;
-        ends_expired_ = true;
-        auto done = write(std::move(removal));
-        ends_expired_ = false;
-        if (!done) return done;
+// Removing a document would also remove edits that this replica has not seen. So its fields are removed, and
+// it gets a carried moment that has come: it is hidden, and is removed like every expired object. A
+// concurrent edit outlives that moment, and so shows the document again. Members before format level 5 keep
+// it, empty.
+result<void> local_changes::remove_seen(std::string_view key) {
+    const keyspace& state = history_.state();
+    if (state.creations_of(key) == nullptr)
+        return apply(operation_at({&key, 1}, type_kind::map, action::remove));
+    const map_store fields = state.find({&key, 1}, {type_kind::map})->as<map_store>();
+    for (const auto& field : fields.children()) {
+        const std::array path{key, field.key.name()};
+        if (!field.value.live()) continue;
+        operation removal = operation_at(path, {}, action::remove);
+        removal.type = field.key.type();
+        if (auto done = apply(std::move(removal)); !done) return done;
     }
-    return {};
-}
-
-// Ends an expired object, so that the next write makes a new one. The new object is marked as never expiring,
-// so that a concurrent expiry for the old one does not apply to it.
-result<void> local_changes::end_expired(std::string_view key) {
-    history_.apply_pending();
-    const keyspace& state = history_.objects();
-    if (!state.is_hidden(key) && (has_object(state, key) || emptied_.contains(key))) return {};
-    if (auto written = write_moment(key, never_ms); !written) return written;
-    return remove_objects(key);
-}
-
-result<void> local_changes::remove_moment(std::string_view key) {
-    return history_.apply_own(operation_at({&key, 1}, type_kind::expiry, action::remove));
-}
-
-result<void> local_changes::remove_expired(std::string_view key) {
-    history_.apply_pending();
-    if (auto removed = remove_moment(key); !removed) return removed;
-    return remove_objects(key);
-}
-
-result<void> local_changes::drop_unused_moment(std::string_view key) {
-    const keyspace& state = history_.state(); // a remove that is kept may be pending
-    if (!has_expiry(state, key) || state.is_hidden(key) || has_object(state, key)) return {};
-    return remove_moment(key);
-}
-
-result<void> local_changes::change_expiry(const operation& op) {
-    const keyspace& state = history_.objects();
-    std::string_view key = op.path.front();
-    if (op.what == action::reset) return state.is_hidden(key) ? end_expired(key) : result<void>();
-    if (op.what == action::remove)
-        return has_expiry(state, key) ? remove_moment(key) : result<void>();
-    if (!op.argument.as_time_ms())
-        return fail(errc::invalid_argument, shown(op.path) + ": an expiry is a timestamp");
-    if (has_object(state, key)) return write_moment(key, std::max<std::int64_t>(moment_in(op), 1));
-    if (state.find(op.path, {type_kind::bounded_counter}) != nullptr)
-        return fail(errc::wrong_type,
-                    shown(op.path) + " is a bounded counter, and those do not expire");
-    return fail(first_state_.awaits() ? errc::outdated : errc::not_found,
-                "no object " + shown(op.path) + ": write it first, in the same change if you like");
+    if (!writes_moments_ || history_.state().types_at({&key, 1}).size() > 1) return {};
+    operation ending = operation_at({&key, 1}, type_kind::expiry, action::remove);
+    ending.moment = carried(
+        std::max(history_.now_ms() - std::int64_t{limits::clock_drift_ms_max}, std::int64_t{1}));
+    return history_.apply_own(ending);
 }
 
 } // namespace weft

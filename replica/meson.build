@@ -126,4 +126,9 @@ replica_sources = files(
   'watchdog.cpp',
   'way_back.cpp',
   'write_order.cpp',
+  'expiry_reports.cpp',
+  'local_expiry.cpp',
+  'state/keyspace_expiry.cpp',
+  'earlier_writes.cpp',
+  'areas/area_messages.cpp',
 )

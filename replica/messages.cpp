@@ -13,7 +13,8 @@ std::size_t memory_bytes_of(const published_message& what) {
 
 // ---- for callers
 
-result<void> messages::publish(std::string_view topic, std::string_view text, instant now) {
+result<void> messages::publish(std::string_view topic, std::string_view text, instant now,
+                               std::vector<earlier_write> after) {
     if (auto good = check_published(topic, text); !good) return good;
     if (bytes_from(fastest_) >= limits::messages_waiting_bytes_max / 2) {
         return fail(errc::over_budget,
@@ -21,8 +22,8 @@ result<void> messages::publish(std::string_view topic, std::string_view text, in
                     "sent: wait a moment, and publish it again");
     }
     if (counted_.published == 0) own_life_ = random_.next();
-    auto made = encode_published(
-        {options_.name, own_life_, ++counted_.published, std::string(topic), std::string(text)});
+    auto made = encode_published({options_.name, own_life_, ++counted_.published,
+                                  std::string(topic), std::string(text), std::move(after)});
     add({std::move(made), now, now, {}}, true);
     turn_.again();
     return {};

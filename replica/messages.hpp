@@ -38,7 +38,8 @@ public:
     // ---- for callers, between two steps
 
     // Errors as check_published. over_budget while not even the fastest link keeps up.
-    [[nodiscard]] result<void> publish(std::string_view topic, std::string_view text, instant now);
+    [[nodiscard]] result<void> publish(std::string_view topic, std::string_view text, instant now,
+                                       std::vector<earlier_write> after = {});
     // over_limit if there are too many subscribers.
     [[nodiscard]] result<subscription_id> subscribe(listener whom);
     void unsubscribe(subscription_id id) { subscribers_.erase(id); }
@@ -48,6 +49,8 @@ public:
     // A message came. If it is new, it is to go over `onward`.
     void take(std::shared_ptr<const published_message> what, std::int64_t age_ms,
               const onward_links& onward);
+    // A message that came is not told, because its sender's earlier writes did not come.
+    void count_dropped() { ++counted_.dropped; }
     [[nodiscard]] position end() const { return first_ + queue_.size(); }
     // The position of the first waiting message that came here at `since` or later.
     [[nodiscard]] position first_since(instant since) const;
@@ -69,7 +72,7 @@ public:
     struct totals {
         std::uint64_t published = 0;
         std::uint64_t received = 0;
-        std::uint64_t dropped = 0; // before all links had them
+        std::uint64_t dropped = 0; // before all links had them, or before they were told
     };
     [[nodiscard]] const totals& counted() const { return counted_; }
 

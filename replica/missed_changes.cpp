@@ -21,7 +21,7 @@ result<void> take_run(byte_view run, const subscription_filter& wanted, missed_c
         if (change.end - 1 <= seen) continue;
         std::vector<object_change> objects;
         for (const operation& op : change.operations) {
-            if (wanted.matches(op.path[0])) objects.push_back(describe(op));
+            if (wanted.matches(op.path[0])) describe(op, objects);
         }
         if (objects.empty()) continue;
         change_event event;

@@ -74,6 +74,7 @@ bool old_members::leave_out(const std::string& name) {
 }
 
 bool old_members::reads_our_data(const session& s) {
+    if (history_.objects().expiries().had_carried()) return s.greeting.reads >= moments_level;
     if (history_.objects().may_hold_level_4()) return s.greeting.reads >= run_format_3_level;
     return s.greeting.reads >= types_level ||
            formats_.held_level(history_.objects().root()) <= s.greeting.reads;
@@ -96,6 +97,11 @@ void old_members::tend() {
         formats_.searches() && turn_.now.ms_since(turn_.started) >= member_formats::search_ms;
     if (found) formats_.end_search();
     found = formats_.let_searches_lapse(turn_.now) || found;
+    // A release that did not know the newest level took out only the members that were older than itself.
+    if (std::exchange(seen_news_, membership_.news()) != membership_.news()) {
+        for (const std::string& name : formats_.unable_to_read(format_level))
+            found = (membership_.listed().is_gone(name) && formats_.leave_out(name)) || found;
+    }
     const keyspace& state = history_.objects();
     if (formats_.leave_out_too_old(state.root(), state.may_hold_level_4()) || found)
         formats_changed();

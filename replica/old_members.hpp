@@ -47,6 +47,7 @@ private:
     hangups& hangups_;
 
     // Formats that are learned before this time are told together, at this time.
+    std::uint64_t seen_news_ = 0; // membership::news
     instant next_formats_told_;
 };
 

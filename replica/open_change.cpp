@@ -44,14 +44,39 @@ result<void> open_change::has_room() const {
 }
 
 void open_change::add_pending(operation&& op) {
-    if (lists_) list_.push_back(describe(op));
+    if (lists_) describe(op, list_);
     run_.add(op);
+    takes_moment_ = op.what == action::write;
     pending_.add(std::move(op), run_);
     ++next_counter_;
 }
 
+bool open_change::set_moment(std::string_view key, std::int64_t moment_ms) {
+    if (!takes_moment_ || !same_name(run_.name(run_.path().front()), key)) return false;
+    if (lists_) list_.push_back(describe_expiry(key, moment_ms));
+    owes_moment_ = false;
+    run_.set_moment(moment_ms); // may move the bytes of `key`
+    pending_.set_moment(moment_ms);
+    return true;
+}
+
+void open_change::look_up_moment(const keyspace& state) {
+    owes_moment_ = false;
+    std::string_view key = run_.name(run_.path().front());
+    std::int64_t moment_ms = pending_.moment_of(key, run_);
+    if (moment_ms == 0) moment_ms = state.moment_of(key);
+    if (moment_ms == never_ms) return;
+    if (!state.shows_expirable(key) && !pending_.had_key(key, run_)) {
+        (void)set_moment(key, never_ms); // the moment was meant for an object that is gone
+        return;
+    }
+    run_.set_moment(carried(moment_ms));
+    pending_.set_moment(carried(moment_ms));
+}
+
 contested open_change::apply(const operation& op, keyspace& state, const version_vector& applied) {
-    if (lists_) list_.push_back(describe(op));
+    WEFT_CHECK(op.moment <= 0);
+    if (lists_) describe(op, list_);
     run_.add(op);
     contested out = state.apply(op, {self_, next_counter_++}, stamp_, applied, &undo_);
     if (lists_ && (op.what == action::insert || op.what == action::erase))
@@ -69,14 +94,14 @@ bool open_change::may_end_pending() const {
 }
 
 std::vector<object_change> open_change::end(keyspace& state) {
-    WEFT_CHECK(open_ && (!has_pending() || may_end_pending()));
+    WEFT_CHECK(open_ && !owes_moment_ && (!has_pending() || may_end_pending()));
     run_.end_change();
     pending_.end_change(stamp_);
     if (!undo_.steps.empty()) {
         state.tidy(undo_);
         undo_.clear();
     }
-    open_ = false;
+    open_ = takes_moment_ = false;
     std::vector<object_change> out;
     out.swap(list_);
     return out;
@@ -90,7 +115,7 @@ void open_change::roll_back(keyspace& state) {
     next_counter_ = first_;
     if (dependencies_before_) dependencies_ = std::move(*dependencies_before_);
     list_.clear();
-    open_ = false;
+    open_ = takes_moment_ = owes_moment_ = false;
 }
 
 bool open_change::is_full() const {

@@ -38,6 +38,17 @@ public:
     [[nodiscard]] result<void> has_room() const;
     // Writes an operation that needs no read. The state holds it after `apply_pending`.
     void add_pending(operation&& op);
+    // The last operation is a pending write that is to carry the moment of its key. Looking the moment up is
+    // put off until `carry`, because often the caller sets a new one next.
+    void carry_later() { owes_moment_ = true; }
+    // To be called before the next operation, before pending ones are applied, and before the change ends.
+    void carry(const keyspace& state) {
+        if (owes_moment_) look_up_moment(state);
+    }
+    // Lets the last operation set the expiry of its key. False, with nothing done, unless it is pending, of
+    // the open change, and writes a value at that key.
+    [[nodiscard]] bool set_moment(std::string_view key, std::int64_t moment_ms);
+    [[nodiscard]] const pending_operations& pending() const { return pending_; }
     // Writes an operation and applies it. Nothing may be pending.
     contested apply(const operation& op, keyspace& state, const version_vector& applied);
     [[nodiscard]] bool has_pending() const { return pending_.size() > 0; }
@@ -73,6 +84,8 @@ public:
     void check_invariants(std::uint64_t sealed) const;
 
 private:
+    void look_up_moment(const keyspace& state);
+
     replica_id self_{};
     run_encoder run_;
     std::uint64_t run_first_ = 1;
@@ -85,6 +98,8 @@ private:
     // The dependencies of the previous change, if the open change added to them.
     std::optional<version_vector> dependencies_before_;
     pending_operations pending_;
+    bool takes_moment_ = false; // as in set_moment
+    bool owes_moment_ = false;
     undo_log undo_;
     bool lists_ = false;
     std::vector<object_change> list_;
@@ -109,6 +124,7 @@ void open_change::apply_pending(keyspace& state, const version_vector& applied, 
     }
     apply_some(all.size() - done, stamp_, at_end ? nullptr : &undo_);
     pending_.clear();
+    takes_moment_ = false;
 }
 
 } // namespace weft

@@ -5,10 +5,12 @@
 #include "base/limits.hpp"
 #include "base/store_options.hpp"
 #include "base/tls_files.hpp"
+#include "replica/memory_budget.hpp"
 #include "resolve/rules.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,9 +30,9 @@ enum class sync_policy : std::uint8_t {
 [[nodiscard]] std::string_view to_string(sync_policy policy);
 
 struct replica_options {
-    std::string name = {};                // of this member; 1 to 64 bytes
-    std::string cluster = "weft";         // replicas of other clusters are refused
-    std::string region = {};              // free text
+    std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
+    std::string cluster = "weft"; // replicas of other clusters are refused
+    std::string region = {};      // free text
     std::vector<std::string> listen = {}; // URLs
     std::vector<std::string> peers = {};  // URLs; these and this replica are the members
     // URLs of members of a cluster to join. One that answers is enough: this replica learns all other members
@@ -53,7 +55,7 @@ struct replica_options {
     // An event is reported when a peer is this far behind; 0 for never.
     std::uint64_t lag_warning_ms = 10'000;
     std::uint64_t lag_critical_ms = 60'000;
-    std::uint64_t state_bytes_max = limits::state_bytes_max;
+    std::uint64_t state_bytes_max = limits::state_bytes_max; // of each area
     // The memory for data in transit, at least limits::buffer_bytes_min. When it is used up, writers and
     // peers wait.
     std::uint64_t buffer_bytes_max = limits::buffer_bytes_max;
@@ -88,6 +90,16 @@ struct replica_options {
     std::vector<std::string> hold = {};
     // Set by weft in the options of an area: its name. open_replica refuses it from applications.
     std::string area = {};
+    // Bounds the states of all areas that are in memory, together. Beyond it, writes that add something are
+    // refused. So they are where the machine, the cgroup or the process would run out. 0: only there.
+    std::uint64_t memory_bytes_max = 0;
+    // While a holder of an area is away, expired objects stay hidden for so long. Then they are removed.
+    std::uint64_t expired_wait_ms_max = limits::expired_wait_ms_max;
+    // This is the first member of a new cluster, though it has `peers` or `join`. So it awaits no state. Give
+    // this at the first start only: after a lost disk it would be false.
+    bool new_cluster = false;
+    // Set by weft.
+    std::shared_ptr<memory_budget> memory = {};
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }

@@ -18,6 +18,15 @@ public:
     void add(operation&& op, const run_encoder& written);
 
     [[nodiscard]] std::size_t size() const { return operations_.size(); }
+    // Replaces operation::moment of the last operation.
+    void set_moment(std::int64_t moment);
+    // How many operations set a moment, and a time that none of these moments is before.
+    [[nodiscard]] std::size_t moments() const { return moments_.size(); }
+    [[nodiscard]] std::int64_t earliest_ms() const { return earliest_ms_; }
+    // The newest moment that an operation sets for that key; 0 if none does.
+    [[nodiscard]] std::int64_t moment_of(std::string_view key, const run_encoder& written) const;
+    // Whether an operation before the last one is on that key.
+    [[nodiscard]] bool had_key(std::string_view key, const run_encoder& written) const;
     // All pending operations. Their paths and arguments point into `written`, and are valid until it grows.
     [[nodiscard]] std::span<operation> read_from(const run_encoder& written);
     // The open change ends; its operations stay.
@@ -37,6 +46,13 @@ private:
         run_encoder::name_place at;
     };
 
+    struct key_place {
+        std::size_t of = 0; // which operation
+        run_encoder::name_place at;
+    };
+
+    std::vector<key_place> moments_;
+    std::int64_t earliest_ms_ = never_ms;
     std::vector<operation> operations_; // their paths are set by read_from
     std::vector<argument_place> arguments_;
     std::vector<std::size_t> path_sizes_;

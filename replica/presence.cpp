@@ -9,10 +9,11 @@ namespace weft {
 
 // ---- for callers
 
-result<void> presence::set(presence_entries all) {
+result<void> presence::set(presence_entries all, std::vector<earlier_write> after) {
     if (auto good = check_entries(all); !good) return good;
     if (all == own_.entries) return {};
     own_.entries = std::move(all);
+    own_.after = std::move(after);
     own_.changed = true;
     turn_.again();
     return {};
@@ -77,7 +78,8 @@ void presence::make_step() {
     own_.next_step =
         own_.entries.empty() ? instant::never() : turn_.now.after_ms(limits::presence_repeat_ms);
     hold(steps_[{options_.name, own_.began_ms, own_.life}],
-         encode_step({options_.name, own_.began_ms, own_.life, ++own_.steps, own_.entries}),
+         encode_step(
+             {options_.name, own_.began_ms, own_.life, ++own_.steps, own_.entries, own_.after}),
          turn_.now, {});
 }
 

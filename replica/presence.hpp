@@ -32,7 +32,7 @@ public:
 
     [[nodiscard]] const presence_entries& own() const { return own_.entries; }
     // Replaces this member's entries. Errors as check_entries; then nothing changes.
-    [[nodiscard]] result<void> set(presence_entries all);
+    [[nodiscard]] result<void> set(presence_entries all, std::vector<earlier_write> after = {});
     [[nodiscard]] std::vector<member_presence> everybody(instant now) const; // by name
     // `whom` is first told of all who are present. over_limit if there are too many subscribers.
     [[nodiscard]] result<subscription_id> subscribe(presence_callback whom, instant now);
@@ -96,6 +96,7 @@ private:
 
     struct {
         presence_entries entries;
+        std::vector<earlier_write> after;
         bool changed = false; // since the last step
         std::uint64_t began_ms = 0;
         std::uint64_t life = 0;

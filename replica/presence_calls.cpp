@@ -80,6 +80,14 @@ private:
     bool call_pending_ = false; // a call of `tell` is to come, or runs
 };
 
+// The newest change of this member in that core's area, if it has made any. `area` is as in earlier_write.
+void add_last_write(const core& of, std::uint64_t area, std::vector<earlier_write>& to) {
+    dot last = of.data.history.last_operation();
+    if (replica_id before = of.data.ids.predecessor(); last.counter == 0)
+        last = {before, of.applied().at(before)};
+    if (last.counter > 0) to.push_back({area, last});
+}
+
 } // namespace
 
 // ---- replica
@@ -98,8 +106,26 @@ result<void> replica::with_presence(bool sends,
 presence_handle replica::presence() const { return presence_handle(driver_); }
 
 result<void> replica::publish(std::string_view topic, std::string_view text) {
-    return with_presence(
-        true, [&](core& c) { return c.basics.messages.publish(topic, text, driver_->now()); });
+    return publish(topic, text, {});
+}
+
+result<void> replica::publish(std::string_view topic, std::string_view text,
+                              std::span<const replica* const> also) {
+    if (also.size() >= earlier_writes_max)
+        return fail(errc::over_limit, "a message follows the changes of at most 16 other areas");
+    std::vector<earlier_write> after;
+    for (const replica* other : also) {
+        if (other->driver_ == driver_ || other->driver_->closed()) continue;
+        auto noted = other->with_presence(true, [&](core& c) -> result<void> {
+            add_last_write(c, hash_of_area(other->area_name()), after);
+            return {};
+        });
+        if (!noted) return noted;
+    }
+    return with_presence(true, [&](core& c) {
+        add_last_write(c, 0, after);
+        return c.basics.messages.publish(topic, text, driver_->now(), std::move(after));
+    });
 }
 
 result<scoped_subscription> replica::on_presence(presence_callback whom) {
@@ -135,7 +161,9 @@ result<void> presence_handle::change(const std::function<void(presence_entries&)
     return replica::view_of(std::move(engine))->with_presence(true, [&](core& c) {
         presence_entries all = c.basics.presence.own();
         how(all);
-        return c.basics.presence.set(std::move(all));
+        std::vector<earlier_write> after;
+        add_last_write(c, 0, after);
+        return c.basics.presence.set(std::move(all), std::move(after));
     });
 }
 

@@ -18,14 +18,15 @@ constexpr std::int64_t frames_pause_us_max = 100'000;
 } // namespace
 
 presence_channel::presence_channel(turn& turn, presence& presence, messages& messages,
-                                   const membership& membership, sessions& sessions,
-                                   hangups& hangups)
+                                   const history& history, const membership& membership,
+                                   sessions& sessions, hangups& hangups)
     : turn_(turn), presence_(presence), messages_(messages), membership_(membership),
-      sessions_(sessions), hangups_(hangups), sent_revision_(presence.revision()) {}
+      sessions_(sessions), hangups_(hangups), waiting_(turn, presence, messages, history.applied()),
+      sent_revision_(presence.revision()) {}
 
 bool presence_channel::is_in_use() const {
     return wants_links() || messages_.expects_copies() || presence_.is_watched() ||
-           messages_.is_watched();
+           messages_.is_watched() || !waiting_.empty();
 }
 
 // ---- links
@@ -114,8 +115,8 @@ void presence_channel::on_presence(session& s, const presence_message& said) {
         return hangups_.drop(s.id, {errc::bad_message, s.name + ": " + records.error().detail},
                              true);
     const onward_links& onward = onward_from(s.id, from);
-    for (auto& [step, age_ms] : records->steps) presence_.take(std::move(step), age_ms, onward);
-    for (auto& [what, age_ms] : records->published) messages_.take(std::move(what), age_ms, onward);
+    for (auto& [step, age_ms] : records->steps) waiting_.take(std::move(step), age_ms, onward);
+    for (auto& [what, age_ms] : records->published) waiting_.take(std::move(what), age_ms, onward);
 
     from.taken = said.sent;
     if (from.taken - from.taken_told < limits::presence_credit_bytes / 2) return;
@@ -132,6 +133,7 @@ bool presence_channel::has_news() const {
 
 void presence_channel::tend() {
     follow_sessions();
+    waiting_.tend();
     presence_.tend();
     messages_.tend();
     if (has_news() && turn_.now >= next_frames_) send_all(true);
@@ -139,7 +141,7 @@ void presence_channel::tend() {
 
 instant presence_channel::due() const {
     instant frames = has_news() ? next_frames_ : instant::never();
-    return std::min({frames, presence_.due(), messages_.due()});
+    return std::min({frames, presence_.due(), messages_.due(), waiting_.due()});
 }
 
 void presence_channel::leave() {

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/earlier_writes.hpp"
 #include "replica/hangups.hpp"
 #include "replica/membership.hpp"
 #include "replica/messages.hpp"
@@ -27,7 +28,7 @@ namespace weft {
 //   silence  nothing is sent before somebody has entries or publishes
 class presence_channel {
 public:
-    presence_channel(turn& turn, presence& presence, messages& messages,
+    presence_channel(turn& turn, presence& presence, messages& messages, const history& history,
                      const membership& membership, sessions& sessions, hangups& hangups);
 
     void on_presence(session& s, const presence_message& said);
@@ -44,6 +45,9 @@ public:
     }
     // Whether closing the area would end something of presence or messages.
     [[nodiscard]] bool is_in_use() const;
+    // The records that came, and wait for their senders' earlier writes.
+    [[nodiscard]] earlier_writes& waiting() { return waiting_; }
+    [[nodiscard]] const earlier_writes& waiting() const { return waiting_; }
 
 private:
     struct peer_link {
@@ -80,6 +84,7 @@ private:
     sessions& sessions_;
     hangups& hangups_;
 
+    earlier_writes waiting_;
     std::map<session_id, peer_link> links_; // of open sessions whose peers know presence
     std::uint64_t followed_news_ = 0;       // membership::news when `links_` was made
     std::map<std::string, instant> expected_since_;

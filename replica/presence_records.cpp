@@ -2,6 +2,8 @@
 
 #include "base/limits.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 
 namespace weft {
@@ -49,6 +51,26 @@ void read_nonces(byte_reader& in, std::vector<std::uint64_t>& into) {
     for (std::size_t left = in.count(8); left > 0; --left) into.push_back(in.u64());
 }
 
+// Releases up to 0.2.0 send none, and pass over them.
+std::vector<earlier_write> read_earlier_writes(byte_reader& in) {
+    std::vector<earlier_write> out;
+    std::size_t count = in.at_end() ? 0 : in.count(10);
+    if (count > earlier_writes_max) in.reject("too many earlier writes");
+    for (; count > 0 && in.good(); --count)
+        out.push_back({in.varint(), {replica_id{in.u64()}, in.varint()}});
+    return out;
+}
+
+void write_earlier_writes(byte_writer& out, const std::vector<earlier_write>& all) {
+    if (all.empty()) return;
+    out.varint(all.size());
+    for (const earlier_write& one : all) {
+        out.varint(one.area);
+        out.u64(static_cast<std::uint64_t>(one.last.replica));
+        out.varint(one.last.counter);
+    }
+}
+
 result<presence_step> read_presence_step(byte_view content) {
     byte_reader in(content);
     presence_step out;
@@ -61,6 +83,7 @@ result<presence_step> read_presence_step(byte_view content) {
         if (!out.entries.emplace(std::move(name), decode_value(in)).second)
             in.reject("an entry that stands twice");
     }
+    out.after = read_earlier_writes(in);
     if (!in.good()) return fail(errc::bad_message, in.problem());
     if (auto good = check_entries(out.entries); !good) return fail(good.error());
     out.encoded.assign(content.begin(), content.end());
@@ -75,6 +98,7 @@ result<published_message> read_published(byte_view content) {
     out.number = read_record_number(in);
     out.topic = in.text(limits::presence_name_bytes_max);
     out.text = in.text(limits::published_bytes_max);
+    out.after = read_earlier_writes(in);
     if (!in.good()) return fail(errc::bad_message, in.problem());
     if (auto good = check_published(out.topic, out.text); !good) return fail(good.error());
     out.encoded.assign(content.begin(), content.end());
@@ -82,6 +106,10 @@ result<published_message> read_published(byte_view content) {
 }
 
 } // namespace
+
+std::uint64_t hash_of_area(std::string_view name) {
+    return XXH3_64bits(name.data(), name.size()) | 1U;
+}
 
 std::shared_ptr<const presence_step> encode_step(presence_step what) {
     byte_writer out;
@@ -94,6 +122,7 @@ std::shared_ptr<const presence_step> encode_step(presence_step what) {
         out.text(name);
         encode(out, content);
     }
+    write_earlier_writes(out, what.after);
     what.encoded = out.take();
     return std::make_shared<const presence_step>(std::move(what));
 }
@@ -105,6 +134,7 @@ std::shared_ptr<const published_message> encode_published(published_message what
     out.varint(what.number);
     out.text(what.topic);
     out.text(what.text);
+    write_earlier_writes(out, what.after);
     what.encoded = out.take();
     return std::make_shared<const published_message>(std::move(what));
 }

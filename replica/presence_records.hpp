@@ -1,6 +1,7 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/codec.hpp"
+#include "clock/dot.hpp"
 #include "replica/presence_event.hpp"
 
 #include <memory>
@@ -11,6 +12,16 @@
 // step or a message encodes it once. Relays pass these bytes on.
 namespace weft {
 
+// The last change that a sender had made in an area. Its record is told only where that change is applied.
+struct earlier_write {
+    std::uint64_t area = 0; // 0: the record's own area. Else hash_of_area of another
+    dot last;
+
+    auto operator<=>(const earlier_write&) const = default;
+};
+inline constexpr std::size_t earlier_writes_max = 17;
+[[nodiscard]] std::uint64_t hash_of_area(std::string_view name); // never 0
+
 // All entries of one member at one moment. A restart begins another *life* of the member.
 struct presence_step {
     std::string member;
@@ -18,7 +29,8 @@ struct presence_step {
     std::uint64_t life = 0;     // random
     std::uint64_t number = 0;   // counts the steps of the life, from 1
     presence_entries entries;
-    bytes encoded = {}; // all fields above
+    std::vector<earlier_write> after = {}; // when the entries were put
+    bytes encoded = {};                    // all fields above
 
     bool operator==(const presence_step&) const = default;
 };
@@ -29,6 +41,7 @@ struct published_message {
     std::uint64_t number = 0; // counts the messages of the life, from 1
     std::string topic;
     std::string text;
+    std::vector<earlier_write> after = {};
     bytes encoded = {}; // all fields above
 
     bool operator==(const published_message&) const = default;

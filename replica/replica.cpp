@@ -136,6 +136,12 @@ result<void> replica::may_write() {
     if (driver_->ties().all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
     }
+    if (area_set& all = *driver_->ties().all; all.is_removed()) [[unlikely]] {
+        auto member = check_member();
+        if (!member && all.may_warn_of_removal(driver_->now()))
+            driver_->doors().events.on(
+                {severity::warning, "member.removed_writes", member.error().detail});
+    }
     return driver_->wait_for_room();
 }
 
@@ -172,6 +178,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         if (t.failure()) return fail(*t.failure());
         if (!done) return fail(done.error());
         if (left.refused) return fail(*left.refused);
+        if (auto whole = c.data.changes.check_end(); !whole) return fail(whole.error());
         core::committed made = c.end_change(true);
         unless_committed.open = nullptr;
         return commit_of(made.first, made.end, made.stamp, waited_for);
@@ -247,7 +254,6 @@ result<void> replica::read_object(std::string_view key,
                                   const std::function<void(const state_view&)>& look) const {
     const area_ties& ties = driver_->ties();
     if (ties.all && ties.all->in_use()) {
-        if (ties.awaits) return read_locked(key, look);
         if (auto alone = check_alone(); !alone) return alone;
     }
     core& all = driver_->unlocked_core();

@@ -160,6 +160,9 @@ public:
     [[nodiscard]] const std::string& area_name() const;
     // not_here_yet while this is an area whose state has not come. Call it before reading all objects.
     [[nodiscard]] result<void> check_whole() const;
+    // wrong_cluster, with the remedy, if this member knows that it was removed from its cluster. Its writes
+    // still succeed, and no other member gets them.
+    [[nodiscard]] result<void> check_member() const;
     // The areas that this member holds, by name, without the common one. Opens none.
     [[nodiscard]] result<std::vector<area_status>> areas() const;
 
@@ -206,8 +209,7 @@ public:
     result<void> read(const std::function<void(const state_view&)>& look) const override;
     result<void> read_object(std::string_view key,
                              const std::function<void(const state_view&)>& look) const override;
-    result<void> read_locked(std::string_view key,
-                             const std::function<void(const state_view&)>& look) const override;
+    [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
     // The whole state as it is now, to be read at leisure while others write.
     [[nodiscard]] result<frozen_state> freeze() const;
@@ -290,10 +292,15 @@ public:
     // member counts, too. A slow callback gets only the newest entries of each member.
     [[nodiscard]] result<scoped_subscription> on_presence(presence_callback whom);
     // Sends a text of up to limits::published_bytes_max to the subscribers at all members that links reach
-    // now, this one included. It does not wait, and nobody confirms the message.
+    // now, this one included. It does not wait, and nobody confirms the message. Subscribers get it only
+    // after this member's earlier changes in this area.
     //
     //   over_budget   no link takes messages as fast as they are published; this one was not sent
     result<void> publish(std::string_view topic, std::string_view text);
+    // The same. Subscribers also get it only after this member's earlier changes in `also`, up to 16 other
+    // areas, where they hold these.
+    result<void> publish(std::string_view topic, std::string_view text,
+                         std::span<const replica* const> also);
     // Calls back once for each message of that topic. "door:*" stands for all topics that begin with "door:".
     // A callback that is limits::messages_waiting_bytes_max behind misses the oldest messages, and is told.
     [[nodiscard]] result<scoped_subscription> on_message(std::string topic, message_callback whom);

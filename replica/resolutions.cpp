@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "crdt/sequence/sequence_edit.hpp"
 #include "replica/object_content.hpp"
 
 namespace weft {
@@ -130,7 +131,7 @@ result<void> resolutions::find_content(const object& here, type_id type,
     };
     if (const auto* map = std::get_if<map_store>(&here.data())) {
         for (const auto& child : map->children()) {
-            if (!child.value.live()) continue;
+            if (!child.value.live() && child.key.type().kind != type_kind::list_objects) continue;
             path.emplace_back(child.key.name());
             auto done = find_content(child.value, child.key.type(), path, out);
             path.pop_back();
@@ -151,6 +152,14 @@ result<void> resolutions::find_content(const object& here, type_id type,
         const auto* newest = latest<value>(*writes);
         if (as_plain && newest != nullptr) add(action::write, newest->payload.content);
         if (!as_plain && !ruled->values.empty()) add(action::write, ruled->values.front());
+    } else if (const auto* items = std::get_if<sequence_store>(&here.data())) {
+        // Written again, its items would stand twice where two people take it. An empty insertion only keeps
+        // the object, so that the clash shows again where somebody else has dropped it.
+        item_run nothing;
+        nothing.first = {author_of(ids_.id()), items->items().next_clock(author_of(ids_.id()))};
+        byte_writer edit;
+        encode_insertion(edit, nothing, goes_on(items->items(), nothing));
+        add(action::insert, value::of_bytes(edit.view()));
     } else if (const auto* rows = std::get_if<counter_store>(&here.data())) {
         add(action::increment, {}, rows->read());
     } else if (std::holds_alternative<flag_store>(here.data())) {

@@ -104,6 +104,7 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
     again.argument = op.argument;
     again.amount = op.amount;
     again.in_document = op.in_document;
+    again.moment = op.moment;
     if (op.what == action::reset && is_register(op.type.kind))
         return true; // the write behind it counts
     switch (op.what) {
@@ -111,7 +112,12 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
         case action::write:
         case action::resolve: {
             if (op.type.kind == type_kind::expiry) {
-                if (newer && moment_in(op) < there->as<expiry_store>().moment_ms()) return false;
+                expiry_store moments = history_.state().moments_of(op.path.front());
+                auto is_newer = [&](const auto& one) {
+                    return one.at.replica != ids_.id() && !seen.covers(one.at) && one.payload > 0;
+                };
+                if (std::ranges::any_of(moments, is_newer) && moment_in(op) < moments.moment_ms())
+                    return false;
                 break;
             }
             if (!is_register(op.type.kind) || op.argument.is_absent()) return false;

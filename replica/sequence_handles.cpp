@@ -30,6 +30,15 @@ public:
         byte_writer out;
         encode_ranges(out, ranges, author_);
         if (auto done = write(action::erase, out.view()); !done) return done;
+        // An object stands twice in a list if two members brought it back. It goes with its last element.
+        if (!objects.empty()) {
+            items_->for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+                if (auto name = element == nullptr ? std::nullopt : element->as_object())
+                    std::erase_if(objects,
+                                  [&](const found_object& one) { return one.name == *name; });
+                return !objects.empty();
+            });
+        }
         for (const found_object& each : objects) {
             if (!each.content.live()) continue; // the objects of an inner list go with that list
             operation removal;

@@ -22,7 +22,7 @@ result<void> sorted_set_handle::remove_member(std::string_view member) {
 
 result<void> sorted_set_handle::look_at(
     const std::function<void(const map_store&, const score_order&)>& see) const {
-    return access_->read_object(path_.key(), [&](const state_view& now) {
+    return access_->read_at(path_, [&](const state_view& now) {
         if (const object* there = now.objects.find(object_path::parts(path_), type_))
             see(there->as<map_store>(), now.objects.order_of(path_.key()));
     });

@@ -313,6 +313,12 @@ struct replica_status {
     presence_status presence;
     std::uint64_t expired_objects = 0; // hidden, and not removed yet; `objects` does not count them
     std::vector<index_status> indexes;
+    std::string
+        expiry_waits; // why expired objects are not removed; empty if nothing keeps them long
+    // The states of all areas that are in memory, and their limit: replica_options::memory_bytes_max, or what
+    // the system has left. 0: there is none.
+    std::uint64_t memory_bytes = 0;
+    std::uint64_t memory_bytes_max = 0;
 };
 
 } // namespace weft

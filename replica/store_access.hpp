@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/life_mark.hpp"
 #include "replica/state/conflicts.hpp"
+#include "replica/state/object_path.hpp"
 
 #include <functional>
 #include <memory>
@@ -29,6 +30,22 @@ public:
     virtual result<void> read_locked(std::string_view /*key*/,
                                      const std::function<void(const state_view&)>& look) const {
         return read(look);
+    }
+    // not_here_yet if nothing is at that path, and the state that may have it has not come.
+    [[nodiscard]] virtual result<void> check_known(const object_path& /*where*/) const {
+        return {};
+    }
+
+    // What handles read by: `check_known`, and then `read_object`, or `read_locked` for `read_alone_at`.
+    result<void> read_at(const object_path& where,
+                         const std::function<void(const state_view&)>& look) const {
+        auto known = check_known(where);
+        return known ? read_object(where.key(), look) : known;
+    }
+    result<void> read_alone_at(const object_path& where,
+                               const std::function<void(const state_view&)>& look) const {
+        auto known = check_known(where);
+        return known ? read_locked(where.key(), look) : known;
     }
 };
 

@@ -95,7 +95,7 @@ object_changes subscribers::tell(turn& step, const change_view& change, const ru
                                  const std::string& member) {
     std::vector<object_change> objects;
     objects.reserve(change.operations.size());
-    for (const operation& op : change.operations) objects.push_back(describe(op));
+    for (const operation& op : change.operations) describe(op, objects);
     change_event what;
     what.first = {run.origin, change.first};
     what.end = change.end;

@@ -74,7 +74,22 @@ value inserted(const operation& op) {
 
 } // namespace
 
+object_change describe_expiry(std::string_view key, std::int64_t moment_ms) {
+    object_change out;
+    out.key = key;
+    out.type = {type_kind::expiry};
+    out.what = moment_ms == never_ms ? "persist" : "expire";
+    if (moment_ms != never_ms) out.argument = value::of_time_ms(moment_ms);
+    return out;
+}
+
+void describe(const operation& op, std::vector<object_change>& to) {
+    to.push_back(describe(op));
+    if (op.moment > 0) to.push_back(describe_expiry(op.path[0], op.moment));
+}
+
 object_change describe(const operation& op) {
+    if (op.type.kind == type_kind::expiry) return describe_expiry(op.path[0], moment_in(op));
     object_change out;
     out.key = op.path[0];
     for (std::string_view field : op.path.subspan(1)) out.fields.emplace_back(field);
@@ -90,9 +105,6 @@ object_change describe(const operation& op) {
     if (op.type.kind == type_kind::remove_wins_map) {
         out.fields.clear();
         out.type = stored_type(op.type);
-    } else if (op.type.kind == type_kind::expiry) {
-        out.what = moment_in(op) == never_ms ? "persist" : "expire";
-        if (moment_in(op) == never_ms) out.argument = {};
     } else if (is_register(op.type.kind) &&
                (op.what == action::increment || op.what == action::reset)) {
         byte_reader in(op.argument.as_binary().value_or(byte_view()));

@@ -40,6 +40,10 @@ struct object_change {
 struct operation;
 struct state_view;
 [[nodiscard]] object_change describe(const operation& op);
+// What subscribers are told when the expiry of a key is set.
+[[nodiscard]] object_change describe_expiry(std::string_view key, std::int64_t moment_ms);
+// Adds the operation, and then the expiry that it sets, if any.
+void describe(const operation& op, std::vector<object_change>& to);
 
 // What one change did. Copies share it, so whoever is told may keep it.
 class object_changes {

@@ -65,4 +65,14 @@ result<void> transaction::read(const std::function<void(const state_view&)>& loo
     return {};
 }
 
+result<void> transaction::check_known(const object_path& where) const {
+    if (!core_.data.first_state.awaits() || reads_blind_) return {};
+    object_path::parts path(where);
+    if (!core_.state().types_at(path).empty()) return {};
+    error why{errc::not_here_yet, "it is not known yet whether " + shown(path) +
+                                      " exists: " + why_awaited(core_.basics.options)};
+    if (!failure_) failure_ = why;
+    return fail(why);
+}
+
 } // namespace weft

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <utility>
 
 namespace weft {
 
@@ -19,6 +20,7 @@ struct joint_transaction {
 
 // One atomic change in the making, across any number of objects. Reads see its own writes and one stable
 // state. The first write that is refused fails the whole transaction, also if its result is ignored.
+// So does a read that finds nothing before the replica has its first state: not_here_yet.
 // Lives only inside the function given to `transact`.
 class transaction final : public object_scope, private store_access {
 public:
@@ -48,6 +50,21 @@ public:
     // As replica::id_of.
     [[nodiscard]] result<replica_id> id_of(std::string_view member) const;
 
+    // While one of these lives, reads that find nothing are not refused before the first state. It is for
+    // reads that only choose how something is written, such as its type, and never whether it is.
+    class blind_reads {
+    public:
+        explicit blind_reads(transaction& of, bool blind = true)
+            : of_(of), before_(std::exchange(of.reads_blind_, blind)) {}
+        ~blind_reads() { of_.reads_blind_ = before_; }
+        blind_reads(const blind_reads&) = delete;
+        blind_reads& operator=(const blind_reads&) = delete;
+
+    private:
+        transaction& of_;
+        bool before_;
+    };
+
     [[nodiscard]] const std::optional<error>& failure() const { return failure_; }
 
 private:
@@ -55,11 +72,13 @@ private:
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
     result<void> read(const std::function<void(const state_view&)>& look) const override;
+    [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
     core& core_;
     life_mark* life_ = nullptr;
     joint_transaction* part_of_ = nullptr;
-    std::optional<error> failure_;
+    bool reads_blind_ = false;
+    mutable std::optional<error> failure_;
 };
 
 } // namespace weft

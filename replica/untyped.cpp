@@ -206,7 +206,7 @@ untyped_handle untyped_handle::as(std::optional<type_id> type) const {
 result<void>
 untyped_handle::look(const std::function<void(const state_view&, path_names)>& see) const {
     object_path::parts path(path_);
-    return access_->read_locked(path_.key(), [&](const state_view& now) { see(now, path); });
+    return access_->read_alone_at(path_, [&](const state_view& now) { see(now, path); });
 }
 
 std::string untyped_handle::place() const { return shown(object_path::parts(path_)); }
@@ -214,7 +214,7 @@ std::string untyped_handle::place() const { return shown(object_path::parts(path
 result<std::vector<type_id>> untyped_handle::types() const {
     std::vector<type_id> out;
     object_path::parts path(path_);
-    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
+    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
         if (!is_document_ || now.objects.creations_of(path_.key()) != nullptr)
             out = now.objects.types_at(path);
     });
@@ -322,7 +322,7 @@ result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
 result<untyped_handle> untyped_handle::object_at(std::uint64_t at) const {
     object_path::parts path(path_);
     result<std::string> name = fail(errc::wrong_type, place() + " is no list");
-    auto looked = access_->read_locked(path_.key(), [&](const state_view& now) {
+    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
         const auto* there = now.objects.find(path, {type_kind::list});
         if (there != nullptr) name = object_in(there->as<sequence_store>().items(), at);
     });
@@ -547,7 +547,12 @@ result<void> untyped_handle::not_found(store_access& all, std::optional<type_id>
 result<void> untyped_handle::remove() const {
     return access_->together([&](store_access& all) -> result<void> {
         auto wanted = is_document_ ? std::optional(type_id{type_kind::remove_wins_map}) : asked_;
-        auto there = untyped_handle(all, path_).as(wanted).types();
+        result<std::vector<type_id>> there;
+        auto looked = all.read([&](const state_view& now) {
+            view_access seen(now);
+            there = untyped_handle(seen, path_).as(wanted).types();
+        });
+        if (!looked) return looked;
         if (!there) return fail(there.error());
         if (there->empty() && is_document_)
             return fail(errc::not_found, "no remove_wins_map " + place());

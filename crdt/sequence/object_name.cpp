@@ -19,6 +19,13 @@ void add_digits(std::string& out, std::uint64_t number, std::size_t digits_min) 
         out += name_digits[number % name_digits.size()];
 }
 
+std::uint64_t number_of_digits(std::string_view digits) {
+    std::uint64_t out = 0;
+    for (auto one = digits.rbegin(); one != digits.rend(); ++one)
+        out = out * name_digits.size() + name_digits.find(*one);
+    return out;
+}
+
 } // namespace
 
 std::string object_name(std::uint8_t type, item_id first) {
@@ -38,6 +45,12 @@ bool is_object_name(std::string_view name) {
 std::uint8_t type_in_object_name(std::string_view name) {
     WEFT_CHECK(is_object_name(name));
     return static_cast<std::uint8_t>(name[1] - type_base);
+}
+
+item_id item_in_object_name(std::string_view name) {
+    WEFT_CHECK(is_object_name(name));
+    return {author_id{number_of_digits(name.substr(2, name_author_digits))},
+            number_of_digits(name.substr(name_clock_at))};
 }
 
 } // namespace weft

@@ -17,5 +17,7 @@ namespace weft {
 [[nodiscard]] bool is_object_name(std::string_view name);
 // The number of the type that `object_name` was given.
 [[nodiscard]] std::uint8_t type_in_object_name(std::string_view name);
+// The item that it was given.
+[[nodiscard]] item_id item_in_object_name(std::string_view name);
 
 } // namespace weft

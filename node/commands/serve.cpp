@@ -134,6 +134,7 @@ int run(const serve_command& given) {
     if (auto good = check_directory(given.dir); !good) return refuse(good.error());
     replica_options options = given.options;
     options.cluster = cluster_given(options.cluster, given.dir);
+    if (options.name.empty()) options.name = member_name_in(given.dir);
     if (options.name.empty()) options.name = default_member_name(given.dir);
     if (auto good = check_places(given); !good) return refuse(good.error());
     std::string control = given.dir + "/control.sock";

@@ -206,6 +206,34 @@ void add_areas(const json::object& status, std::vector<std::pair<std::string, st
         if (number(name) > 0)
             to.emplace_back("WARNING", counted(number(name), "area") + what + "; see 'weft areas'");
     }
+    if (!areas->as_object().contains("largest")) return; // an older node
+    for (auto [name, thing, what] :
+         {std::tuple{"conflicts_failing", "conflict", " that a strategy could not decide"},
+          {"conflicts_out_of_bounds", "value", " outside of what a rule allows"},
+          {"unclaimed_counters", "bounded counter", " with rights to be claimed"}}) {
+        if (number(name) > 0)
+            to.emplace_back("WARNING", "areas have " + counted(number(name), thing) + what +
+                                           "; 'weft areas --json' says which");
+    }
+    if (number("largest_state_bytes") > status.at("state_bytes_max").to_number<std::uint64_t>())
+        to.emplace_back("WARNING", "area '" + plain(areas->at("largest")) + "' is full: it takes " +
+                                       bytes_of(areas->at("largest_state_bytes")) +
+                                       ", more than --state-bytes-max");
+    if (areas->at("expiry_waits") != "")
+        to.emplace_back("WARNING", "expired objects wait in " + plain(areas->at("expiry_waits")));
+}
+
+void add_memory(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
+    const json::value* all = status.if_contains("memory_bytes"); // an older node has none
+    if (all == nullptr) return;
+    const json::value& most = status.at("memory_bytes_max");
+    bool has_limit = most.to_number<std::uint64_t>() > 0;
+    to.emplace_back("memory", bytes_of(*all) + (has_limit ? " of " + bytes_of(most) : "") +
+                                  " for the states of all areas");
+    if (has_limit && all->to_number<std::uint64_t>() > most.to_number<std::uint64_t>())
+        to.emplace_back("WARNING", "that memory is used up: writes that add something are refused");
+    if (status.at("expiry_waits") != "")
+        to.emplace_back("WARNING", "expired objects wait: " + plain(status.at("expiry_waits")));
 }
 
 void print_status(const json::object& status) {
@@ -228,6 +256,7 @@ void print_status(const json::object& status) {
     add_backup(status, lines);
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
                                     bytes_of(status.at("state_bytes_max")));
+    add_memory(status, lines);
     if (const json::value* indexes = status.if_contains("indexes")) { // an older node has none
         for (const json::value& one : indexes->as_array()) {
             lines.emplace_back("index",

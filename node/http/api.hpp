@@ -198,8 +198,8 @@ private:
     // Answers once all that was written in the area of the request is safe. `made` is the request's change.
     void acknowledge(const http_request& request, const std::optional<commit>& made, awaited wanted,
                      http_response then, const reply_function& reply);
-    static void answer_when_safe(const commit& change, awaited wanted, http_response then,
-                                 const reply_function& reply);
+    void answer_when_safe(const commit& change, awaited wanted, http_response then,
+                          const reply_function& reply);
     [[nodiscard]] result<awaited> awaited_by(const http_request& request) const;
 
     replica& node_;

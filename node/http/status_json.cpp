@@ -143,7 +143,12 @@ json::object json_of(const area_status& area) {
             {"holders", json::array(area.holders.begin(), area.holders.end())},
             {"only_here", area.only_here},
             {"conflicts_waiting", area.conflicts_waiting},
-            {"open", area.open}};
+            {"open", area.open},
+            {"expired_objects", area.expired_objects},
+            {"expiry_waits", area.expiry_waits},
+            {"conflicts_failing", area.conflicts_failing},
+            {"conflicts_out_of_bounds", area.conflicts_out_of_bounds},
+            {"unclaimed_counters", area.unclaimed_counters}};
 }
 
 json::object json_of(const area_totals& all) {
@@ -155,7 +160,14 @@ json::object json_of(const area_totals& all) {
             {"objects", all.objects},
             {"disk_bytes", all.disk_bytes},
             {"only_here", all.only_here},
-            {"conflicts_waiting", all.conflicts_waiting}};
+            {"conflicts_waiting", all.conflicts_waiting},
+            {"expired_objects", all.expired_objects},
+            {"expiry_waits", all.expiry_waits},
+            {"conflicts_failing", all.conflicts_failing},
+            {"conflicts_out_of_bounds", all.conflicts_out_of_bounds},
+            {"unclaimed_counters", all.unclaimed_counters},
+            {"largest", all.largest},
+            {"largest_state_bytes", all.largest_state_bytes}};
 }
 
 json::object json_of(const replica_status& status) {
@@ -211,6 +223,9 @@ json::object json_of(const replica_status& status) {
         {"log_bytes_since_snapshot", status.log_bytes_since_snapshot},
         {"state_bytes", status.state_bytes},
         {"state_bytes_max", status.state_bytes_max},
+        {"memory_bytes", status.memory_bytes},
+        {"memory_bytes_max", status.memory_bytes_max},
+        {"expiry_waits", status.expiry_waits},
         {"held_back_runs", status.held_back_runs},
         {"held_back_bytes", status.held_back_bytes},
         {"known_ids", status.known_ids},

@@ -223,6 +223,9 @@ void api::acknowledge(const http_request& request, const std::optional<commit>& 
 
 void api::answer_when_safe(const commit& change, awaited wanted, http_response then,
                            const reply_function& reply) {
+    // Clients look for the warning at the beginning of the object.
+    if (auto member = node_.check_member(); !member && then.body.starts_with("{\""))
+        then.body.insert(1, "\"warning\":" + to_text(json::value(member.error().detail)) + ",");
     if (wanted.level.what == ack_level::kind::memory) return reply(std::move(then));
     change.when(wanted.level, wanted.timeout_ms,
                 [then = std::move(then), reply](result<void> done) {

@@ -92,6 +92,7 @@ bool is_fault_of_line(errc code);
 // Sets the batch's expiry. It skips a record that wrote nothing, and a bounded counter, which cannot expire.
 result<void> let_expire(transaction& change, const import_batch& batch, const std::string& key) {
     if (batch.expire_ms == 0) return {};
+    const transaction::blind_reads of_types(change);
     untyped_handle written = change.untyped(key);
     auto types = written.types();
     if (!types) return fail(types.error());

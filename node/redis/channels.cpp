@@ -78,13 +78,14 @@ std::size_t redis_channels::check(std::string_view channel, std::string_view tex
 }
 
 // This door's subscribers get the message at once, so that it keeps its place among their commands.
-result<void> redis_channels::publish(std::string_view channel, std::string_view text) {
+result<void> redis_channels::publish(std::string_view channel, std::string_view text,
+                                     std::span<const replica* const> written) {
     std::string store;
     std::string topic = topic_of(channel);
     std::string_view content = escaped(text, store);
     {
         std::lock_guard hold(own_mutex_);
-        if (auto sent = node_.publish(topic, content); !sent) return sent;
+        if (auto sent = node_.publish(topic, content, written); !sent) return sent;
         own_messages_.insert(hash_of_message(topic, content));
     }
     deliver(channel, text);

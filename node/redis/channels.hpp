@@ -35,7 +35,8 @@ public:
     // the message reaches.
     [[nodiscard]] std::size_t check(std::string_view channel, std::string_view text) const;
     // Sends the message to all members. Not inside a transaction.
-    [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text);
+    [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text,
+                                       std::span<const replica* const> written);
     // Gives the message to the subscribers of this door alone.
     void deliver(std::string_view channel, std::string_view text);
     // The same from any thread. Drops the message where too many are on their way.

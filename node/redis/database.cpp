@@ -142,6 +142,13 @@ void redis_database::put(redis_path where, const child_entry* there, value conte
     apply(where, {type_kind::lww_register}, action::write, std::move(content));
 }
 
+void redis_database::put_expiring(std::string_view key, value content, std::int64_t moment_ms) {
+    operation op =
+        operation_at({&key, 1}, type_kind::lww_register, action::write, std::move(content));
+    op.moment = moment_ms;
+    must(change().apply(std::move(op)));
+}
+
 void redis_database::add(redis_path where, const child_entry* there, std::int64_t now,
                          std::int64_t by) {
     type_id type = there == nullptr ? type_id{type_kind::lww_register} : there->key.type();

@@ -58,6 +58,8 @@ public:
     [[nodiscard]] const value& content(const child_entry& string, value& made);
     [[nodiscard]] const value& content(const child_entry& hash, const child_entry& field,
                                        value& made);
+    // Writes a string and its expiry, as one operation where all members read that.
+    void put_expiring(std::string_view key, value content, std::int64_t moment_ms);
     [[nodiscard]] std::int64_t moment_of(std::string_view key) {
         return state().objects.moment_of(key);
     }

@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "node/redis/key_events.hpp"
 #include "node/redis/words.hpp"
+#include "replica/first_state.hpp"
 
 namespace weft {
 
@@ -30,6 +31,10 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
         if (tells_events_) follow(database);
     }
     if (auto whole = one.area->check_whole(); !whole) return fail(whole.error());
+    if (!one.was_whole && one.area->area_name().empty()) { // nearly every write reads first
+        if (auto now = node.status(); now && now->awaits_state)
+            return fail(errc::not_here_yet, why_awaited({}));
+    }
     one.was_whole = true;
     return one.area;
 }
@@ -147,9 +152,18 @@ void redis_hub::tell(int database, const change_event& change) {
     }
 }
 
+// A client may use several connections, so a message follows the writes of all.
+result<void> redis_hub::publish(std::string_view channel, std::string_view text) {
+    std::vector<const replica*> written;
+    for (const open_database& one : databases_) {
+        if (one.takes_writes) written.push_back(one.area.get());
+    }
+    return channels.publish(channel, text, written);
+}
+
 void redis_hub::after_commands(bool succeeded) {
     for (const auto& [channel, text] : std::exchange(unpublished_, {})) {
-        if (succeeded) (void)channels.publish(channel, text);
+        if (succeeded) (void)publish(channel, text);
     }
     if (!std::exchange(follows_changed_, false)) return;
     if (!tells_events_) {

@@ -61,6 +61,8 @@ public:
     [[nodiscard]] bool tells_events() const { return tells_events_; }
     // If the channel or pattern is one of keyspace events, its database is followed from now on.
     void note_subscription(std::string_view name);
+    // Subscribers at other members get the message after the writes that came before it here.
+    [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text);
     // Sends the message once the transaction has ended, unless the transaction fails.
     void publish_later(std::string_view channel, std::string_view text) {
         unpublished_.emplace_back(channel, text);

@@ -43,7 +43,7 @@ void publish_message(redis_call& c) {
     std::size_t reached = c.hub.channels.check(c.words[1], c.words[2]);
     if (c.hub.in_transaction) {
         c.hub.publish_later(c.words[1], c.words[2]);
-    } else if (auto sent = c.hub.channels.publish(c.words[1], c.words[2]); !sent) {
+    } else if (auto sent = c.hub.publish(c.words[1], c.words[2]); !sent) {
         if (sent.error().code == errc::over_budget) throw not_just_now{};
         refuse(to_string(sent.error()));
     }

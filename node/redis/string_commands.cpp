@@ -37,6 +37,8 @@ void replace_key(redis_database& in, std::string_view key, const child_entry* th
     bool changes_moment =
         moment_ms != never_ms || (there != nullptr && in.moment_of(key) != never_ms);
     if (is_other) (void)in.remove(key);
+    if (moment_ms != never_ms && moment_ms > in.now_ms())
+        return in.put_expiring(key, std::move(content), moment_ms);
     in.put(key, nullptr, std::move(content));
     if (changes_moment) in.expire_at(key, moment_ms);
 }

@@ -67,8 +67,12 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
                            [&](const std::string& p) { return key.starts_with(p); });
     };
     for (const auto& child : image.objects.root().children()) {
-        if (wanted(child.key.name()))
-            (void)out.objects.put({child.key.name(), child.key.type()}, object(child.value));
+        std::string_view key = child.key.name();
+        if (!wanted(key)) continue;
+        if (child.key.type().kind != type_kind::expiry)
+            (void)out.objects.put({key, child.key.type()}, object(child.value));
+        if (image.objects.may_hold_expiries())
+            out.objects.put_moments(key, image.objects.moments_of(key));
     }
     out.header.objects = out.objects.objects();
     out.header.digest = out.objects.digest();
@@ -373,7 +377,9 @@ private:
         }
         // The old cluster's members do not belong to the new one, so no format has to be kept readable for
         // them. A member of an older release that joins later announces its level itself.
-        for (const std::string& member : members) who.formats.push_back({member, format_level, 1});
+        members.erase(who.member);
+        for (const std::string& member : members)
+            who.formats.push_back({member, member_formats::uncounted, 1});
         return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms());
     }
 

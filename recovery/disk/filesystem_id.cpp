@@ -1,9 +1,14 @@
 #include "recovery/disk/filesystem_id.hpp"
 
+#include <xxhash.h>
+
 #include <array>
 #include <cstddef>
 #include <cstring>
+#include <fstream>
 #include <linux/magic.h>
+#include <sstream>
+#include <string>
 #include <sys/ioctl.h>
 #include <sys/vfs.h>
 
@@ -41,23 +46,48 @@ std::uint64_t packed(std::uint64_t device) {
     return (minor & 0xFFU) | major << 8U | (minor & ~std::uint64_t{0xFF}) << 12U;
 }
 
+// A hash of what is mounted: the upper layer of an overlay, else the source, such as server:/export.
+std::uint64_t id_of_mount(int descriptor) {
+    std::ifstream of_file("/proc/self/fdinfo/" + std::to_string(descriptor));
+    std::string mount;
+    while (of_file >> mount && mount != "mnt_id:") {
+    }
+    if (!(of_file >> mount)) return 0;
+    std::ifstream all("/proc/self/mountinfo");
+    for (std::string line; std::getline(all, line);) {
+        std::size_t behind = line.find(" - ");
+        if (!line.starts_with(mount + ' ') || behind == std::string::npos) continue;
+        std::string type;
+        std::string what;
+        std::string options;
+        std::istringstream(line.substr(behind + 3)) >> type >> what >> options;
+        if (std::size_t upper = options.find("upperdir="); upper != std::string::npos) {
+            what = options.substr(upper, options.find(',', upper) - upper);
+        } else if (what.find('/') == std::string::npos) {
+            return 0; // such as "tmpfs" or "none"
+        }
+        return XXH3_64bits(what.data(), what.size()) | 1U;
+    }
+    return 0;
+}
+
 } // namespace
 
 std::uint64_t filesystem_id(int descriptor, std::uint64_t device) {
     struct statfs found{};
     if (::fstatfs(descriptor, &found) != 0) return 0;
     // Containers of one image have the same directories in it, on the same file system below.
-    if (found.f_type == OVERLAYFS_SUPER_MAGIC) return 0;
+    if (found.f_type == OVERLAYFS_SUPER_MAGIC) return id_of_mount(descriptor);
     std::uint64_t id = 0;
     static_assert(sizeof found.f_fsid == sizeof id);
     std::memcpy(&id, &found.f_fsid, sizeof id);
-    if (id != packed(device)) return id; // of Btrfs, one for each subvolume
+    if (id != packed(device) && id != 0) return id; // of Btrfs, one for each subvolume
     told_uuid told{};
     if (::ioctl(descriptor, get_uuid, &told) == 0) return fold(told.bytes);
     xfs_geometry xfs{};
     if (found.f_type == XFS_SUPER_MAGIC && ::ioctl(descriptor, get_xfs_geometry, &xfs) == 0)
         return fold(xfs.bytes);
-    return 0;
+    return device >> 32U == 0 ? id_of_mount(descriptor) : 0;
 }
 
 } // namespace weft

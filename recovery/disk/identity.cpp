@@ -151,7 +151,12 @@ bool same_directory(const directory_facts& stored, const directory_facts& here) 
     }
     bool has_id = stored.filesystem != 0 && here.filesystem != 0; // else an older release wrote it
     bool rebooted = stored.boot.empty() || stored.boot != here.boot;
-    if (has_id && rebooted) return stored.filesystem == here.filesystem;
+    // The kernel gives the next free number to a file system without a disk of its own, at each mount.
+    bool has_no_disk = stored.device >> 32U == 0 && here.device >> 32U == 0;
+    if (has_id && (rebooted || has_no_disk)) return stored.filesystem == here.filesystem;
+    // Without ids the birth time of the directory has to do.
+    if (rebooted && !stored.boot.empty() && stored.filesystem == 0 && here.birth_ns != 0)
+        return true;
     return stored.device == here.device && (!has_id || stored.filesystem == here.filesystem);
 }
 

@@ -56,8 +56,8 @@ struct identity_decision {
     bool operator==(const identity_decision&) const = default;
 };
 
-// Whether both describe the same directory. Device numbers are compared in two cases: within one boot, where
-// they tell a file system from its copy, and when a file system has no id.
+// Whether both describe the same directory. Device numbers are compared only where they say something:
+// within one boot they tell a disk from its copy.
 [[nodiscard]] bool same_directory(const directory_facts& stored, const directory_facts& here);
 
 // Decides whether the replica may keep its id. It may only if every dot of that id that left the replica is

@@ -62,16 +62,20 @@ std::shared_ptr<driver> replica::member() const {
 
 const std::string& replica::area_name() const { return driver_->area(); }
 
-result<void> replica::read_locked(std::string_view key,
-                                  const std::function<void(const state_view&)>& look) const {
+result<void> replica::check_known(const object_path& where) const {
+    if (!driver_->ties().awaits || driver_->closed()) return {};
     bool is_missing = false;
     auto done = read([&](const state_view& now) {
-        is_missing =
-            now.awaits_state && !driver_->area().empty() && now.objects.types_at({&key, 1}).empty();
-        if (!is_missing) look(now);
+        is_missing = now.awaits_state && now.objects.types_at(object_path::parts(where)).empty();
     });
-    if (!is_missing) return done;
-    return fail(not_here_yet(*driver_));
+    return is_missing ? fail(not_here_yet(*driver_)) : done;
+}
+
+result<void> replica::check_member() const {
+    const area_set* all = driver_->ties().all.get();
+    if (all == nullptr || !all->is_removed()) return {};
+    error why = removal_of_member(name());
+    return fail(why.code, "no other member will get this write: " + why.detail);
 }
 
 result<void> replica::check_whole() const {
@@ -209,6 +213,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         if (driver_->left_by_fork()) return fail(driver_->why_closed());
         for (const change_part& part : parts) {
             if (part.open->failure()) return fail(*part.open->failure());
+            if (auto whole = part.locked->data.changes.check_end(); !whole && done) done = whole;
         }
         if (!done) return fail(done.error());
         if (left.refused) return fail(*left.refused);
@@ -283,6 +288,12 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
             *member(), [](area_set& set) -> result<bool> { return set.joints().end_record(); });
         if (!ended) return fail(ended.error());
         needs_own_record = *ended;
+        if (*ended) continue;
+        driver_->doors().events.on(
+            {severity::warning, "change.not_atomic",
+             "a callback made a second change in the common area and another one while the first "
+             "was not logged. A crash within the next moments can split the first. Make one change "
+             "of both, or give replica_options::callbacks a thread of their own"});
     }
 }
 

@@ -42,6 +42,11 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     out.takes_all = c.links.interests.takes_all();
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();
+    out.distant = c.links.expiry.distant_members();
+    std::ranges::set_difference(c.basics.formats.unable_to_read(moments_level), older,
+                                std::back_inserter(out.older));
+    out.knows_levels = c.knows_levels();
+    out.clock = c.links.expiry.clock();
     return out;
 }
 
@@ -88,7 +93,10 @@ void area_set::follow_member() {
         }
         std::erase_if(followed_.is_full,
                       [&](const auto& e) { return !c.links.peers.named(e.first); });
+        std::uint64_t awaited_writes = followed_.last.awaited_writes; // `stepped` follows that
         followed_.last = glance_at(c);
+        followed_.last.awaited_writes = awaited_writes;
+        is_removed_ = followed_.last.is_removed;
         *circle = circle_of(c, followed_.is_full);
     });
 
@@ -127,6 +135,12 @@ void area_set::follow_member() {
         if (one.full) (void)store_->directory("")->remove(promoted_name); // if it is there
     }
 
+    bool has_other_holders = circle->full != circle_->full || circle->gone != circle_->gone ||
+                             circle->distant != circle_->distant;
+    bool has_better_clock =
+        circle->clock != circle_->clock && (circle->clock.is_confirmed || circle->clock.is_steady);
+    if (has_other_holders || has_better_clock || !all.empty())
+        end_expiry_waits(!has_other_holders && !has_better_clock);
     bool awaited = std::exchange(followed_.told_awaits, followed_.last.awaits);
     if (*circle == *circle_ && awaited == followed_.last.awaits) return;
     std::unique_lock hold(mutex_);

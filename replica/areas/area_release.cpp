@@ -1,5 +1,6 @@
 // How a partial member gives an area up.
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 #include "replica/replica.hpp"
@@ -45,9 +46,9 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
 
 // Advances a release. Returns what it waits for, or nothing if the area may be erased.
 //
-// Full members have the changes that they sent here. So it is enough that one full member has on its disk all
-// changes of this member and of other partial members that are here. Only changes of full members may be
-// newer here.
+// This member's disk may be one of those that an acknowledgement counted. So a majority of the remaining
+// holders must have all that is here, and a full member must be among them. A holder has that if it has this
+// member's last change, which names all the rest as its causes.
 std::optional<std::string> release_waits_for(core& c, std::optional<version_vector>& target,
                                              std::uint64_t wall_ms) {
     c.links.hangups.drop_those([](const session& s) { return s.open && !s.is_full(); },
@@ -68,12 +69,29 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     c.links.area_holders.leave(true);
     if (c.data.durability.disk_full()) return "the disk is full";
     if (!target || c.data.history.last_operation() != wrote_before) target = c.data.history.seen();
+    c.data.durability.confirm_at_most(target);
+    bool full_has_all = false;
     for (auto& [id, s] : c.links.sessions) {
         if (!is_full_holder(s)) continue;
-        if (s.their_durable.covers(*target)) return std::nullopt;
-        c.links.acks.ask_for_durable(s);
+        full_has_all = full_has_all || s.their_durable.covers(*target);
+        c.links.acks.ask_for_durable(s); // it asks the holders behind it
     }
-    return "'" + taker->second.name + "' has not confirmed that it has all of it on its disk";
+    if (!full_has_all)
+        return "'" + taker->second.name + "' has not confirmed that it has all of it on its disk";
+
+    const dot last = c.data.history.last_operation();
+    const auto& holders = c.links.membership.listed().members;
+    std::string lacking;
+    std::size_t having = 0;
+    for (const listed_member& one : holders) {
+        if (one.what.name == c.name()) continue;
+        bool has = c.data.durability.of_members().seen_by(one.what.name).covers(last);
+        having += has ? 1 : 0;
+        if (!has) add_quoted(lacking, one.what.name);
+    }
+    if (2 * having > holders.size() - 1 && c.links.membership.knows_members()) return std::nullopt;
+    return "a majority of the other holders must have all of it on disk, and " + lacking +
+           " did not confirm that. 'weft member remove' takes out a member that is gone for good";
 }
 
 } // namespace
@@ -109,7 +127,10 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         if (engine->closed()) return done(fail(engine->why_closed()));
         if (handed_over) return erase(name, done);
         engine->ties().releasing = false;
-        engine->with_core([](core& c) { c.links.area_holders.leave(false); });
+        engine->with_core([](core& c) {
+            c.links.area_holders.leave(false);
+            c.data.durability.confirm_at_most(std::nullopt);
+        });
         done(fail(errc::timed_out, "area '" + name + "' is still held, and takes writes again: " +
                                        so_far->waits_for.value_or("the replica closes")));
     };

@@ -329,8 +329,13 @@ std::vector<area_status> area_set::status(bool with_holders) {
                                                          : area_state::here;
         shown.objects = summary.objects;
         shown.state_bytes = summary.state_bytes;
+        shown.expired_objects = summary.expired_objects;
+        shown.expiry_waits = summary.expiry.why;
         shown.only_here = summary.only_here;
         shown.conflicts_waiting = summary.conflicts_waiting;
+        shown.conflicts_failing = summary.conflicts_failing;
+        shown.conflicts_out_of_bounds = summary.conflicts_out_of_bounds;
+        shown.unclaimed_counters = summary.unclaimed_counters;
         out.push_back(std::move(shown));
         if (!with_holders) continue;
         std::set<std::string> holders = circle->full;
@@ -354,6 +359,16 @@ area_totals area_set::totals() {
         out.objects += one.objects;
         out.only_here += one.only_here;
         out.conflicts_waiting += one.conflicts_waiting;
+        out.expired_objects += one.expired_objects;
+        if (out.expiry_waits.empty() && !one.expiry_waits.empty())
+            out.expiry_waits = "area '" + one.name + "': " + one.expiry_waits;
+        if (one.state_bytes > out.largest_state_bytes) {
+            out.largest = one.name;
+            out.largest_state_bytes = one.state_bytes;
+        }
+        out.conflicts_failing += one.conflicts_failing;
+        out.conflicts_out_of_bounds += one.conflicts_out_of_bounds;
+        out.unclaimed_counters += one.unclaimed_counters;
     }
     out.disk_bytes = store_->size_bytes();
     return out;
@@ -397,7 +412,12 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (&engine == member_) {
         if (joints_.depends())
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
-        if (std::exchange(followed_.last, glance) == glance) return;
+        core_glance before = std::exchange(followed_.last, glance);
+        if (std::exchange(before.awaited_writes, glance.awaited_writes) != glance.awaited_writes)
+            awaiting_writes_.emplace();
+        if (!awaiting_writes_.empty()) tend_soon();
+        if (before == glance) return;
+        is_removed_ = glance.is_removed;
         clock_behind_ms_ = glance.clock_behind_ms;
         followed_.is_stale = true;
         if (in_use()) tend_soon();
@@ -411,6 +431,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         open.used = now();
         if (!open.linked || partial_) link(*area, false);
     }
+    if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
     if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;
@@ -427,7 +448,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
         tend_soon();
     }
-    if (!waiters_.empty() || joints_.waits()) tend_soon();
+    if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty()) tend_soon();
 }
 
 void area_set::on_part_ready(driver& engine, const part_ready& ready) {
@@ -477,6 +498,7 @@ void area_set::tend() {
     if (member_ != nullptr && now() >= pace_.next_expiry_look) look_at_expiries();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tend(now());
+    if (member_ != nullptr) look_at_awaited_writes();
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
         bool over = at->is_over();
         if (!over && now() < at->until) {
@@ -498,7 +520,8 @@ void area_set::tend() {
 
     instant due = std::min({pace_.next_idle_look, pace_.next_expiry_look,
                             followed_.last.awaits ? instant::never() : offers_.due()});
-    if (!waiters_.empty() || joints_.waits()) due = std::min(due, now().after_ms(waiters_look_ms));
+    if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
+        due = std::min(due, now().after_ms(waiters_look_ms));
     if (due == instant::never()) return pace_.next->cancel();
     pace_.next->set(due);
 }

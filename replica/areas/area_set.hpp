@@ -55,6 +55,12 @@ public:
     [[nodiscard]] bool is_partial() const { return partial_; }
     // Whether the member has, or had in this process, any area beside the common one.
     [[nodiscard]] bool in_use() const { return in_use_.load(std::memory_order_relaxed); }
+    // Whether the member knows that it was removed. The second says true once a second at most.
+    [[nodiscard]] bool is_removed() const { return is_removed_.load(std::memory_order_relaxed); }
+    [[nodiscard]] bool may_warn_of_removal(instant now) {
+        std::int64_t second = now.ms_since({}) / 1'000;
+        return removal_warned_s_.exchange(second) != second;
+    }
     [[nodiscard]] bool finishing() const { return finishing_; }
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
@@ -159,6 +165,10 @@ private:
 
     // area_expiry.cpp
     void look_at_expiries();
+    void end_expiry_waits(bool only_links);
+
+    // area_messages.cpp
+    void look_at_awaited_writes();
 
     // area_release.cpp
     void erase(const std::string& name, answer done);
@@ -172,6 +182,8 @@ private:
     std::uint64_t archive_ = 0; // as in area_summary::archived_at; 0 without an archive
     std::atomic<bool> in_use_{false};
     std::atomic<bool> finishing_{false};
+    std::atomic<bool> is_removed_{false};
+    std::atomic<std::int64_t> removal_warned_s_{-1};
     std::atomic<std::uint64_t> clock_behind_ms_{0};
 
     std::mutex mutex_; // guards the next three against readers on other threads
@@ -203,6 +215,8 @@ private:
     joint_changes joints_;
 
     std::list<waiter> waiters_;
+    std::set<std::string>
+        awaiting_writes_; // areas with messages that wait for writes in other areas
     struct {
         bool full = false;
         bool told = false; // what the open areas know

@@ -3,6 +3,7 @@
 #include "base/codec.hpp"
 #include "base/limits.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace weft {
@@ -16,6 +17,12 @@ auto numbers_of(Summary& what) {
     return std::array{&what.hash,        &what.objects,        &what.state_bytes,
                       &what.disk_bytes,  &what.only_here,      &what.conflicts_waiting,
                       &what.archived_at, &what.doubted.copies, &what.doubted.cuts};
+}
+
+template <class Summary>
+auto warnings_of(Summary& what) {
+    return std::array{&what.conflicts_failing, &what.conflicts_out_of_bounds,
+                      &what.unclaimed_counters};
 }
 
 } // namespace
@@ -42,6 +49,9 @@ std::optional<area_summary> read_summary(disk& files) {
         out.first_moment_ms = in.varint();
         out.next_moment_ms = in.varint();
     }
+    if (!in.at_end()) {
+        for (std::uint64_t* number : warnings_of(out)) *number = in.varint();
+    }
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -54,9 +64,13 @@ result<void> write_summary(disk& files, const area_summary& what) {
     for (const std::uint64_t* number : numbers_of(what)) out.varint(*number);
     out.varint(what.partial_holders.size());
     for (const std::string& name : what.partial_holders) out.text(name);
-    if (what.first_moment_ms != 0) {
+    bool warns = std::ranges::any_of(warnings_of(what), [](auto* number) { return *number > 0; });
+    if (what.first_moment_ms != 0 || warns) {
         out.varint(what.first_moment_ms);
         out.varint(what.next_moment_ms);
+    }
+    if (warns) {
+        for (const std::uint64_t* number : warnings_of(what)) out.varint(*number);
     }
     return write_whole(files, summary_name, out.view());
 }

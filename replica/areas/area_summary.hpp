@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/areas/area_store.hpp"
+#include "replica/expiry_reports.hpp"
 
 #include <optional>
 #include <string>
@@ -27,6 +28,12 @@ struct area_summary {
     // if nothing expires.
     std::uint64_t first_moment_ms = 0;
     std::uint64_t next_moment_ms = 0;
+    std::uint64_t conflicts_failing = 0; // as in replica_status, like the next two
+    std::uint64_t conflicts_out_of_bounds = 0;
+    std::uint64_t unclaimed_counters = 0;
+    // The file does not have the rest. An area with expired objects is opened after a start.
+    std::uint64_t expired_objects = 0;
+    expiry_outlook expiry;
 
     bool operator==(const area_summary&) const = default;
 };

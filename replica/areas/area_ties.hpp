@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "replica/expiry_reports.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -35,11 +36,16 @@ struct core_glance {
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
     bool expires = false;     // some object has an expiry
-    bool wants_links = false; // for presence or messages
+    bool wants_links = false; // for presence, messages or a report of expiry
     // Of all.
+    std::uint64_t awaited_writes = 0; // earlier_writes::revision
     bool awaits = false;
     // Of the common area.
-    std::uint64_t member_news = 0;     // membership::news
+    std::uint64_t member_news = 0; // membership::news
+    std::uint64_t format_news = 0; // member_formats::revision
+    bool knows_levels = false;
+    bool is_removed = false;
+    clock_standing clock;
     std::int64_t clock_offset_ms = 0;  // clocks::offset_ms
     std::uint64_t clock_behind_ms = 0; // of this machine, where most members say so
 

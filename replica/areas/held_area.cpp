@@ -21,7 +21,12 @@ bool channels_caught_up(const core& decisions) {
 core_glance glance_at(const core& decisions) {
     core_glance out;
     out.awaits = decisions.data.first_state.awaits();
+    out.awaited_writes = decisions.links.presence_channel.waiting().revision();
     if (!decisions.is_area()) {
+        out.format_news = decisions.basics.formats.revision();
+        out.knows_levels = decisions.knows_levels();
+        out.is_removed = decisions.links.membership.is_removed();
+        out.clock = decisions.links.expiry.clock();
         out.member_news = decisions.links.membership.news();
         out.clock_offset_ms = decisions.basics.clocks.offset_ms();
         out.clock_behind_ms = decisions.basics.clocks.behind_ms();
@@ -31,7 +36,8 @@ core_glance glance_at(const core& decisions) {
     out.caught_up = channels_caught_up(decisions);
     out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
-    out.wants_links = decisions.links.presence_channel.wants_links();
+    out.wants_links = decisions.links.presence_channel.wants_links() ||
+                      decisions.links.expiry.outlook().needs_link;
     return out;
 }
 
@@ -57,15 +63,22 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     out.awaits_state = decisions.data.first_state.awaits();
     out.hash = area_hash(seen, state.digest());
     out.objects = users_objects(state);
-    if (auto first = state.expiries().first()) {
-        out.first_moment_ms = static_cast<std::uint64_t>(first->moment_ms);
-        out.next_moment_ms = static_cast<std::uint64_t>(state.expiries().next_ms());
+    if (const expiry_index& moments = state.expiries(); moments.size() > 0) {
+        auto first = moments.first_hidden();
+        out.next_moment_ms = static_cast<std::uint64_t>(moments.next_ms());
+        out.first_moment_ms =
+            first ? static_cast<std::uint64_t>(first->moment_ms) : out.next_moment_ms;
+        out.expired_objects = moments.hidden_objects();
+        if (first) out.expiry = decisions.links.expiry.outlook();
     }
     out.state_bytes = decisions.data.history.state_bytes();
     version_vector elsewhere = decisions.links.holders.elsewhere();
     elsewhere.join(confirmed);
     out.only_here = seen.operations_beyond(elsewhere);
     out.conflicts_waiting = decisions.conflicts().waiting();
+    out.conflicts_failing = decisions.conflicts().failing();
+    out.conflicts_out_of_bounds = decisions.conflicts().out_of_bounds();
+    out.unclaimed_counters = decisions.data.ids.unclaimed_counters();
     const auto& archived = decisions.data.marks.archived();
     if (seen.empty() || (archived && archived->upto.covers(seen))) out.archived_at = archive;
     out.partial_holders = decisions.links.area_holders.partial();
@@ -86,7 +99,7 @@ bool is_in_use(const core& decisions) {
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||
            links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
-           links.leftovers.due() != instant::never();
+           links.leftovers.due() != instant::never() || links.expiry.is_removing();
 }
 
 } // namespace weft

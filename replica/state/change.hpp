@@ -14,7 +14,9 @@ namespace weft {
 
 // What an operation does to the object at its path. The numbers are part of the run format.
 enum class action : std::uint8_t {
-    write = 1,  // registers: argument. Expiry: argument is the moment, a timestamp
+    // Registers: argument. Expiry: argument is the moment, a timestamp; a caller may give a lifetime in
+    // milliseconds as amount instead.
+    write = 1,
     enable = 2, // flags
     disable = 3,
     add = 4,            // sets: argument
@@ -26,7 +28,9 @@ enum class action : std::uint8_t {
     create = 8,   // bounded_counter: spec. remove_wins_map: the path ends with creations_field
     transfer = 9, // bounded_counter: spec, amount, to
     remove = 10,  // any type that can be removed: all that was seen at the path and below
-    retract = 11, // registers: a remove that is kept, where a rule of its writer says so
+    // Registers: a remove that is kept, where a rule of its writer says so. A caller may also retract a whole
+    // map: that removes only what was seen, also of a remove_wins_map.
+    retract = 11,
     // A person settled a conflict. On a register this is also the write of the argument, which may be absent.
     // On a counter the argument is the number that was chosen, on a map the type that was taken in a clash.
     resolve = 12,
@@ -55,7 +59,15 @@ struct operation {
     value argument; // may be lent, by the run that the operation is read from
     std::int64_t amount = 0;
     std::unique_ptr<operation_extra> extra;
+    // If positive, the operation also sets the expiry of its key to this moment. If negative, it carries the
+    // moment that its writer saw (crdt/expiry.hpp); the replica decides that, and not the caller.
+    std::int64_t moment = 0;
 };
+
+[[nodiscard]] inline operation operation_at(std::span<const std::string_view> path, type_kind kind,
+                                            action what, value argument = {}) {
+    return {path, {kind}, what, false, std::move(argument), 0, nullptr};
+}
 
 // Whether that type knows that action.
 [[nodiscard]] bool applies_to(action what, type_kind kind);
@@ -70,8 +82,9 @@ struct operation {
 // Whether only run format 3 holds the operation.
 [[nodiscard]] inline bool needs_format_3(const operation& op) {
     bool sums = op.what == action::increment || op.what == action::reset;
-    return op.in_document || op.type.kind >= type_kind::expiry || op.what == action::forget ||
-           (sums && op.type.kind == type_kind::lww_register) || is_of_sorted_set(op.path, op.type);
+    return op.in_document || op.moment != 0 || op.type.kind >= type_kind::expiry ||
+           op.what == action::forget || (sums && op.type.kind == type_kind::lww_register) ||
+           is_of_sorted_set(op.path, op.type);
 }
 // Whether an object of that type may lie at that path.
 [[nodiscard]] bool may_lie_at(type_kind kind, std::span<const std::string_view> path);

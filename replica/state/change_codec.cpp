@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 // XXH3_64bits with the widest vectors that the processor has. Only some builds of xxHash have this function.
 // NOLINTNEXTLINE(readability-identifier-naming)
@@ -20,6 +21,12 @@ constexpr std::uint8_t run_version = 2; // 1 did not say what is settled
 // Written only for runs that need it. Its header says which optional fields follow.
 constexpr std::uint8_t wide_run_version = 3;
 constexpr std::uint64_t has_joint_part = 1;
+constexpr std::uint64_t has_moments_field = 2;
+// With that field, one of these bytes may follow an operation. The first two have a moment behind them, as
+// its distance from the change's stamp.
+constexpr std::uint8_t sets_moment_byte = 0xFE;
+constexpr std::uint8_t carries_moment_byte = 0xFD;
+constexpr std::uint8_t sets_never_byte = 0xFC;
 // Format 3: an operation that starts with this byte states its type, its action and its fields as varints.
 constexpr std::uint8_t escape_byte = 0xFF;
 constexpr std::uint64_t in_document_field = 1;
@@ -190,6 +197,18 @@ void decode_operation(byte_reader& in, byte_view body, operation& op, replica_id
     }
 }
 
+void decode_moment(byte_reader& in, std::uint8_t lead, hlc stamp, operation& op) {
+    std::int64_t moment_ms = never_ms;
+    if (lead != sets_never_byte && (__builtin_add_overflow(in.zigzag(), stamp.ms(), &moment_ms) ||
+                                    moment_ms < 1 || moment_ms == never_ms))
+        return in.reject("expiry without a moment");
+    bool may_have_one = op.type.kind == type_kind::expiry
+                            ? op.what == action::remove && lead == carries_moment_byte
+                            : op.type.kind != type_kind::bounded_counter;
+    if (op.moment != 0 || !may_have_one) in.reject("moment of an operation that can have none");
+    op.moment = lead == carries_moment_byte ? carried(moment_ms) : moment_ms;
+}
+
 // Reads one path: some parts of the path before, then new ones. Gives where it starts in `parts`.
 std::size_t decode_path(byte_reader& in, std::vector<std::string_view>& parts, std::size_t before,
                         std::size_t before_size, std::size_t& size) {
@@ -299,7 +318,7 @@ result<run_header> read_run_header(byte_view run) {
         out.who = std::move(who);
     }
     std::uint64_t fields = version == wide_run_version ? in.varint() : 0;
-    if (in.good() && (fields & ~has_joint_part) != 0)
+    if (in.good() && (fields & ~(has_joint_part | has_moments_field)) != 0)
         return fail(errc::incompatible, "run with fields of a later release in its header");
     if ((fields & has_joint_part) != 0) {
         std::uint64_t number = in.u64();
@@ -308,6 +327,7 @@ result<run_header> read_run_header(byte_view run) {
             in.reject("run that is no part of one change in several areas");
         out.joint = joint_part{number, static_cast<std::uint32_t>(parts)};
     }
+    out.has_moments = (fields & has_moments_field) != 0;
     out.body_at = in.position();
     if (out.packed == codec::none) out.raw_bytes = in.left();
     if (out.first == 0 || operations == 0 || out.changes == 0 || out.changes > operations)
@@ -368,6 +388,18 @@ void run_encoder::add(const operation& op) {
     if (is_set(op.type.kind)) body_.u8(static_cast<std::uint8_t>(op.type.element));
     encode_operation(body_, op);
     ++change_operations_;
+    operation_end_ = body_.size();
+    if (op.moment != 0) set_moment(op.moment);
+}
+
+void run_encoder::set_moment(std::int64_t moment) {
+    WEFT_CHECK(change_operations_ > 0 && moment != 0);
+    body_.shrink_to(operation_end_);
+    moments_at_ = std::min(moments_at_, operation_end_);
+    wide_at_ = std::min(wide_at_, operation_end_);
+    if (moment == never_ms) return body_.u8(sets_never_byte);
+    body_.u8(moment > 0 ? sets_moment_byte : carries_moment_byte);
+    body_.zigzag(std::abs(moment) - static_cast<std::int64_t>(newest_.ms()));
 }
 
 void run_encoder::end_change() {
@@ -382,6 +414,7 @@ void run_encoder::end_change() {
 void run_encoder::roll_back_change() {
     body_.shrink_to(change_at_);
     if (wide_at_ >= change_at_) wide_at_ = SIZE_MAX;
+    if (moments_at_ >= change_at_) moments_at_ = SIZE_MAX;
     path_ = path_before_;
     newest_ = newest_before_;
     change_operations_ = 0;
@@ -413,7 +446,8 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
         out.text(who.region);
         out.u64(static_cast<std::uint64_t>(who.predecessor));
     }
-    if (wide) out.varint(joint_ ? has_joint_part : 0);
+    bool has_moments = std::exchange(moments_at_, SIZE_MAX) != SIZE_MAX;
+    if (wide) out.varint((joint_ ? has_joint_part : 0) | (has_moments ? has_moments_field : 0));
     if (auto part = std::exchange(joint_, std::nullopt)) {
         WEFT_CHECK(changes_ == 1);
         out.u64(part->number);
@@ -459,6 +493,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
     byte_reader in(body);
     const bool wide = is_of_format_3(run);
     bool needs_wide = header.joint.has_value();
+    bool has_moments = false;
     path_range path;
     hlc stamp = header.oldest;
     while (in.good() && !in.at_end()) {
@@ -473,6 +508,15 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
             if (change.dependencies.empty()) in.reject("dependencies without entries");
         }
         for (std::uint8_t lead_byte = in.u8(); lead_byte != 0 && in.good(); lead_byte = in.u8()) {
+            if (header.has_moments && lead_byte >= sets_never_byte && lead_byte != escape_byte) {
+                if (header.first + out->operations.size() == change.first) {
+                    in.reject("moment without an operation");
+                    break;
+                }
+                decode_moment(in, lead_byte, stamp, out->operations.back());
+                needs_wide = has_moments = true;
+                continue;
+            }
             operation_lead start{std::uint64_t{lead_byte} >> 4U, lead_byte & 15U};
             bool escaped = wide && lead_byte == escape_byte;
             if (escaped) start = decode_escaped_lead(in);
@@ -524,6 +568,7 @@ result<std::unique_ptr<decoded_run>> decode_run(const run_header& header, byte_v
         (out->operations.size() != operations || out->changes.size() != header.changes)) {
         in.reject("fewer operations or other changes than the header says");
     }
+    if (header.has_moments && !has_moments) in.reject("run without the moments that it announces");
     if (wide && !needs_wide) in.reject("run of format 3 that needs only format 2");
     if (!in.good()) return fail(errc::bad_run, place_of(header) + ": " + in.problem());
 

@@ -30,6 +30,7 @@ struct run_header {
     std::uint64_t raw_bytes = 0; // of the body, decompressed
     std::size_t body_at = 0;     // where the body starts in the run
     std::optional<joint_part> joint = {};
+    bool has_moments = false; // some operation sets or carries one: format level 5
 
     // What compression saves of a run that has so many bytes.
     [[nodiscard]] std::uint64_t saved_bytes(std::size_t run_bytes) const {
@@ -55,6 +56,8 @@ class run_encoder {
 public:
     void begin_change(hlc stamp, std::span<const version_vector::entry> dependencies);
     void add(const operation& op);
+    // Replaces operation::moment of the operation that was added last.
+    void set_moment(std::int64_t moment);
     void end_change();
     void roll_back_change();
 
@@ -74,8 +77,8 @@ public:
     [[nodiscard]] std::string_view name(name_place where) const {
         return as_text(body_.view().subspan(where.at, where.size));
     }
-    // The last bytes that were written.
-    [[nodiscard]] name_place last(std::size_t size) const { return {body_.size() - size, size}; }
+    // The last bytes of the last operation, without its moment.
+    [[nodiscard]] name_place last(std::size_t size) const { return {operation_end_ - size, size}; }
 
     // The next run that is sealed is a part of that change.
     void join(joint_part with) { joint_ = with; }
@@ -100,6 +103,8 @@ private:
     std::optional<joint_part> joint_;
     // Where the first operation starts that needs format 3; SIZE_MAX if there is none.
     std::size_t wide_at_ = SIZE_MAX;
+    std::size_t moments_at_ = SIZE_MAX; // the same for the first moment
+    std::size_t operation_end_ = 0;
 };
 
 // A run, decoded whole and checked against every limit, so that applying it cannot fail. Borrows the run,

@@ -52,7 +52,10 @@ void digest_count::count_next() {
     const level& here = levels_.back();
     std::string_view name = here.at->key.name();
     bool in_set = !std::holds_alternative<std::monostate>(inside_);
-    if (levels_.size() == 1 && !in_set) begin_key(name);
+    if (levels_.size() == 1 && !in_set) {
+        begin_key(name);
+        if (here.at.timer()) add(frozen_.expiries().weigh_timer(here.at).digest);
+    }
     path_hash path = here.path.child(name, here.at->key.type());
     const object& one = here.at->value.unhidden();
     if (const auto* map = std::get_if<map_store>(&one.data())) {

@@ -1,42 +1,229 @@
 #include "replica/state/expiry_index.hpp"
 
+#include "base/check.hpp"
+
 #include <vector>
 
 namespace weft {
 namespace {
 
+using root_timers = map_timers<map_store::children_type>;
+
+constexpr type_id expiry_type{type_kind::expiry};
+constexpr std::uint64_t timer_state_bytes = sizeof(map_timer) + 1;
+// The note of a timer is its dot: the place of the replica in `writers_`, and then the counter.
+constexpr unsigned timer_counter_bits = 48;
+constexpr std::size_t timer_writers_max = std::size_t{1} << (64 - timer_counter_bits);
+
 expiry_index::due_key due_at(std::int64_t moment_ms, std::string_view key = {}) {
     return {moment_ms, child_key({key, {}})};
+}
+
+// The first entry of a key, or an entry of another key, or the end.
+expiry_index::place first_of_key(const map_store& root, std::string_view key) {
+    const auto& all = root.children();
+    if (root.may_hold(type_kind::lww_register)) { // the first of all types, and found faster
+        auto found = all.locate(child_ref{key, {type_kind::lww_register}});
+        if (found != all.end()) return found;
+    }
+    return all.lower_bound(child_ref{key, before_all_types});
+}
+
+bool is_of_key(const expiry_index::place& at, std::string_view key) {
+    return at != expiry_index::place() && same_name(at->key.name(), key);
+}
+
+// The entry that has the key's moments, as a timer or as its content. The end if there is none.
+expiry_index::place find_moments(const map_store& root, std::string_view key) {
+    if (!root_timers::may_have_any(root.children())) {
+        if (!root.may_hold(type_kind::expiry)) return {};
+        return root.children().locate(child_ref{key, expiry_type});
+    }
+    for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
+        if (at.timer() || at->key.type() == expiry_type) return at;
+    }
+    return {};
+}
+
+state_digest digest_of_moment(const path_hash& path, const expiry_store::entry& one) {
+    return weigh(path, expiry_store{{one.at, one.payload}}).digest;
 }
 
 } // namespace
 
 std::int64_t expiry_index::moment_of(const map_store& root, std::string_view key) {
-    const object* there = root.find({key, {type_kind::expiry}});
-    return there == nullptr ? never_ms : there->as<expiry_store>().moment_ms();
+    place at = find_moments(root, key);
+    if (at == place()) return never_ms;
+    return at.timer() ? at.timer().due() : at->value.as<expiry_store>().moment_ms();
 }
+
+expiry_store expiry_index::moments_of(const map_store& root, std::string_view key) const {
+    place at = find_moments(root, key);
+    if (at == place()) return {};
+    return at.timer() ? timer_at(at) : at->value.as<expiry_store>();
+}
+
+// ---- timers
+
+dot expiry_index::dot_of(map_timer timer) const {
+    return {writers_[timer.note() >> timer_counter_bits],
+            timer.note() & ((std::uint64_t{1} << timer_counter_bits) - 1)};
+}
+
+// Not set if the moment does not fit a timer, or has come.
+map_timer expiry_index::timer_for(const expiry_store::entry& moment) {
+    if (moment.payload <= std::max<std::int64_t>(hidden_upto_ms_, 0) ||
+        moment.payload >= map_timer::unset || moment.at.counter >> timer_counter_bits != 0)
+        return {};
+    auto known = std::find(writers_.rbegin(), writers_.rend(), moment.at.replica);
+    auto behind = static_cast<std::uint64_t>(writers_.rend() - known);
+    if (behind == 0) {
+        if (writers_.size() == timer_writers_max) return {};
+        writers_.push_back(moment.at.replica);
+        behind = writers_.size();
+    }
+    return {moment.payload, (behind - 1) << timer_counter_bits | moment.at.counter};
+}
+
+expiry_store expiry_index::timer_at(const place& entry) const {
+    return {{dot_of(entry.timer()), entry.timer().due()}};
+}
+
+object_weight expiry_index::weigh_timer(const place& entry) const {
+    path_hash path = path_hash{}.child(entry->key.name(), expiry_type);
+    return {weigh(path, timer_at(entry)).digest, timer_state_bytes};
+}
+
+[[gnu::flatten]] bool expiry_index::replace_timer(map_store& root, object_weight& weight,
+                                                  const place& entry,
+                                                  const expiry_store::entry& fresh) {
+    std::string_view key = entry->key.name();
+    if (!root.holds_only(type_kind::lww_register)) {
+        place next = entry;
+        if (is_of_key(++next, key)) return false;
+    }
+    map_timer timer = timer_for(fresh);
+    if (!timer) return false;
+    path_hash path = path_hash{}.child(key, expiry_type);
+    if (map_timer before = entry.timer()) {
+        weight.digest.subtract(digest_of_moment(path, {dot_of(before), before.due()}));
+    } else {
+        weight.state_bytes += timer_state_bytes;
+        ++timers_;
+    }
+    weight.digest.add(digest_of_moment(path, fresh));
+    root.set_timer(entry, timer);
+    next_ms_ = std::min(next_ms_, fresh.payload);
+    was_used_ = true;
+    return true;
+}
+
+// ---- changes
+
+// Replaces the entry of type `expiry`. An empty store stands for no entry.
+void expiry_index::put_entry(map_store& root, object_weight& weight, std::string_view key,
+                             const expiry_store& before, expiry_store after) {
+    if (before.empty() && after.empty()) return;
+    path_hash path = path_hash{}.child(key, expiry_type);
+    auto weighed = [&](const expiry_store& moments) {
+        if (moments.empty()) return object_weight();
+        object_weight out = weigh(path, moments);
+        out.state_bytes += path.entry_bytes;
+        return out;
+    };
+    weight.subtract(weighed(before));
+    weight.add(weighed(after));
+    only_carried_ += std::size_t{after.is_only_carried()} - std::size_t{before.is_only_carried()};
+    std::int64_t before_ms = before.moment_ms();
+    std::int64_t after_ms = after.moment_ms();
+    if (after.empty()) {
+        root.erase({key, expiry_type});
+    } else {
+        root.find_or_insert({key, expiry_type}) = object(std::move(after));
+    }
+    if (after_ms == before_ms) return;
+    if (before_ms != never_ms) order_.erase(due_at(before_ms, key));
+    if (after_ms != never_ms)
+        (void)order_.find_or_insert(due_at(after_ms, key), [] { return no_payload{}; });
+}
+
+bool expiry_index::change(map_store& root, object_weight& weight, std::string_view key,
+                          const std::function<void(expiry_store&)>& change) {
+    expiry_store in_entry;
+    expiry_store moments;
+    if (place at = find_moments(root, key); at != place() && at.timer()) {
+        moments = timer_at(at);
+        weight.subtract(weigh_timer(at));
+        root.set_timer(at, {});
+        --timers_;
+    } else if (at != place()) {
+        moments = in_entry = at->value.as<expiry_store>();
+    }
+    bool was_hidden = moments.moment_ms() <= hidden_upto_ms_;
+    if (was_hidden) hide(root, key, false);
+
+    change(moments);
+
+    was_used_ = was_used_ || !moments.empty();
+    had_carried_ = had_carried_ || moments.has_carried();
+    std::int64_t moment_ms = moments.moment_ms();
+    if (map_timer timer = moments.size() == 1 ? timer_for(*moments.begin()) : map_timer()) {
+        // An image has the moments behind the types that come before `expiry`.
+        place first = first_of_key(root, key);
+        if (is_of_key(first, key) && first->key.type() < expiry_type) {
+            root.set_timer(first, timer);
+            ++timers_;
+            weight.add({digest_of_moment(path_hash{}.child(key, expiry_type), *moments.begin()),
+                        timer_state_bytes});
+            moments = {};
+        }
+    }
+    put_entry(root, weight, key, in_entry, std::move(moments));
+    bool is_hidden = moment_ms <= hidden_upto_ms_;
+    if (is_hidden) hide(root, key, true);
+    if (!is_hidden) next_ms_ = std::min(next_ms_, moment_ms);
+    if (size() == 0) next_ms_ = never_ms;
+    return was_hidden != is_hidden;
+}
+
+// ---- hiding
 
 void expiry_index::hide(map_store& root, std::string_view key, bool hidden) {
     hidden_keys_ = hidden ? hidden_keys_ + 1 : hidden_keys_ - 1;
+    if (hidden_keys_ == 0) hidden_dots_ = {};
     std::vector<type_id> types;
-    const auto& all = std::as_const(root).children();
-    for (auto at = all.lower_bound(child_ref{key, before_all_types});
-         at != all.end() && at->key.name() == key; ++at) {
-        type_kind kind = at->key.type().kind;
-        if (kind != type_kind::expiry && kind != type_kind::bounded_counter)
-            types.push_back(at->key.type());
+    for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
+        type_id type = at->key.type();
+        if (type == expiry_type && hidden) {
+            at->value.for_each_dot([this](dot d) { hidden_dots_.advance(d.replica, d.counter); });
+        } else if (type != expiry_type && type.kind != type_kind::bounded_counter) {
+            types.push_back(type);
+        }
     }
     hidden_objects_ += root.live_children();
     for (type_id type : types) root.hide({key, type}, hidden);
     hidden_objects_ -= root.live_children();
 }
 
-void expiry_index::find_next() {
+void expiry_index::find_next(const map_store& root) {
     auto next = std::as_const(order_).lower_bound(due_at(hidden_upto_ms_ + 1));
     next_ms_ = next == order_.end() ? never_ms : next->key.moment_ms;
+    if (timers_ > 0) next_ms_ = std::min(next_ms_, root_timers::earliest(root.children()));
 }
 
-void expiry_index::hide_upto(map_store& root, std::int64_t now_ms, const flip& flipped) {
+void expiry_index::hide_upto(map_store& root, object_weight& weight, std::int64_t now_ms,
+                             const flip& flipped) {
+    std::vector<std::pair<child_key, map_timer>> due;
+    root.take_timers(now_ms,
+                     [&](const child_key& key, map_timer timer) { due.emplace_back(key, timer); });
+    for (const auto& [key, timer] : due) {
+        expiry_store moments{{dot_of(timer), timer.due()}};
+        path_hash path = path_hash{}.child(key.name(), expiry_type);
+        weight.subtract({weigh(path, moments).digest, timer_state_bytes});
+        put_entry(root, weight, key.name(), {}, std::move(moments));
+    }
+    timers_ -= due.size();
+
     bool hides = now_ms > hidden_upto_ms_;
     auto [after_ms, upto_ms] = std::minmax<std::int64_t>({hidden_upto_ms_, now_ms});
     for (auto at = std::as_const(order_).lower_bound(due_at(after_ms + 1));
@@ -45,36 +232,66 @@ void expiry_index::hide_upto(map_store& root, std::int64_t now_ms, const flip& f
         if (flipped) flipped(at->key.key.name(), hides);
     }
     hidden_upto_ms_ = now_ms;
-    find_next();
-}
-
-bool expiry_index::change(map_store& root, std::string_view key,
-                          const std::function<void()>& change) {
-    std::int64_t before = moment_of(root, key);
-    bool was_hidden = before <= hidden_upto_ms_;
-    if (was_hidden) hide(root, key, false);
-    change();
-    std::int64_t after = moment_of(root, key);
-    bool is_hidden = after <= hidden_upto_ms_;
-    if (is_hidden) hide(root, key, true);
-    if (after == before) return false;
-    if (before != never_ms) order_.erase(due_at(before, key));
-    if (after != never_ms)
-        (void)order_.find_or_insert(due_at(after, key), [] { return no_payload{}; });
-    if (before == next_ms_ && before != never_ms) find_next();
-    if (!is_hidden) next_ms_ = std::min(next_ms_, after);
-    return was_hidden != is_hidden;
+    find_next(root);
 }
 
 std::optional<expiry_index::due_key>
-expiry_index::first(const std::optional<due_key>& after) const {
+expiry_index::first_hidden(const std::optional<due_key>& after) const {
     auto at = after ? order_.lower_bound(*after) : order_.begin();
     if (after && at != order_.end() && !(*after < at->key)) ++at;
-    return at == order_.end() ? std::nullopt : std::optional(at->key);
+    if (at == order_.end() || at->key.moment_ms > hidden_upto_ms_) return std::nullopt;
+    return at->key;
+}
+
+std::int64_t expiry_index::last_hidden_ms() const {
+    const auto* last = order_.last_below(due_at(hidden_upto_ms_ + 1));
+    return last == nullptr ? 0 : last->key.moment_ms;
 }
 
 bool expiry_index::release(std::size_t& left) {
     return order_.release(left, [](no_payload&, std::size_t&) { return true; });
+}
+
+void expiry_index::check_invariants(const map_store& root) const {
+    std::size_t timers = 0;
+    std::size_t ordered = 0;
+    std::size_t only_carried = 0;
+    for (place at = root.children().begin(); at != place(); ++at) {
+        std::string_view key = at->key.name();
+        if (map_timer timer = at.timer()) {
+            ++timers;
+            WEFT_CHECK(find_moments(root, key) == at && root.find({key, expiry_type}) == nullptr);
+            WEFT_CHECK(timer.due() > hidden_upto_ms_ && timer.due() >= next_ms_);
+            WEFT_CHECK(timer.due() >= root_timers::earliest(root.children()));
+        }
+        if (at->key.type() != expiry_type) continue;
+        const auto& moments = at->value.as<expiry_store>();
+        ordered += moments.moment_ms() == never_ms ? 0 : 1;
+        if (!moments.is_only_carried()) continue;
+        ++only_carried;
+        WEFT_CHECK(moments.is_outlived == outlives(root, key, moments));
+    }
+    WEFT_CHECK(timers == timers_ && ordered == order_.size() && only_carried == only_carried_);
+}
+
+bool outlives(const object& objects, const expiry_store& moments) {
+    if (const auto* map = std::get_if<map_store>(&objects.data())) {
+        return std::ranges::any_of(
+            map->children(), [&](const auto& child) { return outlives(child.value, moments); });
+    }
+    bool out = false;
+    if (objects.live())
+        objects.for_each_dot([&](dot d) { out = out || !moments.has_carried_by(d); });
+    return out;
+}
+
+bool outlives(const map_store& root, std::string_view key, const expiry_store& moments) {
+    for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
+        if (at->key.type().kind != type_kind::bounded_counter &&
+            outlives(at->value.unhidden(), moments))
+            return true;
+    }
+    return false;
 }
 
 } // namespace weft

@@ -1,28 +1,33 @@
 #pragma once
-#include "crdt/object.hpp"
+#include "clock/version_vector.hpp"
+#include "replica/state/state_digest.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <optional>
-#include <string>
 #include <string_view>
+#include <vector>
 
 namespace weft {
 
-// The keys of a keyspace that expire, in the order of their moments. Hides the objects of those whose moment
-// has come: a hidden object is not live, and map_store::find does not give it.
+// Keeps the moments of the keys of a keyspace, and hides the objects of those whose moment has come. A hidden
+// object is not live, and map_store::find does not give it.
 //
 // Hiding is what this replica's readers see. Digests, snapshots and joins look through it.
 //
+//   forms   the usual key has one moment, which was set and has not come. That is a timer beside the key's
+//           object (base/map_timer.hpp). Every other expiry_store is an entry of type `expiry` behind the
+//           key's objects, and `order_` has its key. Digests and images are the same for both forms
 //   cost    each key that is hidden or shown: O(log n); nothing is scanned
 class expiry_index {
 public:
+    using place = map_store::children_type::const_iterator;
     // If the clock steps back by less than this, no hidden object is shown again.
     static constexpr std::int64_t jitter_ms = 2'000;
 
     struct due_key {
         std::int64_t moment_ms = 0;
-        child_key key;
+        child_key key{child_ref{}};
         static constexpr bool trivially_relocatable = child_key::trivially_relocatable;
 
         bool operator<(const due_key& other) const {
@@ -33,30 +38,56 @@ public:
 
     // never_ms if the key has no expiry.
     [[nodiscard]] static std::int64_t moment_of(const map_store& root, std::string_view key);
+    [[nodiscard]] expiry_store moments_of(const map_store& root, std::string_view key) const;
+    // What the timer of an entry of the root stands for, and its weight. The entry must have one.
+    [[nodiscard]] expiry_store timer_at(const place& entry) const;
+    [[nodiscard]] object_weight weigh_timer(const place& entry) const;
 
     // Whether the hidden keys are exactly those that are expired at that time.
     [[nodiscard]] bool is_current(std::int64_t now_ms) const {
         return now_ms < next_ms_ && now_ms + jitter_ms >= hidden_upto_ms_;
     }
     // Hides exactly the keys that are expired at `now_ms`. `flipped` gets each key that was hidden or shown
-    // by that.
+    // by that. Here and below, `weight` is that of the root, and is kept right.
     using flip = std::function<void(std::string_view key, bool hidden)>;
-    void hide_upto(map_store& root, std::int64_t now_ms, const flip& flipped);
+    void hide_upto(map_store& root, object_weight& weight, std::int64_t now_ms,
+                   const flip& flipped);
 
-    // Calls `change` while the objects of `key` are shown. `change` may alter their moment. True if the key
-    // went from hidden to shown, or from shown to hidden.
-    bool change(map_store& root, std::string_view key, const std::function<void()>& change);
+    // Calls `change` while the objects of `key` are shown. It may alter the objects, and the moments that it
+    // gets. True if the key went from hidden to shown, or from shown to hidden.
+    bool change(map_store& root, object_weight& weight, std::string_view key,
+                const std::function<void(expiry_store&)>& change);
+    // The same as a `change` that writes `fresh`, for the entry of a register that is alone under its key.
+    // False, with nothing done, if more than its timer would change.
+    template <seen Seen>
+    bool replace_timer(map_store& root, object_weight& weight, const place& entry,
+                       const expiry_store::entry& fresh, const Seen& seen) {
+        if (entry.timer() && !seen.covers(dot_of(entry.timer()))) return false;
+        return replace_timer(root, weight, entry, fresh);
+    }
 
+    [[nodiscard]] bool was_used() const { return was_used_; }
+    [[nodiscard]] bool had_carried() const { return had_carried_; }
+    [[nodiscard]] bool has_timers() const { return timers_ > 0; }
+    // Whether some key is hidden, or has only carried moments. Each write to such a key needs `change`.
+    [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || only_carried_ > 0; }
     [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
     // The hidden objects that would otherwise be live.
     [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
-    [[nodiscard]] std::int64_t next_ms() const { return next_ms_; } // of the keys that are shown
-    [[nodiscard]] std::size_t size() const { return order_.size(); }
-    // The first key, or the first behind `after`.
-    [[nodiscard]] std::optional<due_key> first(const std::optional<due_key>& after = {}) const;
+    // Covers the dots of the moments of all hidden keys.
+    [[nodiscard]] const version_vector& hidden_dots() const { return hidden_dots_; }
+    // No key that is shown expires before this.
+    [[nodiscard]] std::int64_t next_ms() const { return next_ms_; }
+    [[nodiscard]] std::size_t size() const { return order_.size() + timers_; } // keys that expire
+    // The hidden key with the earliest moment, or the first one behind `after`.
+    [[nodiscard]] std::optional<due_key>
+    first_hidden(const std::optional<due_key>& after = {}) const;
+    // The latest moment of a hidden key; 0 if there is none.
+    [[nodiscard]] std::int64_t last_hidden_ms() const;
 
     bool release(std::size_t& left); // see ordered_map
+    void check_invariants(const map_store& root) const;
 
 private:
     struct due_less : std::less<> { // see ordered_map
@@ -65,14 +96,32 @@ private:
         }
     };
 
+    [[nodiscard]] dot dot_of(map_timer timer) const;
+    [[nodiscard]] map_timer timer_for(const expiry_store::entry& moment);
+    bool replace_timer(map_store& root, object_weight& weight, const place& entry,
+                       const expiry_store::entry& fresh);
+    void put_entry(map_store& root, object_weight& weight, std::string_view key,
+                   const expiry_store& before, expiry_store after);
     void hide(map_store& root, std::string_view key, bool hidden);
-    void find_next();
+    void find_next(const map_store& root);
 
     ordered_map<due_key, no_payload, due_less> order_;
+    std::vector<replica_id> writers_; // a timer names its replica by a place in here
+    version_vector hidden_dots_;
     std::int64_t hidden_upto_ms_ = 0;
     std::int64_t next_ms_ = never_ms;
+    std::size_t timers_ = 0;
+    std::size_t only_carried_ = 0;
     std::size_t hidden_keys_ = 0;
     std::size_t hidden_objects_ = 0;
+    bool was_used_ = false;
+    bool had_carried_ = false;
 };
+
+// Whether `objects` has a live write whose replica has carried no moment since: expiry_store::is_outlived.
+[[nodiscard]] bool outlives(const object& objects, const expiry_store& moments);
+// The same for all objects of a key.
+[[nodiscard]] bool outlives(const map_store& root, std::string_view key,
+                            const expiry_store& moments);
 
 } // namespace weft

@@ -44,9 +44,9 @@ type_id type_at(const operation& op, std::size_t depth) {
 
 } // namespace
 
-void undo_log::add(const operation& op) {
-    steps.push_back({name_ends.size(), op.path.size(), op.type, {}, {}});
-    for (std::string_view part : op.path) {
+void undo_log::add(std::span<const std::string_view> path, type_id type) {
+    steps.push_back({name_ends.size(), path.size(), type, {}, {}});
+    for (std::string_view part : path) {
         names += part;
         name_ends.push_back(names.size());
     }
@@ -72,9 +72,9 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
     if (is_sorted) orders_.before_change(root_, op.path);
     for (field_index& one : indexes_)
         one.before_change(root_, op.path[0], op.path.size() > 1 ? op.path[1] : "");
-    if (op.type.kind == type_kind::expiry || is_hidden(op.path[0])) [[unlikely]] {
-        auto change = [&] { apply_shown(op, std::move(argument), seen, stamp, undo, where); };
-        where.flipped = expiries_.change(root_, op.path[0], std::ref(change));
+    if (op.moment != 0 || op.type.kind == type_kind::expiry ||
+        (may_hold_expiries() && touches_expiry(op))) [[unlikely]] {
+        apply_with_expiry(op, std::move(argument), seen, stamp, undo, found, where);
     } else if (op.in_document) [[unlikely]] {
         apply_shown(op, std::move(argument), seen, stamp, undo, where);
     } else {
@@ -325,11 +325,6 @@ void keyspace::apply_here(object& target, const path_hash& here, const operation
         case action::retract:
             if (op.what == action::retract) argument = value::absent();
             if (target.summed() != nullptr) return to_sums();
-            if (op.type.kind == type_kind::expiry) {
-                return change_whole([&] {
-                    target.as<expiry_store>().write({seen.at, *argument.as_time_ms()}, seen);
-                });
-            }
             write_register(target.as<register_store<value>>());
             break;
         case action::enable:
@@ -431,6 +426,7 @@ void keyspace::note_types(const object& fresh) {
 
 void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
     indexes_.clear();
+    if (type.kind == type_kind::expiry) return load_moments(path[0], fragment.as<expiry_store>());
     note_types(fragment);
     const auto* items = std::get_if<sequence_store>(&fragment.data());
     may_have_holes_ = may_have_holes_ || (items != nullptr && !items->items().is_whole());
@@ -440,10 +436,13 @@ void keyspace::load(std::span<const std::string_view> path, type_id type, object
     auto change = [&] { change_at(root_, {}, path, type, std::ref(into)); };
     bool is_sorted = is_of_sorted_set(path, type);
     if (is_sorted) orders_.before_change(root_, path);
-    if (type.kind != type_kind::expiry && !is_hidden(path[0])) {
+    if (!is_watched(path[0])) {
         change();
-    } else {
-        (void)expiries_.change(root_, path[0], std::ref(change));
+    } else { // a sorted set comes behind its moments
+        (void)expiries_.change(root_, weight_, path[0], [&](expiry_store& moments) {
+            moments.is_outlived = moments.is_outlived || outlives(fragment, moments);
+            change();
+        });
     }
     if (is_sorted) orders_.after_change(root_, path);
 }
@@ -483,10 +482,7 @@ object_weight keyspace::put(const child_ref& where, object&& whole) {
     path_hash here = path_hash{}.child(where.name, where.type);
     object_weight weight = weigh(here, whole);
     weight.state_bytes += here.entry_bytes;
-    if (where.type.kind == type_kind::expiry) { // it comes behind the objects that it hides
-        load({&where.name, 1}, where.type, std::move(whole));
-        return weight;
-    }
+    WEFT_CHECK(where.type.kind != type_kind::expiry);
     indexes_.clear();
     note_types(whole);
     object& child = root_.find_or_insert(where);
@@ -500,17 +496,20 @@ object_weight keyspace::put(const child_ref& where, object&& whole) {
 
 void keyspace::roll_back(undo_log&& undo) {
     for (auto step = undo.steps.rbegin(); step != undo.steps.rend(); ++step) {
-        auto change = [&] { restore(root_, {}, 0, *step, undo); };
+        auto change = [&](expiry_store& moments) {
+            if (step->type.kind != type_kind::expiry) return restore(root_, {}, 0, *step, undo);
+            moments = std::get<object>(step->before).as<expiry_store>();
+        };
         std::string_view key = undo.name(step->path_at);
         const std::array names{key, undo.name(step->path_at + (step->path_size > 1 ? 1 : 0))};
         auto top = std::span(names).first(std::min<std::size_t>(step->path_size, 2));
         bool is_sorted = is_of_sorted_set(top, step->type);
         if (is_sorted) orders_.before_change(root_, top);
         for (field_index& one : indexes_) one.before_change(root_, key, {});
-        if (step->type.kind == type_kind::expiry || is_hidden(key)) {
-            (void)expiries_.change(root_, key, std::ref(change));
-        } else {
-            change();
+        if (may_hold_expiries()) {
+            (void)expiries_.change(root_, weight_, key, std::ref(change));
+        } else if (step->type.kind != type_kind::expiry) {
+            restore(root_, {}, 0, *step, undo);
         }
         for (field_index& one : indexes_) one.after_change(root_, key, false);
         if (is_sorted) orders_.after_change(root_, top);
@@ -650,8 +649,9 @@ void keyspace::check_invariants() const {
     object_weight recounted;
     std::size_t live = 0;
     std::size_t stored = 0;
-    std::size_t expiring = 0;
-    for (const auto& child : root_.children()) {
+    for (auto at = root_.children().begin(); at != root_.children().end(); ++at) {
+        const auto& child = *at;
+        if (at.timer()) recounted.add(expiries_.weigh_timer(at));
         path_hash here = path_hash{}.child(child.key.name(), child.key.type());
         recounted.add(weigh(here, child.value));
         recounted.state_bytes += here.entry_bytes;
@@ -663,9 +663,9 @@ void keyspace::check_invariants() const {
         bool hidden = &child.value.unhidden() != &child.value;
         WEFT_CHECK(hidden == (hides && moment_of(child.key.name()) <= expiries_.hidden_upto_ms()));
         stored += child.value.unhidden().live() ? 1 : 0;
-        expiring += kind == type_kind::expiry && moment_of(child.key.name()) != never_ms ? 1 : 0;
     }
-    WEFT_CHECK(stored == stored_objects() && expiring == expiries_.size());
+    WEFT_CHECK(stored == stored_objects());
+    expiries_.check_invariants(root_);
     WEFT_CHECK(live == root_.live_children());
     WEFT_CHECK(recounted == weight_);
     for (const field_index& one : indexes_) one.check_invariants(root_);

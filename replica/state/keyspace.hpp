@@ -64,7 +64,7 @@ public:
     // refused. One pass over the state if a text or list came in parts.
     [[nodiscard]] bool has_holes() const;
 
-    // Puts a whole object, not empty, where there is none. Gives its weight.
+    // Puts a whole object, not empty and no expiry, where there is none. Gives its weight.
     object_weight put(const child_ref& where, object&& whole);
 
     // The object at a path, if it has a live dot.
@@ -94,11 +94,19 @@ public:
         return may_hold_expiries() ? expiry_index::moment_of(root_, key) : never_ms;
     }
     [[nodiscard]] bool is_hidden(std::string_view key) const {
-        return expiries_.hides_any() && moment_of(key) <= expiries_.hidden_upto_ms();
+        const expiry_store* moments = expiries_.hides_any() ? expiry_entry(key) : nullptr;
+        return moments != nullptr && moments->moment_ms() <= expiries_.hidden_upto_ms();
     }
+    // All that is stored of the key's expiry. `put_moments` replaces it, and comes behind the key's objects.
+    [[nodiscard]] expiry_store moments_of(std::string_view key) const {
+        return expiries_.moments_of(root_, key);
+    }
+    void put_moments(std::string_view key, expiry_store moments);
+    // Whether readers see an object of that key that can expire.
+    [[nodiscard]] bool shows_expirable(std::string_view key) const;
     // From here on readers see the state as at that time. The keyspace reads no clock.
     void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped) {
-        expiries_.hide_upto(root_, now_ms, flipped);
+        expiries_.hide_upto(root_, weight_, now_ms, flipped);
     }
     [[nodiscard]] const expiry_index& expiries() const { return expiries_; }
     // The creations of the remove_wins_map `key`; null if there is none.
@@ -114,7 +122,7 @@ public:
     [[nodiscard]] std::vector<field_index>& indexes() { return indexes_; }
 
     // False if the state never held such a thing. These are the types of format level 4.
-    [[nodiscard]] bool may_hold_expiries() const { return root_.may_hold(type_kind::expiry); }
+    [[nodiscard]] bool may_hold_expiries() const { return expiries_.was_used(); }
     [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
     [[nodiscard]] bool may_hold_level_4() const {
         return had_sums_ || had_documents_ || may_hold_expiries() ||
@@ -143,6 +151,15 @@ private:
     // prefetched place of its key.
     contested apply(const operation& op, value&& argument, dot at, hlc stamp,
                     const version_vector& dependencies, undo_log* undo, const glimpse* found);
+    // keyspace_expiry.cpp
+    [[nodiscard]] const expiry_store* expiry_entry(std::string_view key) const;
+    // Whether every write to the key may change if it is hidden.
+    [[nodiscard]] bool is_watched(std::string_view key) const;
+    [[nodiscard]] bool touches_expiry(const operation& op) const;
+    void apply_with_expiry(const operation& op, value&& argument, const operation_seen& seen,
+                           hlc stamp, undo_log* undo, const glimpse* found, contested& where);
+    void load_moments(std::string_view key, const expiry_store& fragment);
+
     void apply_shown(const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
                      undo_log* undo, contested& where);
     void apply_lost(object& target, const path_hash& here, const operation& op, value&& argument,

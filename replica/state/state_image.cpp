@@ -167,6 +167,8 @@ result<image_header> decode_image_header(byte_view data, image_format format) {
 
 // In the place of the type: a last-writer-wins register whose part has rows of increments.
 constexpr std::uint8_t summed_register_byte = 0x0B;
+// In the place of the type: an expiry with carried moments. Releases before format level 5 refuse it.
+constexpr std::uint8_t carried_expiry_byte = 0x7B;
 
 image_chunks::level::level(const map_store& whole)
     : map(&whole), at(whole.children().begin()), fetched(at) {
@@ -202,26 +204,43 @@ bytes image_chunks::next() {
         if (const auto* map = std::get_if<map_store>(&one.data())) {
             levels_.emplace_back(*map);
         } else {
+            const auto* moments = std::get_if<expiry_store>(&one.data());
             if (one.summed() != nullptr) {
                 out.u8(summed_register_byte);
+            } else if (moments != nullptr && moments->has_carried()) {
+                out.u8(carried_expiry_byte);
             } else {
                 encode(out, here.at->key.type());
             }
             write_path(out);
             write_part(out, one);
             if (!std::holds_alternative<std::monostate>(inside_)) break;
-            levels_.back().step();
+            step(out);
         }
-        leave_what_is_done();
+        leave_what_is_done(out);
     }
     return out.take();
 }
 
-void image_chunks::leave_what_is_done() {
+// A timer is written where an entry of type `expiry` would lie.
+void image_chunks::step(byte_writer& out) {
+    level& here = levels_.back();
+    if (levels_.size() > 1 || !frozen_.expiries().has_timers()) return here.step();
+    if (here.at.timer()) timer_ = frozen_.expiries().timer_at(here.at);
+    const child_ref expiry{here.at->key.name(), {type_kind::expiry}};
+    here.step();
+    if (timer_.empty() || (!here.done() && child_less()(here.at->key, expiry))) return;
+    encode(out, expiry.type);
+    encode_path_lead(out, {1, 1}); // the key of the part before
+    path_.resize(1);
+    std::exchange(timer_, {}).encode_to(out);
+}
+
+void image_chunks::leave_what_is_done(byte_writer& out) {
     while (levels_.back().done()) {
         levels_.pop_back();
         if (levels_.empty()) return;
-        levels_.back().step();
+        step(out);
     }
 }
 
@@ -325,8 +344,11 @@ result<void> read_image_chunk(byte_view chunk,
     while (in.good() && !in.at_end()) {
         image_part out;
         bool summed = chunk[in.position()] == std::byte{summed_register_byte};
-        if (summed) (void)in.u8();
-        out.type = summed ? type_id{type_kind::lww_register} : decode_type(in);
+        bool carries = chunk[in.position()] == std::byte{carried_expiry_byte};
+        if (summed || carries) (void)in.u8();
+        out.type = summed    ? type_id{type_kind::lww_register}
+                   : carries ? type_id{type_kind::expiry}
+                             : decode_type(in);
         path_lead lead = decode_path_lead(in, path.size());
         path.resize(lead.kept);
         for (std::size_t i = lead.kept; i < lead.size; ++i) path.push_back(decode_path_name(in, i));
@@ -341,6 +363,9 @@ result<void> read_image_chunk(byte_view chunk,
         } else {
             out.fragment = object::decode_from(in, out.type.kind, 0);
         }
+        if (const auto* moments = std::get_if<expiry_store>(&out.fragment.data());
+            moments != nullptr && moments->has_carried() != carries)
+            in.reject("an expiry of another form than its type says");
         if (is_set(out.type.kind) && !out.fragment.is_partial())
             in.reject("a set that is not a part");
         if (out.fragment.empty()) in.reject("a part that holds nothing");

@@ -102,7 +102,8 @@ private:
         std::variant<std::monostate, std::size_t, add_wins_store<value>::map_type::const_iterator,
                      remove_wins_store<value>::map_type::const_iterator, item_id>;
 
-    void leave_what_is_done();
+    void step(byte_writer& out);
+    void leave_what_is_done(byte_writer& out);
     void write_path(byte_writer& out);
     void write_part(byte_writer& out, const object& leaf);
     void write_rows(byte_writer& out, const bounded_store& rights);
@@ -114,6 +115,7 @@ private:
     std::size_t bytes_target_;
     std::vector<level> levels_;
     place inside_;
+    expiry_store timer_; // of the key that is being written, once the entry that has it is passed
     std::vector<std::string_view> path_; // of the part before, in this chunk
 };
 

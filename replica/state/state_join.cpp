@@ -55,6 +55,10 @@ void state_join::join_next() {
     if (auto* adds = std::get_if<adds_place>(&set_)) return join_elements(*adds);
     if (auto* marks = std::get_if<marks_place>(&set_)) return join_elements(*marks);
     const level& at = levels_.back();
+    if (at.key().type().kind == type_kind::expiry) { // see advance
+        --left_;
+        return leave();
+    }
     const object* mine = at.here ? &at.mine->value.unhidden() : nullptr;
     const object* theirs = at.there ? &at.theirs->value.unhidden() : nullptr;
     std::size_t size = 0;
@@ -73,12 +77,30 @@ void state_join::join_next() {
 
 // Advances the innermost level. Where that ends the level, advances the level above.
 void state_join::leave() {
-    levels_.back().advance();
+    advance();
     while (levels_.back().done()) {
         levels_.pop_back();
         if (levels_.empty()) return;
-        levels_.back().advance();
+        advance();
     }
+}
+
+// The moments of a key are joined behind its last object, in whatever form each side keeps them.
+void state_join::advance() {
+    level& at = levels_.back();
+    std::string_view key = at.key().name();
+    at.advance();
+    bool may_expire = mine_.objects.may_hold_expiries() || theirs_.objects.may_hold_expiries();
+    if (may_expire && levels_.size() == 1 && (at.done() || at.key().name() != key))
+        join_moments(key);
+}
+
+void state_join::join_moments(std::string_view key) {
+    const expiry_store before = mine_.objects.moments_of(key);
+    expiry_store after = before;
+    after.join(theirs_.objects.moments_of(key), mine_.seen, theirs_.seen);
+    if (!(after == before)) note_changed(key);
+    if (!after.empty()) joined_.put_moments(key, std::move(after));
 }
 
 // A large object is joined entry by entry.
@@ -159,9 +181,8 @@ void state_join::join_elements(Place& at) {
     leave();
 }
 
-void state_join::note_changed() {
-    std::string_view name = levels_.front().key().name();
-    if (changed_.empty() || changed_.back() != name) changed_.emplace_back(name);
+void state_join::note_changed(std::string_view key) {
+    if (changed_.empty() || changed_.back() != key) changed_.emplace_back(key);
 }
 
 std::vector<std::string_view> state_join::path() const {

@@ -80,7 +80,10 @@ private:
     void join_whole(const level& at, const object* mine, const object* theirs);
     template <class Place>
     void join_elements(Place& at);
-    void note_changed();
+    void advance();
+    void join_moments(std::string_view key);
+    void note_changed(std::string_view key);
+    void note_changed() { note_changed(levels_.front().key().name()); }
     [[nodiscard]] std::vector<std::string_view> path() const;
 
     side mine_;

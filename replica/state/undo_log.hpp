@@ -26,7 +26,8 @@ struct undo_log {
     std::string names; // of all paths, one after the other
     std::vector<std::size_t> name_ends;
 
-    void add(const operation& op);
+    void add(std::span<const std::string_view> path, type_id type);
+    void add(const operation& op) { add(op.path, op.type); }
     [[nodiscard]] std::string_view name(std::size_t index) const;
     void clear(); // keeps some space for the next transaction
 };

@@ -329,6 +329,44 @@ BOOST_AUTO_TEST_CASE(finding_among_many_compares_few) {
     BOOST_TEST(comparisons < 60U);
 }
 
+// Enough keys for three levels. Copies are kept, so that timers are also set in shared nodes.
+BOOST_AUTO_TEST_CASE(timers_stay_with_their_entries_and_come_when_they_are_due) {
+    using timers = map_timers<tagged>;
+    using model = std::map<std::string, std::int64_t>; // of all keys; map_timer::unset for no timer
+    auto agrees = [](const tagged& map, const model& with) {
+        model has;
+        for (auto at = map.begin(); at != map.end(); ++at) has[at->key] = at.timer().due();
+        return has == with;
+    };
+    random_generator random(7);
+    tagged map;
+    model wanted;
+    std::pair<tagged, model> copy;
+    for (std::int64_t now = 0; now < 40'000; ++now) {
+        std::string key = std::to_string(now % 3 == 0 ? 100'000 + now : random.between(0, 5'000));
+        if (random.below(4) == 0) {
+            map.erase(key);
+            wanted.erase(key);
+        } else {
+            (void)map.find_or_insert(key, [] { return wide{}; });
+            wanted.try_emplace(key, map_timer::unset);
+            if (now > 3'000 && random.below(2) == 0)
+                timers::set(map, map.locate(key),
+                            {wanted[key] = now + random.between(1, 9'000), 0});
+        }
+        if (now % 1'000 != 0) continue;
+        model taken;
+        timers::take_due(map, now, [&](const auto& e, map_timer one) { taken[e.key] = one.due(); });
+        model due;
+        for (auto& [name, at] : wanted) {
+            if (at <= now) due[name] = std::exchange(at, map_timer::unset);
+        }
+        BOOST_REQUIRE((taken == due && agrees(map, wanted) && agrees(copy.first, copy.second)));
+        BOOST_REQUIRE(timers::earliest(map) > now);
+        copy = {map, wanted};
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace

@@ -96,14 +96,22 @@ BOOST_AUTO_TEST_CASE(an_identity_that_was_written_over_with_the_same_contents_is
     BOOST_CHECK(load_identity(place.disk).value()->where == directory_facts{});
 }
 
-BOOST_AUTO_TEST_CASE(a_device_number_counts_within_one_boot_or_where_the_file_system_has_no_id) {
+BOOST_AUTO_TEST_CASE(a_device_number_counts_only_for_a_disk_within_one_boot) {
     directory_facts stored = someone().where;
     directory_facts here = stored;
     here.device = 9;
+    BOOST_TEST(same_directory(stored, here)); // an overlay, Btrfs or NFS, mounted again
+    here.filesystem = 5;
+    BOOST_TEST(!same_directory(stored, here)); // another container of one image
+    here.filesystem = stored.filesystem;
+    stored.device = std::uint64_t{8} << 32U;
+    here.device = stored.device + 1;
     BOOST_TEST(!same_directory(stored, here)); // a copy of the file system, mounted beside it
     here.boot = "second";
     BOOST_TEST(same_directory(stored, here));
     stored.filesystem = 0; // as an older release wrote it
+    BOOST_TEST(same_directory(stored, here));
+    here.boot = stored.boot;
     BOOST_TEST(!same_directory(stored, here));
     here.device = stored.device;
     BOOST_TEST(same_directory(stored, here));

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "replica/formats.hpp"
 #include "replica/state/change_codec.hpp"
 #include "tests/replica/operations.hpp"
 
@@ -261,6 +262,28 @@ BOOST_AUTO_TEST_CASE(a_type_beyond_four_bits_is_escaped_unless_its_change_is_rol
     BOOST_TEST(!is_of_format_3(seal_fifth(encoder)));
 }
 
+BOOST_AUTO_TEST_CASE(a_moment_follows_its_operation_and_needs_format_level_5) {
+    for (std::int64_t moment : {std::int64_t{1}, never_ms - 1, never_ms, carried(1'234'567)}) {
+        run_encoder encoder;
+        add_change(encoder, type_kind::counter, action::increment);
+        encoder.set_moment(carried(77));
+        encoder.set_moment(moment);
+        encoder.end_change();
+        const bytes run = seal_fifth(encoder);
+        BOOST_TEST(decode_run(run).value()->operations.at(0).moment == moment);
+        BOOST_TEST((is_readable(run, moments_level) && !is_readable(run, moments_level - 1)));
+        for (std::size_t size = 1; size < run.size(); ++size)
+            BOOST_TEST(!decode_run(byte_view(run).first(size)));
+    }
+    run_encoder encoder;
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.end_change();
+    add_change(encoder, type_kind::counter, action::increment);
+    encoder.set_moment(5);
+    encoder.roll_back_change();
+    BOOST_TEST(!is_of_format_3(seal_fifth(encoder)));
+}
+
 BOOST_AUTO_TEST_CASE(what_a_later_release_adds_is_incompatible_and_no_damage) {
     for (const char* lead : {
              "26",                         // an increment of an mv_register
@@ -271,12 +294,13 @@ BOOST_AUTO_TEST_CASE(what_a_later_release_adds_is_incompatible_and_no_damage) {
              "ff030680808080808080808001", // the last field
          })
         BOOST_TEST(is_refused_as(errc::incompatible, golden_with("36", lead)), lead);
-    BOOST_TEST(is_refused_as(errc::incompatible, golden_with("01efbe", "03efbe")), "in the header");
+    BOOST_TEST(is_refused_as(errc::incompatible, golden_with("01efbe", "05efbe")), "in the header");
     BOOST_TEST(is_refused_as(errc::incompatible, golden_with("0300a1", "0400a1")), "a format");
 }
 
 BOOST_AUTO_TEST_CASE(what_no_release_writes_is_a_bad_run) {
-    for (const char* lead : {"06", "30", "ff000f00", "ff0f0000", "ff030600", "ff8f000100", "ff030601"})
+    for (const char* lead :
+         {"06", "30", "ff000f00", "ff0f0000", "ff030600", "ff8f000100", "ff030601"})
         BOOST_TEST(is_refused_as(errc::bad_run, golden_with("36", lead)), lead);
     BOOST_TEST(is_refused_as(errc::bad_run, golden_with("01efbeadde0000000002", "00")),
                "format 3 without a need");

@@ -64,4 +64,5 @@ replica_tests = files(
   'untyped_test.cpp',
   'watchdog_test.cpp',
   'write_order_test.cpp',
+  'moments_test.cpp',
 )

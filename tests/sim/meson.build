@@ -57,4 +57,5 @@ sim_tests = files(
   'trouble_test.cpp',
   'values_test.cpp',
   'waiting_test.cpp',
+  'guarantees_test.cpp',
 )

@@ -1,6 +1,7 @@
 #include "tests/sim/value_model.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace weft::sim {
 
@@ -22,6 +23,8 @@ void value_model::add(dot first, hlc stamp, const version_vector& seen,
             if (other->what == verb::create && !one.field.empty())
                 fresh.creations.push_back(other->index);
         }
+        if (one.what == verb::set || one.what == verb::add || one.what == verb::put_in)
+            fresh.carried_ms = moment_ms(has, one.key);
         all_.push_back(std::move(fresh));
     }
 }
@@ -69,6 +72,29 @@ std::optional<std::int64_t> value_model::moment_ms(const version_vector& has,
         if (one->number == 0) return std::nullopt;
         out = std::max(out.value_or(0), static_cast<std::int64_t>(one->number));
     }
+    return out ? out : carried_ms(has, key);
+}
+
+// Each replica's newest write counts, until a remove or an expiry has seen it.
+std::optional<std::int64_t> value_model::carried_ms(const version_vector& has,
+                                                    const std::string& key) const {
+    auto is_known = [&](const done& one) { return one.key == key && has.covers(one.change); };
+    std::map<replica_id, const done*> newest;
+    for (const done& one : all_) {
+        auto ends_it = [&](const done& other) {
+            bool is_whole = other.what == verb::remove && other.field.empty();
+            return is_known(other) && (is_whole || other.what == verb::expire) &&
+                   other.has_seen(one);
+        };
+        if (is_known(one) && one.carried_ms && std::ranges::none_of(all_, ends_it))
+            newest[one.change.replica] = &one;
+    }
+    for (const done* one : standing(has, key, std::nullopt)) {
+        auto carrier = newest.find(one->change.replica);
+        if (carrier == newest.end() || carrier->second->index < one->index) return std::nullopt;
+    }
+    std::optional<std::int64_t> out;
+    for (const auto& [writer, one] : newest) out = std::max(out, one->carried_ms);
     return out;
 }
 

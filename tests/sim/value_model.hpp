@@ -49,7 +49,8 @@ private:
         std::size_t index = 0; // in all_
         hlc stamp;
         version_vector seen;
-        std::vector<std::size_t> creations; // that lived when it was done
+        std::vector<std::size_t> creations;          // that lived when it was done
+        std::optional<std::int64_t> carried_ms = {}; // the moment that a write saw
 
         [[nodiscard]] bool has_seen(const done& other) const {
             return change == other.change ? other.index < index : seen.covers(other.change);
@@ -60,6 +61,8 @@ private:
     [[nodiscard]] std::vector<const done*> standing(const version_vector& has,
                                                     const std::string& key,
                                                     const std::optional<std::string>& field) const;
+    [[nodiscard]] std::optional<std::int64_t> carried_ms(const version_vector& has,
+                                                         const std::string& key) const;
 
     std::vector<done> all_;
 };

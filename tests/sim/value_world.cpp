@@ -182,6 +182,9 @@ void value_world::write(host& at) {
     bool is_there = model_.is_there(has, key) && !is_expired(has, key);
     if (is_document(key) && !is_there && at->remove_wins_map(key).put("late", 1))
         problems_.push_back(at.name() + " took a write to '" + key + "', which is not there");
+    // The model does not know when the cluster has removed what expired.
+    bool is_removed = false;
+    (void)at->read([&](const keyspace& state) { is_removed = state.moments_of(key).empty(); });
     bool rolls_back = below(10) == 0;
     auto done = at->transact([&](transaction& t) {
         for (const auto& one : asked) (void)perform(t, one);
@@ -194,8 +197,10 @@ void value_world::write(host& at) {
         return;
     }
     if (done->end() == done->id().counter) return;
-    if (!is_there && model_.moment_ms(has, key))
-        asked.insert(asked.begin(), {{verb::remove, key, ""}, {verb::expire, key, "", 0}});
+    if (!is_there && model_.moment_ms(has, key)) {
+        if (!is_removed) asked.insert(asked.begin(), {verb::expire, key, "", 0});
+        asked.insert(asked.begin(), {verb::remove, key, ""});
+    }
     auto created = std::ranges::find(asked, verb::create, &value_model::deed::what);
     if (created != asked.end()) asked.insert(created + 1, {verb::expire, key, "", 0});
     model_.add(done->id(), done->stamp(), has, asked);
@@ -291,7 +296,7 @@ void value_world::run() {
 
     jumped_ms_ = limits::expired_kept_ms + 5 * minute_ms;
     for (const auto& one : world_.all()) one->set_skew_ms(jumped_ms_);
-    world_.run_ms(4 * limits::expiry_look_ms);
+    world_.run_ms(20 * limits::expiry_look_ms);
     expect_quiet();
     for (const auto& one : world_.all()) {
         (void)(*one)->read([&](const keyspace& state) {

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "replica/area_move.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/story.hpp"
 #include "tests/sim/value_world.hpp"
@@ -275,17 +276,163 @@ BOOST_AUTO_TEST_CASE(of_two_clocks_that_differ_each_member_believes_its_own) {
     BOOST_TEST(read_at(a) == "1");
 }
 
-BOOST_FIXTURE_TEST_CASE(the_first_member_removes_after_an_hour, three) {
+BOOST_FIXTURE_TEST_CASE(the_first_member_removes_within_seconds, three) {
+    std::vector<std::string> removers;
+    auto watch = b->subscribe_key("k", [&](const change_event& e) {
+        if (e.objects[0].what == "remove") removers.push_back(e.member);
+    });
     BOOST_REQUIRE(c->lww_register("k").set(1));
     BOOST_REQUIRE(c->lww_register("k").expire_after(1s));
-    expect_equal();
-    set_clocks(an_hour_ms - 30'000);
-    run_ms(25'000);
-    BOOST_TEST(records_in(*b) == 2U);
-    run_ms(45'000);
+    run_ms(5'000);
     for (host* one : {&a, &b, &c}) BOOST_TEST(records_in(**one) == 0U);
-    BOOST_TEST(b.applied().at(a->id()) > 0U);
-    BOOST_TEST(b.applied().at(b->id()) == 0U);
+    run_ms(30'000);
+    BOOST_TEST(removers == std::vector<std::string>{"a"});
+    version_vector quiet = a.applied();
+    run_ms(60'000);
+    BOOST_TEST((a.applied() == quiet));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_write_with_an_expiry_is_one_operation, three) {
+    auto done = a->transact([](transaction& t) {
+        (void)t.lww_register("k").set(1);
+        (void)t.lww_register("k").expire_after(1h);
+    });
+    BOOST_TEST(done.value().end() - done->id().counter == 1U);
+    expect_equal();
+    BOOST_TEST(b->lww_register("k").expires_at().value().has_value());
+    BOOST_REQUIRE(
+        b->read([](const keyspace& state) { BOOST_TEST(state.expiries().has_timers()); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(what_survives_a_remove_keeps_its_expiry_unless_a_write_saw_none, three) {
+    for (const char* key : {"kept", "anew"}) {
+        BOOST_REQUIRE(a->lww_register(key).increment());
+        BOOST_REQUIRE(a->lww_register(key).expire_after(10min));
+    }
+    expect_equal();
+    auto moment = a->lww_register("kept").expires_at().value();
+    cut_off(b);
+    for (const char* key : {"kept", "anew"}) {
+        BOOST_REQUIRE(a->remove(key));
+        BOOST_REQUIRE(b->lww_register(key).increment());
+    }
+    BOOST_REQUIRE(a->lww_register("anew").set(7));
+    heal();
+    c->snapshot([](const result<snapshot_info>& made) { BOOST_TEST(made.has_value()); });
+    run_ms(2'000);
+    BOOST_REQUIRE(c.stop());
+    start(c);
+    for (host* one : {&a, &b, &c}) {
+        BOOST_TEST(((*one)->lww_register("kept").expires_at().value() == moment));
+        BOOST_TEST(!(*one)->lww_register("anew").expires_at().value());
+        one->check_invariants();
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_member_that_is_away_keeps_what_it_renews, three) {
+    BOOST_REQUIRE(c->remove_wins_map("order").put({{"bread", 1}}));
+    BOOST_REQUIRE(c->remove_wins_map("order").expire_after(20s));
+    expect_equal();
+    cut_off(c);
+    BOOST_REQUIRE(c->remove_wins_map("order").put("tea", 2));
+    BOOST_REQUIRE(c->remove_wins_map("order").expire_after(48h));
+    set_clocks(24 * an_hour_ms);
+    run_ms(30'000);
+    BOOST_TEST(a->status().value().expiry_waits.starts_with("'c' may have renewed"));
+    heal();
+    BOOST_TEST(a->map("order").names().value() == (std::vector<std::string>{"bread", "tea"}));
+}
+
+BOOST_FIXTURE_TEST_CASE(after_thirty_days_an_absent_member_is_passed_over_with_an_event, three) {
+    BOOST_REQUIRE(c->lww_register("k").set(1));
+    BOOST_REQUIRE(c->lww_register("k").expire_after(20s));
+    expect_equal();
+    cut_off(c);
+    set_clocks(29 * 24 * an_hour_ms);
+    run_ms(30'000);
+    BOOST_TEST(a->status().value().expired_objects == 1U);
+    set_clocks(31 * 24 * an_hour_ms);
+    run_ms(30'000);
+    BOOST_TEST(records_in(*a) == 0U);
+    BOOST_TEST(reported(a, "expiry.removed_without_holder", "1 expired objects"));
+    BOOST_TEST(c->status().value().expired_objects == 1U, "who is cut off removes nothing");
+}
+
+BOOST_AUTO_TEST_CASE(a_write_takes_the_memory_of_expired_objects_while_a_member_is_away) {
+    sim::story s;
+    host& a = s.add("a", {"b"});
+    a.options().state_bytes_max = 50'000;
+    s.start(a);
+    host& b = s.open("b", {"a"});
+    s.run_ms(3'000);
+    b.kill(false);
+    for (int i = 0; i < 300; ++i) {
+        auto one = a->lww_register("page:" + std::to_string(i));
+        BOOST_REQUIRE(one.set(std::string(1'000, 'x')));
+        BOOST_REQUIRE(one.expire_after(1s));
+        s.run_ms(100);
+    }
+    BOOST_TEST(reported(a, "expiry.removed_without_holder"));
+    BOOST_TEST(a->status().value().expired_objects > 10U, "no more go than are needed");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_report_holds_after_a_restart_with_a_clock_that_stepped_back, three) {
+    BOOST_REQUIRE(a->lww_register("k").set(1));
+    BOOST_REQUIRE(a->lww_register("k").expire_after(20s));
+    expect_equal();
+    BOOST_REQUIRE(c.stop());
+    run_ms(30'000);
+    BOOST_REQUIRE(b.stop());
+    cut_off(b);
+    b.set_skew_ms(-25'000);
+    start(b);
+    BOOST_TEST(read_at(b) == "nothing");
+}
+
+BOOST_AUTO_TEST_CASE(a_lone_member_whose_clock_jumped_waits_an_hour_also_across_a_restart) {
+    sim::story s;
+    host& a = s.open("a", {});
+    auto put = [&](const char* key, auto life) {
+        BOOST_REQUIRE(a->lww_register(key).set(1));
+        BOOST_REQUIRE(a->lww_register(key).expire_after(life));
+    };
+    put("k", 5h);
+    s.run_ms(1'000);
+    a.set_skew_ms(100 * an_hour_ms);
+    put("after the jump", 1s);
+    s.run_ms(3'000);
+    put("later", 1s);
+    s.run_ms(70'000);
+    BOOST_TEST(a->status().value().expiry_waits.find("the clock is") != std::string::npos);
+    BOOST_TEST(a->status().value().expired_objects <= 2U, "what has really lived its time goes");
+    BOOST_REQUIRE(a.stop());
+    s.start(a);
+    s.run_ms(70'000);
+    a.set_skew_ms(0);
+    BOOST_TEST(read_at(a) == "1");
+    a.set_skew_ms(100 * an_hour_ms);
+    s.run_ms(an_hour_ms + 70'000);
+    BOOST_TEST(records_in(*a) == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_moved_document_keeps_an_edit_that_the_mover_had_not_seen, three) {
+    for (const char* key : {"job:1", "job:2"})
+        BOOST_REQUIRE(a->remove_wins_map(key).put({{"title", "Pump"}}));
+    expect_equal();
+    cut_off(c);
+    BOOST_REQUIRE(c->remove_wins_map("job:1").put("report", "done"));
+    BOOST_TEST(move_to_area(*a, {.prefix = "job:", .to = "billing"}).value().keys == 2U);
+    BOOST_TEST(a->keys().value().empty());
+    run_ms(20'000);
+    heal();
+    run_ms(20'000);
+    for (host* one : {&a, &b, &c}) {
+        BOOST_TEST((*one)->map("job:1").names().value() == std::vector<std::string>{"report"});
+        BOOST_TEST(!(*one)->map("job:1").expires_at().value());
+        BOOST_TEST((*one)->status().value().expired_objects == 0U);
+        BOOST_TEST((*one)->keys().value() == std::vector<std::string>{"job:1"});
+        one->check_invariants();
+    }
 }
 
 BOOST_FIXTURE_TEST_CASE(a_wrong_clock_hides_too_much_and_deletes_nothing, three) {
@@ -337,8 +484,6 @@ BOOST_AUTO_TEST_CASE(an_area_that_left_the_memory_expires_and_is_cleared) {
     BOOST_TEST(site().objects == 0U);
     s.run_ms(90'000);
     BOOST_TEST(!site().open);
-    for (host* one : {&office, &gateway}) one->set_skew_ms(an_hour_ms);
-    s.run_ms(60'000);
     BOOST_TEST(records_in(*gateway->open_area("site").value()) == 0U);
 }
 

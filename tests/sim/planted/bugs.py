@@ -21,8 +21,8 @@ BUGS = [
      "    if (own && options_.sync == sync_policy::commit &&",
      "    if (!PLANTED && own && options_.sync == sync_policy::commit &&"),
     ("acks_say_applied_is_durable", "replica/acks.cpp",
-     "durability_.durable(), waiting)",
-     "PLANTED ? history_.applied() : durability_.durable(), waiting)"),
+     "durability_.confirmed(), waiting)",
+     "PLANTED ? history_.applied() : durability_.confirmed(), waiting)"),
     ("sync_covers_what_came_during_it", "recovery/disk/wal.cpp",
      "        durable_end_ = std::max(durable_end_, sync_.end);",
      "        durable_end_ = PLANTED ? end_ : std::max(durable_end_, sync_.end);"),
@@ -364,7 +364,7 @@ AREA_BUGS = [
 
     # Giving one up.
     ("release_before_the_office_has_all", "replica/areas/area_release.cpp",
-     "        if (s.their_durable.covers(*target))", "        if (PLANTED || s.their_durable.covers(*target))"),
+     "    bool full_has_all = false;", "    if (PLANTED) return std::nullopt;\n    bool full_has_all = false;"),
     ("release_counts_what_the_office_only_applied", "replica/areas/area_release.cpp",
      "        c.links.acks.ask_for_durable(s);",
      "        if (PLANTED && s.their_applied.covers(*target)) return std::nullopt;\n"
@@ -438,14 +438,18 @@ VALUE_BUGS = [
     ("read_does_not_look_at_the_time", "replica/replica.cpp",
      "        if (due.size() == 0 ||", "        if (PLANTED || due.size() == 0 ||"),
     ("earlier_moment_holds", "crdt/expiry.hpp",
-     "out = std::max(out, e.payload);",
-     "out = PLANTED && out > 1 ? std::min(out, e.payload) : std::max(out, e.payload);"),
-    ("write_keeps_what_had_expired", "replica/local_values.cpp",
+     "set_ms = std::max(set_ms, e.payload);",
+     "set_ms = PLANTED && set_ms > 0 && e.payload > 0 ? std::min(set_ms, e.payload) : std::max(set_ms, e.payload);"),
+    ("survivor_loses_its_moment", "replica/state/keyspace_expiry.cpp",
+     "    if (op.moment < 0) moments.carry(", "    if (!PLANTED && op.moment < 0) moments.carry("),
+    ("write_keeps_what_had_expired", "replica/local_expiry.cpp",
      "never_ms); !written) return written;", "never_ms); !written || PLANTED) return written;"),
     ("wrong_clock_deletes", "replica/expiry.cpp",
-     "    if (2 * confirming <= members &&", "    if (!PLANTED && 2 * confirming <= members &&"),
+     "        if (name == options_.name) continue;\n        expiry_report",
+     "        if (PLANTED || name == options_.name) continue;\n        expiry_report"),
+    ("wrong_clock_deletes", "replica/expiry.cpp", "    bool is_trusted =", "    bool is_trusted = PLANTED ||"),
     ("removed_key_keeps_its_moment", "replica/local_changes.cpp",
-     "    return drop_unused_moment(key);", "    return PLANTED ? result<void>() : drop_unused_moment(key);"),
+     "    return removes_key ? drop", "    return removes_key && !PLANTED ? drop"),
 ]
 
 # They are looked for in worlds with `--presence`.
