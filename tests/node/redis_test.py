@@ -112,14 +112,14 @@ class OneMember(Case):
         eventually("both are gone", lambda: self.a("keys", "*") == [b"long"])
         self.assertEqual([self.a("pttl", "brief"), self.a("incr", "brief"), self.a("ttl", "brief")], [-2, 1, -1])
 
-    def test_deleting_frees_what_has_expired(self):
+    def test_a_full_door_takes_writes_again_when_its_keys_expire_or_are_deleted(self):
         b = Door(self, "b", "--state-bytes-max", "2MB")
-        for command in (["flushdb"], ["del", *range(40)]):
-            answers = [b("set", n, "v" * 100_000, "px", 1) for n in range(40)]
+        for commands in ([["flushdb"]], [["del", *range(40)]], [["pexpire", n, 1] for n in range(40)]):
+            answers = [b("set", n, "v" * 100_000, "ex", 900) for n in range(40)]
             self.assertRegex(answers[-1], "^OOM")
-            eventually("all have expired", lambda: b("dbsize") == 0)
-            self.assertIn(b(*command), ("OK", 0))
-            self.assertEqual([b("dbsize"), b("set", "x", "v" * 900_000), b("del", "x")], [0, "OK", 1])
+            b.client().all(commands)
+            eventually("there is room", lambda: b("set", "x", "v" * 900_000) == "OK")
+            self.assertEqual([b("dbsize"), b("del", "x")], [1, 1])
 
     def test_small_collections_and_answers_about_commands_are_as_redis_has_them(self):
         commands = [line.split() for line in (

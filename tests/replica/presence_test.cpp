@@ -273,6 +273,7 @@ BOOST_AUTO_TEST_CASE(a_bad_record_ends_its_session_and_nothing_of_its_frame_coun
 
 BOOST_AUTO_TEST_CASE(fields_and_records_of_a_later_release_are_passed_over) {
     presence_step later = *step_of("m", 1, 10);
+    later.encoded.push_back(std::byte{0}); // no earlier writes
     later.encoded.push_back(std::byte{9});
     byte_writer out;
     out.raw(bytes{std::byte{77}, std::byte{0}, std::byte{1}, std::byte{5}});
