@@ -40,6 +40,11 @@ result<void> local_changes::prepare_expiry(operation& op) {
     if (op.type.kind == type_kind::bounded_counter || is_reserved(key)) return {};
     std::size_t pending = history_.own().pending().moments();
     bool is_plain = op.what == action::write && op.path.size() == 1;
+    if (is_plain &&
+        state.may_hold_sums()) { // the write first takes a sum away, and with it the object
+        const object* there = state.find_record(op.path, {type_kind::lww_register});
+        is_plain = there == nullptr || there->summed() == nullptr;
+    }
     if (is_plain && writes_moments_ && emptied_.empty() && !state.is_hidden(key)) {
         if (pending >= pending_moments_max) history_.apply_pending();
         carries_later_ = true;

@@ -238,6 +238,17 @@ void value_world::cause_trouble() {
     }
 }
 
+void value_world::print_moments(host& at, const std::string& key, const version_vector& has) const {
+    std::string line = at.name() + " has " + to_string(has) + "; the model's moment is " +
+                       std::to_string(model_.moment_ms(has, key).value_or(never_ms)) + ", its own";
+    (void)at->read([&](const keyspace& state) {
+        line += " " + std::to_string(state.moment_of(key)) + " from";
+        for (const auto& one : state.moments_of(key))
+            line += " " + to_string(one.at) + "=" + std::to_string(one.payload);
+    });
+    std::puts(line.c_str());
+}
+
 // The handles of the replica read before anything else has looked at the time.
 void value_world::compare(host& at) {
     std::vector<std::string> read;
@@ -250,6 +261,7 @@ void value_world::compare(host& at) {
             is_expired(now.applied(), key) ? "not there" : read_in(model_, now.applied(), key);
         there += wanted == "not there" ? 0 : 1;
         if (read[i] == wanted) continue;
+        if (options_.print) print_moments(at, key, now.applied());
         problems_.push_back("at " + std::to_string(world_.now_ms()) + " ms " + at.name() +
                             " reads '" + key + "' as " + read[i] + ", the model as " + wanted);
     }

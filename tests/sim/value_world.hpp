@@ -39,6 +39,7 @@ private:
     void write(host& at);
     void start(host& one);
     void cause_trouble();
+    void print_moments(host& at, const std::string& key, const version_vector& has) const;
     void compare(host& at);
     void expect_quiet();
 
