@@ -133,6 +133,18 @@ health_finding copies_of(const std::string& name, const Status& status) {
     return out;
 }
 
+health_finding archive_of(const archive_status& status) {
+    health_finding out = copies_of("archive", status);
+    auto add = [&](const std::vector<std::string>& all, const char* what) {
+        for (std::size_t i = 0; i < all.size(); ++i) out.text += (i == 0 ? what : ", ") + all[i];
+    };
+    add(status.only_there, "; it has more than this member: ");
+    add(status.missing, "; it lacks ");
+    add(status.gaps, "; a backup stands for ");
+    if (!status.only_there.empty() || !status.missing.empty()) out.level = health_level::warn;
+    return out;
+}
+
 health_finding clock_of(const replica_status& status) {
     health_finding out{
         "clock", health_level::pass, false, "it agrees with those of others", std::nullopt, "s"};
@@ -235,7 +247,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     for (const peer_status& peer : status.peers) {
         if (peer.state != peer_state::paused) out.push_back(peer_of(peer));
     }
-    if (status.archive) out.push_back(copies_of("archive", *status.archive));
+    if (status.archive) out.push_back(archive_of(*status.archive));
     if (status.backup) out.push_back(copies_of("backup", *status.backup));
     out.push_back(clock_of(status));
     out.push_back(conflicts_of(status));

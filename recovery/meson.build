@@ -72,4 +72,13 @@ recovery_sources = files(
   'stores/s3_store.cpp',
   'stores/store_url.cpp',
   'working_memory.cpp',
+  'archive/archive_check.cpp',
+  'archive/archive_merger.cpp',
+  'archive/archive_survey.cpp',
+  'archive/contacts.cpp',
+  'archive/merge.cpp',
+  'archive/parcel.cpp',
+  'archive/parcel_store.cpp',
+  'archive/run_order.cpp',
+  'archive/revert_request.cpp',
 )

@@ -2,6 +2,7 @@
 
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
+#include "recovery/archive/contacts.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/audit_log.hpp"
@@ -438,6 +439,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
         return fail(started.error());
     }
     write_again_later(engine->doors(), engine->options(), engine);
+    watch_contacts(engine);
     resume_revert(engine);
     if (!options.archive.url.empty()) {
         if (auto archiving = archive_continuously(engine); !archiving)

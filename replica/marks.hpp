@@ -10,7 +10,8 @@
 
 namespace weft {
 
-// Knows how much of this history the archive has. Decides when the replica notes a time_mark.
+// Knows how much of this history the archive has. Decides when the replica notes a time_mark. Warns at
+// that pace of reverts that went back at the same time.
 class marks {
 public:
     marks(turn& turn, const clocks& clocks, durability& durability, const history& history);
@@ -22,11 +23,15 @@ public:
     void is_archived(std::optional<archived_part> what);
     [[nodiscard]] const std::optional<archived_part>& archived() const { return archived_; }
 
+    [[nodiscard]] bool is_clock_doubted() const; // as in time_mark
+
     // Notes a mark once a second while something changes. Every change must be sealed.
     void tend();
     [[nodiscard]] instant due() const;
 
 private:
+    void report_concurrent_reverts();
+
     turn& turn_;
     const clocks& clocks_;
     durability& durability_;
@@ -35,6 +40,7 @@ private:
     log_index log_end_at_mark_{}; // where the log ended at the newest mark
     instant next_mark_;
     bool mark_requested_ = false;
+    std::string reported_reverts_;
     std::optional<archived_part> archived_;
 };
 

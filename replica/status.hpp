@@ -203,6 +203,10 @@ struct archive_status {
     missing_part waiting;               // to be copied
     std::string error;                  // why the last try failed; empty if it did not
     std::uint64_t failing_since_ms = 0; // Unix milliseconds
+    // What this member found in any area when it compared itself with the archive; the first few, for people.
+    std::vector<std::string> missing = {}; // runs that the archive lost, and no member could bring
+    std::vector<std::string> gaps = {}; // runs that no member had for it; a backup has their result
+    std::vector<std::string> only_there = {}; // changes that this member lacks, and cannot fetch
 };
 struct archived_part {
     version_vector upto;

@@ -1,7 +1,10 @@
 #include "replica/way_back.hpp"
 
+#include "base/reserved_key.hpp"
 #include "replica/object_content.hpp"
 #include "replica/state/object_path.hpp"
+
+#include <array>
 
 namespace weft {
 namespace {
@@ -92,7 +95,9 @@ private:
 
     // For an object that did not exist then.
     void remove(type_id type, const object_times& of) {
-        if (!is_newer(*of.now)) return add(type, action::remove);
+        // The remove of a document would also take edits that are still on their way.
+        bool is_document = shown_type(type, *of.now).kind == type_kind::remove_wins_map;
+        if (!is_newer(*of.now)) return add(type, is_document ? action::retract : action::remove);
         if (is_container(type.kind)) return each_child({nullptr, of.begun, of.now});
         if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
         if (type.kind == type_kind::counter) return change_counter(type, of);
@@ -338,6 +343,17 @@ void find_way_back(const std::vector<std::string>& path, type_id type, const obj
                    const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
                    bool only_adds) {
     way_back_finder(path, begun_at, conflicts, out, only_adds).go(type, of);
+}
+
+std::string concurrent_reverts(const keyspace& state) {
+    const object* there =
+        state.find(std::array{archive_key, counting_revert_field}, {type_kind::lww_register});
+    std::string out;
+    if (there == nullptr || there->writes()->size() < 2) return out;
+    for (const auto& one : *there->writes())
+        out +=
+            (out.empty() ? "" : " and ") + std::string(one.payload.content.as_text().value_or(""));
+    return out;
 }
 
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,

@@ -17,6 +17,10 @@ struct back_step {
     value argument;
     std::int64_t amount = 0;
 
+    // Whether the step has twice the effect if it is made twice.
+    [[nodiscard]] bool adds_up() const {
+        return what == action::increment || what == action::insert;
+    }
     // As an operation, which borrows `views` of the path.
     [[nodiscard]] operation at(std::span<const std::string_view> views) const;
 };
@@ -51,5 +55,11 @@ void find_way_back(const std::vector<std::string>& path, type_id type, const obj
 // steps change them.
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
                        const keyspace& now, std::size_t first, way_back& out);
+
+// A register below archive_key, which each revert writes that has steps which add up.
+inline constexpr std::string_view counting_revert_field = "counted";
+// Names such reverts that did not know of each other, as on two sides of a broken link. Empty if there are
+// none, or if a later one has seen them.
+[[nodiscard]] std::string concurrent_reverts(const keyspace& state);
 
 } // namespace weft

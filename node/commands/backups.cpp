@@ -151,7 +151,7 @@ int show(const backups_command& given, object_store& store) {
     if (given.json) {
         json::object out = json_of(one);
         out["areas"] = std::move(of_areas);
-        auto objects = objects_of(what);
+        auto objects = archive->objects_for(what);
         out["needs_all"] = json::array(chain.begin(), chain.end());
         out["objects"] = json::array(objects.begin(), objects.end());
         out["digest"] = to_string(what.moment.digest);
@@ -219,9 +219,9 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
     auto all = verify_archive(store, time, given.name, shown_in(line, waiting));
     line.clear();
     if (!all) return complain(all.error());
-    auto missing = find_missing_runs(store);
-    if (!missing) return complain(missing.error());
-    bool good = missing->empty();
+    auto holes = find_holes(store);
+    if (!holes) return complain(holes.error());
+    bool good = holes->missing.empty();
     json::array told;
     std::map<std::string, bool> areas; // whether all of each is good
     for (const verified_moment& one : *all) {
@@ -248,17 +248,25 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
                 "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
         }
     }
+    json::array missing;
+    for (const missing_runs& one : holes->missing) missing.push_back(json::string(to_string(one)));
     json::array gaps;
-    for (const missing_runs& one : *missing) gaps.push_back(json::string(to_string(one)));
+    for (const missing_runs& one : holes->gaps) gaps.push_back(json::string(to_string(one)));
     if (given.json) {
-        say_content(
-            to_text(json::object{{"moments", std::move(told)}, {"missing", std::move(gaps)}}));
+        say_content(to_text(json::object{{"moments", std::move(told)},
+                                         {"missing", std::move(missing)},
+                                         {"gaps", std::move(gaps)}}));
     } else {
         auto whole =
             std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
         if (!areas.empty())
             say(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
-        for (const missing_runs& one : *missing)
+        for (const missing_runs& one : holes->gaps) {
+            say("gap: no member had " + to_string(one) +
+                " in its log; a backup has their result, and the moments before and after can be "
+                "restored");
+        }
+        for (const missing_runs& one : holes->missing)
             say("missing: " + to_string(one) + "; 'weft backups repair' has members bring them");
     }
     return good ? done : data_problem;

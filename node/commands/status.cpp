@@ -163,6 +163,16 @@ void add_archive(const json::object& status, std::vector<std::pair<std::string, 
                                            plain(archive.at("failing_since")) + ": " +
                                            plain(archive.at("error")));
         }
+        auto add_each = [&](const char* field, const char* label, const char* before,
+                            const char* after) {
+            const json::value* all = archive.if_contains(field); // a node of 0.2.0 has none
+            if (all == nullptr) return;
+            for (const json::value& one : all->as_array())
+                to.emplace_back(label, before + plain(one) + after);
+        };
+        add_each("only_there", "WARNING", "the archive has more than this member, ", "");
+        add_each("missing", "WARNING", "the archive lacks ", "; see 'weft backups verify'");
+        add_each("gaps", "archive gap", "", ": only the moments before and after can be restored");
     }
     bool alone = status.at("peers").as_array().empty() && !archives;
     if (only_here->at("operations").to_number<std::uint64_t>() == 0) return;

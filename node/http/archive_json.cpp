@@ -30,7 +30,10 @@ json::object json_of(const archive_status& now) {
             {"complete_until", time_or_null(now.complete_ms)},
             {"waiting", json_of(now.waiting)},
             {"error", text_or_null(now.error)},
-            {"failing_since", time_or_null(now.failing_since_ms)}};
+            {"failing_since", time_or_null(now.failing_since_ms)},
+            {"missing", json::array(now.missing.begin(), now.missing.end())},
+            {"gaps", json::array(now.gaps.begin(), now.gaps.end())},
+            {"only_there", json::array(now.only_there.begin(), now.only_there.end())}};
 }
 
 json::object json_of(const backup_status& now) {

@@ -2,6 +2,7 @@
 
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/parcel_store.hpp"
 
 #include <algorithm>
 
@@ -38,6 +39,8 @@ result<bytes> archive_reader::whole(const std::string& name, std::uint64_t size_
     return content;
 }
 
+archive_reader::archive_reader(object_store& store) : store_(with_parcels(store)) {}
+
 result<archive_reader> archive_reader::open(object_store& store) {
     archive_reader out(store);
     auto about = read_about(store);
@@ -51,12 +54,12 @@ result<archive_reader> archive_reader::open(object_store& store) {
     auto parts = store.list(states_prefix);
     if (!parts) return fail(parts.error());
     for (stored_object& one : *parts) out.parts_.insert(std::move(one.name));
-    auto packs = store.list(runs_prefix);
+    auto packs = out.store_->list(runs_prefix);
     if (!packs) return fail(packs.error());
     for (const stored_object& one : *packs) {
         if (auto name = parse_pack_name(one.name)) out.runs_.add(*name);
     }
-    auto marks = store.list(marks_prefix);
+    auto marks = out.store_->list(marks_prefix);
     if (!marks) return fail(marks.error());
     for (const stored_object& one : *marks) {
         if (auto name = parse_mark_batch_name(one.name))
@@ -70,6 +73,44 @@ std::string archive_reader::missing_part(const listed_backup& of) const {
         if (!parts_.contains(name_of(part))) return name_of(part);
     }
     return {};
+}
+
+std::vector<std::string> archive_reader::objects_for(const backup_manifest& manifest,
+                                                     std::vector<std::string>* missing) const {
+    std::vector<std::string> out;
+    auto add = [&](std::string name, bool is_there) {
+        if (!is_there && missing != nullptr) missing->push_back(name);
+        if (out.empty() || out.back() != name) out.push_back(std::move(name));
+    };
+    for (const state_part& part : manifest.parts)
+        add(name_of(part), parts_.contains(name_of(part)));
+    for (const pack_name& pack : manifest.packs) {
+        if (!runs_.has(pack.origin, pack.first, pack.end)) {
+            add(to_string(pack), false);
+            continue;
+        }
+        for (const pack_name& now : runs_.cover(pack.origin, pack.first - 1, pack.end - 1))
+            add(to_string(now), true);
+    }
+    return out;
+}
+
+result<std::string> archive_reader::member_of(replica_id origin) {
+    for (const listed_backup& one : backups_) {
+        if (!one.what.state) continue;
+        auto found = std::ranges::find(one.what.state->origins, origin, &image_origin::id);
+        if (found != one.what.state->origins.end()) return found->who.member;
+    }
+    auto first = run_source()({origin, 1});
+    if (!first) return fail(first.error());
+    auto who = *first ? read_run_header((**first).view)->who : std::nullopt;
+    return who ? who->member : std::string();
+}
+
+result<std::vector<contact>> archive_reader::contacts() {
+    std::map<std::string, std::uint64_t> until;
+    for (const auto& [member, batches] : marks_) until[member] = batches.back().name.last_ms;
+    return archived_contacts(*store_, until);
 }
 
 result<const listed_backup*> archive_reader::find(std::string_view name) const {
@@ -88,6 +129,7 @@ result<const listed_backup*> archive_reader::find(std::string_view name) const {
 result<const mark_batch*> archive_reader::read(batch_place& which) {
     if (which.content) return which.content.get();
     auto content = store_->get(to_string(which.name), 0, UINT32_MAX);
+    if (!content && content.error().code == errc::not_found) content = read_merged(which.name);
     if (!content) return fail(content.error());
     auto batch = decode_mark_batch(*content);
     if (!batch)
@@ -96,25 +138,36 @@ result<const mark_batch*> archive_reader::read(batch_place& which) {
     return which.content.get();
 }
 
-// Marks by a clock that most others doubt do not count.
+// The marks were merged with others since they were listed.
+result<bytes> archive_reader::read_merged(const mark_batch_name& name) {
+    std::string was = to_string(name);
+    auto now = store_->list(was.substr(0, was.rfind('/') + 1));
+    if (!now) return fail(now.error());
+    for (const stored_object& one : *now) {
+        auto wider = parse_mark_batch_name(one.name);
+        if (wider && wider->first_ms <= name.first_ms && name.last_ms <= wider->last_ms)
+            return store_->get(one.name, 0, one.size_bytes);
+    }
+    return fail(errc::not_found, store_->place() + ": " + was + " is gone");
+}
+
+// Marks by a clock that most others doubt do not count. Batches overlap for a while after a merge.
 result<std::optional<time_mark>> archive_reader::newest_mark(std::vector<batch_place>& of,
                                                              std::uint64_t wall_ms) {
-    auto at =
-        std::lower_bound(of.begin(), of.end(), wall_ms, [](const batch_place& b, std::uint64_t ms) {
-            return b.name.last_ms < ms;
-        });
-    if (at != of.end()) ++at; // the first that reaches this time may begin before it
-    while (at != of.begin()) {
-        auto batch = read(*--at);
+    const time_mark* best = nullptr;
+    for (auto at = of.rbegin(); at != of.rend(); ++at) {
+        if (at->name.last_ms == 0 || (best != nullptr && at->name.last_ms < best->wall_ms)) break;
+        if (at->name.first_ms > wall_ms) continue;
+        auto batch = read(*at);
         if (!batch) return fail(batch.error());
-        const time_mark* best = nullptr;
         for (const time_mark& mark : (*batch)->marks) {
             if (mark.clock_doubted || mark.wall_ms > wall_ms) continue;
-            if (best == nullptr || mark.wall_ms >= best->wall_ms) best = &mark;
+            if (best == nullptr ||
+                std::pair(mark.wall_ms, mark.at) > std::pair(best->wall_ms, best->at))
+                best = &mark;
         }
-        if (best != nullptr) return *best;
     }
-    return std::optional<time_mark>();
+    return best == nullptr ? std::optional<time_mark>() : *best;
 }
 
 result<moment> archive_reader::at_time(std::uint64_t wall_ms) {
@@ -139,7 +192,8 @@ result<moment> archive_reader::at_time(std::uint64_t wall_ms) {
     return out;
 }
 
-result<void> moment::add_late(const run_header& header, const shared_bytes& run) {
+result<void> moment::add_late(const run_header& header, const shared_bytes& run,
+                              const stamp_trust& trust) {
     std::uint64_t done = upto.at(header.origin);
     if (header.oldest.ms() > wall_ms || header.first > done + 1 || header.end <= done + 1)
         return {};
@@ -147,8 +201,9 @@ result<void> moment::add_late(const run_header& header, const shared_bytes& run)
     if (!decoded) return fail(decoded.error());
     for (const change_view& one : (*decoded)->changes) {
         if (one.end <= done + 1) continue;
+        std::uint64_t made_ms = one.stamp.ms() + trust.behind_ms;
         bool belongs =
-            one.stamp.ms() <= wall_ms &&
+            trust.earliest_ms <= made_ms && made_ms <= wall_ms && one.end - 1 <= trust.last &&
             std::all_of(one.dependencies.begin(), one.dependencies.end(),
                         [this](const auto& e) { return upto.covers({e.replica, e.counter}); });
         if (!belongs) break;
@@ -159,14 +214,31 @@ result<void> moment::add_late(const run_header& header, const shared_bytes& run)
 
 result<moment> archive_reader::at_exactly(std::uint64_t wall_ms) {
     auto out = at_time(wall_ms);
-    return out ? with_late_changes(std::move(*out), wall_ms) : out;
+    if (!out) return out;
+    auto known = contacts();
+    return known ? with_late_changes(std::move(*out), wall_ms, *known) : fail(known.error());
 }
 
-result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wall_ms) {
+result<stamp_trust> archive_reader::trust_at(replica_id origin, std::uint64_t wall_ms,
+                                             std::span<const contact> known) {
+    if (known.empty()) return stamp_trust{};
+    auto member = member_of(origin);
+    if (!member) return fail(member.error());
+    stamp_trust out = trust_in(known, *member, wall_ms);
+    if (!out.was_linked) return out;
+    auto soon = marked(wall_ms + contact_slack_ms);
+    if (!soon) return fail(soon.error());
+    out.last = soon->at(origin);
+    return out;
+}
+
+result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wall_ms,
+                                                 std::span<const contact> known) {
     result<moment> out = std::move(marked);
     out->wall_ms = wall_ms;
     auto run_at = run_source();
     std::map<replica_id, std::string> unread; // of damaged packs, and why
+    std::map<replica_id, stamp_trust> trusts;
     version_vector before;
     do { // again, as one change may be the cause of another member's
         before = out->upto;
@@ -179,7 +251,14 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
                 if (!run || !*run) break;
                 auto header = read_run_header((**run).view);
                 if (!header) return fail(header.error());
-                if (auto added = out->add_late(*header, **run); !added) return fail(added.error());
+                if (header->oldest.ms() > wall_ms) break;
+                if (!trusts.contains(origin)) {
+                    auto trust = trust_at(origin, wall_ms, known);
+                    if (!trust) return fail(trust.error());
+                    trusts[origin] = *trust;
+                }
+                if (auto added = out->add_late(*header, **run, trusts[origin]); !added)
+                    return fail(added.error());
             }
         }
     } while (!before.covers(out->upto));
@@ -234,21 +313,22 @@ result<std::uint64_t> archive_reader::complete_until(const version_vector& upto)
     return out;
 }
 
+version_vector archive_reader::furthest() const {
+    version_vector out = runs_.reach({});
+    for (const listed_backup& one : backups_) {
+        if (!one.what.state) continue;
+        version_vector reached = runs_.reach(one.what.state->vector());
+        if (reached.operations_beyond({}) > out.operations_beyond({})) out = std::move(reached);
+    }
+    return out;
+}
+
 result<moment> archive_reader::latest() {
     auto out = at_time(UINT64_MAX);
     if (!out && out.error().code != errc::not_found) return out;
     if (!out) out = moment{};
-    out->upto = runs_.reach({});
-    std::uint64_t most = out->upto.operations_beyond({});
-    for (const listed_backup& one : backups_) {
-        if (!one.what.state) continue;
-        version_vector reached = runs_.reach(one.what.state->vector());
-        std::uint64_t covered = reached.operations_beyond({});
-        if (covered <= most) continue;
-        most = covered;
-        out->upto = std::move(reached);
-    }
-    if (most == 0) {
+    out->upto = furthest();
+    if (out->upto.empty()) {
         auto areas = archived_areas(*store_); // then the common area may well be empty
         if (!areas) return fail(areas.error());
         if (areas->empty() || !runs_.all().empty())
@@ -463,17 +543,34 @@ result<archive_reader::expected_runs> archive_reader::expected() {
     return out;
 }
 
+// If the pack was merged with others since it was listed, gives the one that has `wanted` now.
+result<std::vector<shared_bytes>> archive_reader::read_pack(const pack_name& name, dot wanted) {
+    auto content = store_->get(to_string(name), 0, UINT32_MAX);
+    if (content) return unpack(name, std::move(*content));
+    if (content.error().code != errc::not_found) return fail(content.error());
+    auto now = store_->list(std::string(runs_prefix) + to_string(name.origin) + '/',
+                            packs_after(name.origin, wanted.counter));
+    if (!now) return fail(now.error());
+    for (const stored_object& one : *now) {
+        auto wider = parse_pack_name(one.name);
+        if (!wider || wider->first > wanted.counter) continue;
+        auto merged = store_->get(one.name, 0, one.size_bytes);
+        if (merged) return unpack(*wider, std::move(*merged));
+    }
+    return fail(content.error());
+}
+
 past::run_source archive_reader::run_source() {
     auto open = std::make_shared<std::map<replica_id, open_pack>>();
     return [this, open](dot wanted) -> result<std::optional<shared_bytes>> {
         open_pack& from = (*open)[wanted.replica];
         auto find = [&]() -> std::optional<shared_bytes> {
-            for (const shared_bytes& run : from.runs) {
-                auto header = read_run_header(run.view);
-                if (header && header->first <= wanted.counter && wanted.counter < header->end)
-                    return run;
-            }
-            return std::nullopt;
+            auto at = std::ranges::partition_point(from.runs, [&](const shared_bytes& run) {
+                return read_run_header(run.view)->end <= wanted.counter;
+            });
+            if (at == from.runs.end() || read_run_header(at->view)->first > wanted.counter)
+                return std::nullopt;
+            return *at;
         };
         if (auto run = find()) return run;
         if (from.next.empty() || from.next.back().first > wanted.counter ||
@@ -485,9 +582,7 @@ past::run_source archive_reader::run_source() {
         if (from.next.empty()) return std::optional<shared_bytes>();
         pack_name name = from.next.back();
         from.next.pop_back();
-        auto content = store_->get(to_string(name), 0, UINT32_MAX);
-        if (!content) return fail(content.error());
-        auto runs = unpack(name, std::move(*content));
+        auto runs = read_pack(name, wanted);
         if (!runs) return fail(runs.error());
         from.runs = std::move(*runs);
         return find();

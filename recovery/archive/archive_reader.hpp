@@ -1,4 +1,5 @@
 #pragma once
+#include "recovery/archive/contacts.hpp"
 #include "recovery/archive/past.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/stores/object_store.hpp"
@@ -35,7 +36,8 @@ struct moment {
     std::shared_ptr<const named_change> change = {}; // set if the moment is just before that change
 
     // Adds the changes of a run that are stamped up to `wall_ms` and whose causes belong to the moment.
-    [[nodiscard]] result<void> add_late(const run_header& header, const shared_bytes& run);
+    [[nodiscard]] result<void> add_late(const run_header& header, const shared_bytes& run,
+                                        const stamp_trust& trust = {});
 
     // The mark that covers most, if there is one.
     [[nodiscard]] const time_mark* widest() const;
@@ -65,6 +67,14 @@ public:
     [[nodiscard]] const std::vector<error>& damaged() const { return damaged_; }
     // The name of the first missing part of the backup's state; empty if none is missing.
     [[nodiscard]] std::string missing_part(const listed_backup& of) const;
+    // The names of the objects that a backup needs beside its manifest, as they are named now. `missing` gets
+    // those that are not there.
+    [[nodiscard]] std::vector<std::string>
+    objects_for(const backup_manifest& manifest, std::vector<std::string>* missing = nullptr) const;
+    // The member behind a replica id; empty if the repository does not tell.
+    [[nodiscard]] result<std::string> member_of(replica_id origin);
+    // When partial members were linked. Only the common area's repository has that.
+    [[nodiscard]] result<std::vector<contact>> contacts();
     // The backup of that name. not_found lists the backups that exist.
     [[nodiscard]] result<const listed_backup*> find(std::string_view name) const;
 
@@ -72,10 +82,13 @@ public:
     [[nodiscard]] result<moment> at_time(std::uint64_t wall_ms);
     // Like at_time, plus the changes after those marks that are stamped up to that time.
     [[nodiscard]] result<moment> at_exactly(std::uint64_t wall_ms);
-    // Adds to `marked` the later changes that are stamped up to `wall_ms`.
-    [[nodiscard]] result<moment> with_late_changes(moment marked, std::uint64_t wall_ms);
+    // Adds to `marked` the later changes that are stamped up to `wall_ms`, as far as `known` lets one believe
+    // their stamps.
+    [[nodiscard]] result<moment> with_late_changes(moment marked, std::uint64_t wall_ms,
+                                                   std::span<const contact> known = {});
     // The latest moment: runs that continue some state without a gap. A change in it may lack a cause.
     [[nodiscard]] result<moment> latest();
+    [[nodiscard]] version_vector furthest() const; // its vector
     // The moment just before any member had the change with this operation. not_found if the archive lacks
     // it.
     [[nodiscard]] result<moment> before(dot operation);
@@ -110,13 +123,17 @@ public:
                const std::function<void(std::uint64_t)>& on_bytes);
 
 private:
-    explicit archive_reader(object_store& store) : store_(&store) {}
+    explicit archive_reader(object_store& store);
 
     struct batch_place {
         mark_batch_name name;
         std::shared_ptr<const mark_batch> content; // once it was read
     };
     result<const mark_batch*> read(batch_place& which);
+    result<bytes> read_merged(const mark_batch_name& name);
+    result<std::vector<shared_bytes>> read_pack(const pack_name& name, dot wanted);
+    result<stamp_trust> trust_at(replica_id origin, std::uint64_t wall_ms,
+                                 std::span<const contact> known);
     result<std::optional<time_mark>> newest_mark(std::vector<batch_place>& of,
                                                  std::uint64_t wall_ms);
     result<std::vector<std::string>> still_open(std::uint64_t wall_ms);
@@ -125,7 +142,7 @@ private:
     result<void> add_causes(version_vector& upto, version_vector closed);
     result<bytes> whole(const std::string& name, std::uint64_t size_bytes);
 
-    object_store* store_;
+    std::shared_ptr<object_store> store_; // shows parcels
     repository_about about_;
     std::vector<listed_backup> backups_;
     std::vector<error> damaged_;

@@ -2,13 +2,18 @@
 
 #include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
+#include "recovery/archive/archive_check.hpp"
+#include "recovery/archive/archive_merger.hpp"
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/backup_turn.hpp"
+#include "recovery/archive/contacts.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/run_shipper.hpp"
+#include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
+#include "replica/areas/area_set.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,7 +27,10 @@ constexpr std::int64_t round_look_ms = 200;
 constexpr std::int64_t last_round_ms = 10;
 constexpr std::uint64_t early_round_bytes = 8U << 20U;
 constexpr std::size_t marks_at_once = 10'000;
-constexpr std::int64_t patience_intervals = 3; // for others to archive their own runs
+constexpr std::int64_t gap_turn_intervals = 3; // for each member before this one to close a gap
+constexpr std::uint64_t roll_call_rounds = 6;  // between two looks at which members archive
+// A member that archives writes a mark at least once a minute.
+constexpr std::uint64_t unarchived_ms = 3 * idle_mark_ms;
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t first_state_ms =
     10'000; // so long a new member waits for what its peers have
@@ -33,9 +41,12 @@ public:
              std::unique_ptr<object_store> store)
         : engine_(from), options_(options), worker_(from->archive().make_worker(from->run())),
           repository_(std::make_shared<repository>(std::move(store))),
-          runs_(std::make_shared<run_shipper>(from, *worker_, repository_,
-                                              patience_intervals * options.interval_ms)),
-          areas_(from->archive().areas) {
+          runs_(std::make_shared<run_shipper>(from, *worker_, repository_, options.interval_ms)),
+          areas_(from->archive().areas), check_(std::make_shared<archive_check>(from)),
+          merger_(std::make_shared<archive_merger>(from)), doubt_(*from), started_(from->now()) {
+        repository_->write_through(parcels_);
+        areas_->begin(started_, parcels_,
+                      [this](const std::string& area) { check_->look_at(area); });
         archived_.status.place = repository_->store().place();
         areas_->use(known_archive(from->files(), archived_.status.place));
     }
@@ -109,24 +120,37 @@ private:
         round_running_ = true;
         if (!opened_) return open(*engine);
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
-        auto look = [into = repository_, asked] {
+        auto silent = std::make_shared<std::set<std::string>>(silent_);
+        bool calls_roll = ++rounds_ % roll_call_rounds == 0;
+        auto look = [into = repository_, asked, silent,
+                     others = calls_roll ? other_full_members(*engine) : std::vector<std::string>(),
+                     since_ms = std::max(engine->wall_ms(), unarchived_ms) - unarchived_ms] {
             auto same = into->check_there();
             *asked = same ? requested_runs(into->store()) : fail(same.error());
+            if (!*asked) return;
+            for (const std::string& name : others) {
+                silent->erase(name);
+                if (into->newest_mark_ms(name, since_ms).value_or(1) == 0) silent->insert(name);
+            }
         };
-        worker_->run(look, [weak = weak_from_this(), asked] {
+        worker_->run(look, [weak = weak_from_this(), asked, silent] {
             auto self = weak.lock();
             if (!self) return;
             if (!*asked) {
                 self->opened_ = false; // an operator may replace it
                 return self->end_round(fail(asked->error()));
             }
-            if (**asked != self->last_requests_) self->copy_again(**asked);
-            self->last_requests_ = std::move(**asked);
+            self->silent_ = std::move(*silent);
+            self->copy_again(std::move(**asked));
             self->mark_for_areas();
         });
     }
 
-    void copy_again(std::vector<missing_runs> asked) {
+    void copy_again(std::vector<missing_runs> requests) {
+        std::ranges::sort(requests);
+        std::vector<missing_runs> asked; // for the first time
+        std::ranges::set_difference(requests, last_requests_, std::back_inserter(asked));
+        last_requests_ = std::move(requests);
         auto of_areas = std::stable_partition(asked.begin(), asked.end(),
                                               [](const missing_runs& r) { return r.area.empty(); });
         areas_->copy_again({of_areas, asked.end()});
@@ -139,12 +163,26 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         areas_->use(repository_->id());
+        if (doubt_.lasts(*engine, started_)) {
+            runs_->look_anew();
+            return end_round({});
+        }
+        runs_->take_all_of(silent_);
+        runs_->look_before_copying(other_full_members(*engine).size() > silent_.size());
+        // Without areas a round makes few objects anyway, and every release reads them.
+        parcels_->gather(engine->ties().all->in_use() && all_read_parcels(*engine),
+                         engine->wall_ms());
         if (!areas_->waiting()) return ship();
         engine->mark([weak = weak_from_this(), &run = engine->run()](const time_mark&) {
             run.post([weak] {
                 if (auto self = weak.lock()) self->ship();
             });
         });
+    }
+
+    static bool all_read_parcels(driver& engine) {
+        return engine.with_core(
+            [](core& c) { return c.basics.formats.unable_to_read(parcels_level).empty(); });
     }
 
     // A mark of the common area promises that the archive has all that the areas had at its time.
@@ -161,8 +199,12 @@ private:
     void ship() {
         runs_->ship([this](const result<void>& shipped) {
             if (!shipped) return end_round(shipped);
-            archived_.upto = runs_->covered();
-            publish_status(); // so that the log is not kept longer than it must be
+            copied_ = runs_->covered();
+            if (!parcels_->needs_flush()) { // so that the log is not kept longer than it must be
+                archived_.upto = copied_;
+                publish_status();
+            }
+            if (runs_->take_jumped()) check_->look_at("");
             if (!runs_->lacking().empty()) {
                 close_gap();
             } else if (turn_) {
@@ -197,31 +239,54 @@ private:
         });
     }
 
-    // Archives the marks whose runs are all in the archive. A mark is never there before its runs.
+    // Archives the marks whose runs are all in the archive. A mark is never there before its runs. This
+    // ends the round's parcel.
     void send_marks() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         auto batch = std::make_shared<mark_batch>();
         auto read = read_marks(*engine, batch->marks);
         if (!read) return end_round(read);
-        if (batch->marks.empty()) {
-            if (engine->now().ms_since(last_marks_sent_at_) >= idle_mark_ms)
-                engine->mark([](const time_mark&) {});
-            return end_round({});
-        }
+        if (batch->marks.empty() && engine->now().ms_since(last_marks_sent_at_) >= idle_mark_ms)
+            engine->mark([](const time_mark&) {});
+        if (batch->marks.empty() && !parcels_->needs_flush()) return confirm(*batch, {});
         batch->member = engine->options().name;
+        // A restore need not wait for a member that never archives, while its changes come here.
         batch->others = other_full_members(*engine);
+        std::erase_if(batch->others, [&](const std::string& name) {
+            return silent_.contains(name) && is_linked_with(*engine, name);
+        });
         auto outcome = std::make_shared<result<void>>();
-        worker_->run([into = repository_, batch, outcome] { *outcome = into->put_marks(*batch); },
-                     [weak = weak_from_this(), batch, outcome, at = engine->now()] {
-                         auto self = weak.lock();
-                         if (!self) return;
-                         if (!*outcome) return self->end_round(*outcome);
-                         self->last_marks_sent_at_ = at;
-                         self->last_mark_ = batch->marks.back().at;
-                         self->archived_.status.complete_ms = batch->marks.back().wall_ms;
-                         self->end_round({});
-                     });
+        auto put = [into = repository_, parcels = parcels_, contacts = contacts_, batch, outcome,
+                    noted = noted_contacts(engine->files()), now_ms = engine->wall_ms()] {
+            *outcome = contacts->ship(into->store(), batch->member, noted, now_ms);
+            if (*outcome && !batch->marks.empty()) *outcome = into->put_marks(*batch);
+            if (*outcome) *outcome = parcels->flush(into->store());
+        };
+        worker_->run(put, [weak = weak_from_this(), batch, outcome, at = engine->now()] {
+            if (auto self = weak.lock())
+                *outcome ? self->confirm(*batch, at) : self->end_round(*outcome);
+        });
+    }
+
+    void confirm(const mark_batch& sent, instant at) {
+        if (!sent.marks.empty()) {
+            last_marks_sent_at_ = at;
+            last_mark_ = sent.marks.back().at;
+            archived_.status.complete_ms = sent.marks.back().wall_ms;
+        }
+        archived_.upto = copied_;
+        areas_->confirm();
+        auto engine = engine_.lock();
+        if (!engine || engine->closed()) return;
+        check_->tend(*engine);
+        // Of the members that archive, the first one by name merges.
+        std::vector<std::string> others = other_full_members(*engine);
+        bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
+            return name > engine->options().name || silent_.contains(name);
+        });
+        if (is_first && !engine->finishing()) merger_->tend(*engine, all_read_parcels(*engine));
+        end_round({});
     }
 
     // Gives the marks that were not archived yet. Passes over those that were.
@@ -233,7 +298,7 @@ private:
             auto kept = engine.marks().read(last_mark_, most);
             if (!kept) return fail(kept.error());
             for (time_mark& mark : *kept) {
-                if (!archived_.upto.covers(mark.vector())) return {};
+                if (!copied_.covers(mark.vector())) return {};
                 if (mark.wall_ms > marks_until_ms_ && mark.wall_ms <= now_ms) return {};
                 if (mark.wall_ms > newest_ms && mark.wall_ms <= now_ms)
                     into.push_back(std::move(mark));
@@ -258,6 +323,8 @@ private:
             told.failing_since_ms = engine->wall_ms();
         }
         if (!outcome) runs_->look_anew();
+        if (!outcome && outcome.error().code == errc::dot_reused)
+            check_->tend(*engine); // it may mend that
         if (was_failing != !outcome) {
             report(*engine, outcome ? severity::info : severity::warning,
                    outcome ? "archive.works_again" : "archive.failed",
@@ -267,6 +334,7 @@ private:
                                            "; writers go on, and the log is kept for the archive"));
         }
         warn_of_limit(*engine);
+        check_->describe(told);
         publish_status();
         log_bytes_at_last_round_ = engine->log_bytes();
         round_running_ = false;
@@ -301,7 +369,7 @@ private:
             std::lower_bound(others.begin(), others.end(), engine->options().name) - others.begin();
         if (!gap_since_) gap_since_ = engine->now();
         if (engine->now() <
-            gap_since_->after_ms(before_us * patience_intervals * options_.interval_ms))
+            gap_since_->after_ms(before_us * gap_turn_intervals * options_.interval_ms))
             return runs_->look_anew();
         closing_gap_ = true;
         if (!turn_) turn_ = std::make_shared<backup_turn>(engine, options_.url, options_.store);
@@ -357,6 +425,16 @@ private:
     std::shared_ptr<repository> repository_;
     std::shared_ptr<run_shipper> runs_;
     std::shared_ptr<area_rounds> areas_;
+    std::shared_ptr<archive_check> check_;
+    std::shared_ptr<archive_merger> merger_;
+    start_doubt doubt_;
+    instant started_;
+    std::shared_ptr<parcel_writer> parcels_ = std::make_shared<parcel_writer>();
+    std::shared_ptr<contact_shipper> contacts_ =
+        std::make_shared<contact_shipper>(); // on the worker
+    version_vector copied_;        // as archived_.upto, but it may still wait in `parcels_`
+    std::set<std::string> silent_; // other full members that have archived nothing lately
+    std::uint64_t rounds_ = 0;
     std::optional<error> area_error_;           // of this round
     std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;

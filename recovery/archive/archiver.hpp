@@ -31,7 +31,8 @@ struct archive_doors {
 // revert writes its difference from the present as new changes.
 //
 // `engine` is the driver of the common area. Each of its rounds also copies the other areas:
-// area_archiver.hpp.
+// area_archiver.hpp. What a round copies of a member that has areas is one object (parcel.hpp). Beside the
+// rounds, archive_check mends holes and archive_merger keeps the objects few.
 //
 //   a store that does not answer   writers go on; the log is kept for it like for a member that is away
 //   a gap, because the log was cut or the archive begins late   a full backup closes it

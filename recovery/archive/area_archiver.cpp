@@ -3,7 +3,9 @@
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/member_areas.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/run_shipper.hpp"
+#include "recovery/archive/start_doubt.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
@@ -64,7 +66,8 @@ class area_archiver : public std::enable_shared_from_this<area_archiver> {
 public:
     area_archiver(const std::shared_ptr<driver>& from, std::size_t lane)
         : engine_(from), run_(from->run()), area_(from->area()), lane_(lane),
-          url_(from->options().archive.url), archived_(read_archived_note(from->files(), url_)) {}
+          url_(from->options().archive.url), archived_(read_archived_note(from->files(), url_)),
+          copied_(archived_), doubt_(*from) {}
     ~area_archiver() {
         if (done_) run_.post([done = std::move(done_)] { done(false); });
     }
@@ -77,25 +80,44 @@ public:
     // 0: the repository is not known yet.
     void use(std::uint64_t repository_id) {
         if (repository_id != 0 && archived_.repository_id != repository_id) {
-            archived_ = {repository_id, {}};
+            copied_ = archived_ = {repository_id, {}};
             opened_ = false;
         }
         publish_status();
     }
-    void copy_again(const missing_runs& which) { asked_.push_back(which); }
+    void copy_again(const missing_runs& which) {
+        asked_.push_back(which);
+        opened_ = false; // its repository may be lost as well
+    }
+    [[nodiscard]] bool take_jumped() { return runs_ && runs_->take_jumped(); }
+
+    [[nodiscard]] bool is_doubted(instant started) {
+        bool lasts = doubt_.lasts(*engine_.lock(), started);
+        if (lasts && runs_) runs_->look_anew();
+        return lasts;
+    }
 
     [[nodiscard]] bool waiting() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return false;
         return !asked_.empty() || engine->with_core([this](core& c) {
-            return !c.data.history.own().is_sealed() || !archived_.upto.covers(c.applied());
+            return !c.data.history.own().is_sealed() || !copied_.upto.covers(c.applied());
         });
     }
 
     // The area finishes. It calls `over` when the archive has all of it.
     void before_close(std::function<void()> over) {
         on_finished_ = std::move(over);
-        if (!waiting()) end_wait();
+        if (!waiting() && archived_.upto == copied_.upto) end_wait();
+    }
+    void confirm() {
+        auto engine = engine_.lock();
+        if (engine && !engine->closed() && archived_.upto != copied_.upto) {
+            archived_ = copied_;
+            write_archived_note(engine->files(), url_, archived_);
+            publish_status();
+        }
+        if (on_finished_ && !waiting()) end_wait();
     }
     void end_wait() {
         if (on_finished_) std::exchange(on_finished_, {})();
@@ -111,18 +133,20 @@ public:
 
     // `done` gets false if the area has not been copied, and nothing has failed. It is called once, also if
     // the area closes.
-    void copy(const backup_means& means, std::function<void(const result<bool>&)> done) {
+    void copy(const backup_means& means, const std::shared_ptr<parcel_writer>& parcels,
+              bool others_archive, std::function<void(const result<bool>&)> done) {
         done_ = std::move(done);
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return finish(false);
         disk_waits_ = 0;
-        backed_up_ = false;
+        backed_up_.reset();
         if (!repository_) {
             means_ = means;
             repository_ = std::make_shared<repository>(means.store, area_);
             runs_ = std::make_shared<run_shipper>(engine, *means_.work, repository_, 0);
-            runs_->look_before_copying();
+            repository_->write_through(parcels);
         }
+        runs_->look_before_copying(others_archive);
         if (opened_) return ship();
         on_worker([who = user_of(*engine, repository_->whole_place())](
                       repository& into) { return into.open(who); },
@@ -139,6 +163,8 @@ private:
         runs_->ship([this](const result<void>& shipped) {
             if (!shipped) return finish(fail(shipped.error()));
             asked_.clear();
+            // A gap that is newer than the goal is left to the next round.
+            if (goal_ && backed_up_ && backed_up_->covers(goal_->vector())) return send_marks();
             if (!runs_->lacking().empty()) return close_gap();
             if (goal_ && runs_->covered().covers(goal_->vector())) return send_marks();
             wait_for_disk();
@@ -159,11 +185,12 @@ private:
     // two of them close the same gap, that costs one small backup.
     void close_gap() {
         runs_->look_anew();
-        if (std::exchange(backed_up_, true)) return finish(false);
+        if (std::exchange(backed_up_, version_vector())) return finish(false);
         begin_area_backup(engine_.lock(), means_, {.kind = backup_kind::full},
                           [weak = weak_from_this()](const result<made_backup>& made) {
                               auto self = weak.lock();
                               if (!self) return;
+                              if (made) self->backed_up_ = made->moment.vector();
                               if (made) return self->ship();
                               if (made.error().code == errc::locked) return self->finish(false);
                               self->finish(fail(made.error()));
@@ -173,13 +200,13 @@ private:
     // Each state is marked once, with the first time at which the area had it.
     void send_marks() {
         auto engine = engine_.lock();
-        auto kept = engine->marks().read(std::min(archived_.at, goal_->at), SIZE_MAX);
+        auto kept = engine->marks().read(std::min(copied_.at, goal_->at), SIZE_MAX);
         if (!kept) return finish(fail(kept.error()));
         kept->push_back(*goal_); // also if it could not be written
         auto batch = std::make_shared<mark_batch>();
         batch->member = engine->options().name;
         version_vector goal = goal_->vector();
-        version_vector marked = archived_.upto;
+        version_vector marked = copied_.upto;
         for (time_mark& one : *kept) {
             version_vector then = one.vector();
             if (marked.covers(then) || !goal.covers(then) || one.wall_ms > goal_->wall_ms) continue;
@@ -189,9 +216,7 @@ private:
         if (batch->marks.empty()) return finish(true);
         on_worker([batch](repository& into) { return into.put_marks(*batch); },
                   [this] {
-                      archived_ = {archived_.repository_id, goal_->vector(), goal_->at,
-                                   goal_->wall_ms};
-                      write_archived_note(engine_.lock()->files(), url_, archived_);
+                      copied_ = {copied_.repository_id, goal_->vector(), goal_->at, goal_->wall_ms};
                       finish(true);
                   });
     }
@@ -217,8 +242,8 @@ private:
             opened_ = false;
             if (failing_since_ms_ == 0 && engine) failing_since_ms_ = engine->wall_ms();
         }
+        if (runs_ && !runs_->lacking().empty()) runs_->look_anew();
         publish_status();
-        if (on_finished_ && !waiting()) end_wait();
         if (done_) std::exchange(done_, {})(copied ? copied : fail(in_area(area_, copied.error())));
     }
 
@@ -236,6 +261,8 @@ private:
     std::size_t lane_;
     std::string url_;
     archived_note archived_;
+    archived_note copied_; // it may still wait in the parcel_writer
+    start_doubt doubt_;
     std::string error_;
     std::uint64_t failing_since_ms_ = 0;
     std::vector<missing_runs> asked_; // by a repair
@@ -252,7 +279,7 @@ private:
     std::function<void(const result<bool>&)> done_;
     std::unique_ptr<timer> timer_;
     int disk_waits_ = 0;
-    bool backed_up_ = false;
+    std::optional<version_vector> backed_up_; // to close a gap
 };
 
 void area_rounds::add(const std::shared_ptr<driver>& area) {
@@ -287,6 +314,14 @@ bool area_rounds::waiting() {
     });
 }
 
+void area_rounds::confirm() {
+    for (const auto& weak : std::vector(areas_)) { // one may close, and the member with it
+        auto one = weak.lock();
+        if (one && one->take_jumped()) check_(one->area());
+        if (one) one->confirm();
+    }
+}
+
 void area_rounds::copy_again(const std::vector<missing_runs>& which) {
     asked_.insert(asked_.end(), which.begin(), which.end());
 }
@@ -297,7 +332,8 @@ result<void> area_rounds::make_lanes(driver& member) {
         auto store = member.archive().open(options.url, options.store);
         if (!store) return fail(store.error());
         std::shared_ptr<worker> work = member.archive().make_worker(member.run());
-        lanes_.push_back({{std::move(*store), work, work}, {}});
+        lanes_.push_back(
+            {{with_parcels(std::move(*store), damaged_parcels::skipped), work, work}, {}});
     }
     return {};
 }
@@ -323,12 +359,15 @@ void area_rounds::run(driver& member, std::function<void(const outcome&)> done) 
     for (const auto& weak : areas_) {
         if (auto one = weak.lock(); one && one->waiting()) changed.push_back(std::move(one));
     }
+    if (std::erase_if(changed, [this](const auto& one) { return one->is_doubted(started_); }) > 0)
+        outcome_.complete = false;
     if (changed.empty()) return done(outcome_);
     if (auto made = make_lanes(member); !made) return done({false, made.error()});
     for (const auto& one : changed) {
         one->mark();
         lanes_[one->lane()].waiting.push_back(one);
     }
+    others_archive_ = !other_full_members(member).empty();
     done_ = std::move(done);
     busy_ = lanes_.size();
     for (std::size_t i = 0; i < archive_lanes; ++i) go_on(i);
@@ -341,9 +380,10 @@ void area_rounds::go_on(std::size_t in_lane) {
         auto next = here.waiting.front().lock();
         here.waiting.pop_front();
         if (!next) continue;
-        return next->copy(here.means, [weak = weak_from_this(), in_lane](const result<bool>& how) {
-            if (auto self = weak.lock()) self->ended(in_lane, how);
-        });
+        return next->copy(here.means, parcels_, others_archive_,
+                          [weak = weak_from_this(), in_lane](const result<bool>& how) {
+                              if (auto self = weak.lock()) self->ended(in_lane, how);
+                          });
     }
     if (--busy_ > 0) return;
     opened_.clear();
@@ -355,7 +395,7 @@ void area_rounds::ended(std::size_t in_lane, const result<bool>& copied) {
     if (!copied && !outcome_.failed) outcome_.failed = copied.error();
     bool store_fails = !copied && !is_lasting(copied.error().code);
     if (store_fails || (copied && !*copied)) outcome_.complete = false;
-    if (store_fails) {
+    if (store_fails && copied.error().code != errc::dot_reused) {
         lanes_[in_lane].waiting.clear();
         // The next round begins with other areas, in case the error is this area's alone.
         std::rotate(areas_.begin(), areas_.begin() + std::ssize(areas_) / 2, areas_.end());
@@ -372,6 +412,7 @@ void area_rounds::end_waits() {
 
 void area_rounds::stop() {
     lanes_.clear();
+    check_ = [](const std::string&) {};
     opened_.clear();
     done_ = nullptr;
 }

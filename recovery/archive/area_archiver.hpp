@@ -10,6 +10,7 @@
 namespace weft {
 
 class area_archiver;
+class parcel_writer;
 
 // Copies the open areas of a member to its archive, in the rounds of the common area's archiver. An area has
 // no timer, thread or connection of its own, and one that has not changed is not asked about in the store.
@@ -19,9 +20,16 @@ public:
     // From now on the area takes part in the rounds, as long as it is open.
     void add(const std::shared_ptr<driver>& area);
 
+    // All areas write through `parcels`. `check` is told of areas whose repository may have a hole.
+    void begin(instant now, std::shared_ptr<parcel_writer> parcels,
+               std::function<void(const std::string&)> check) {
+        started_ = now;
+        parcels_ = std::move(parcels);
+        check_ = std::move(check);
+    }
     // The repository that the common area uses. What areas copied to another one does not count.
     void use(std::uint64_t repository_id);
-    // Whether some open area has changes that the archive lacks.
+    // Whether some open area has changes that no round has copied.
     [[nodiscard]] bool waiting();
     // The next round copies these runs again; it opens their areas.
     void copy_again(const std::vector<missing_runs>& which);
@@ -34,6 +42,8 @@ public:
     };
     // One at a time. `done` is called once, unless the member closes before.
     void run(driver& member, std::function<void(const outcome&)> done);
+    // What the rounds have copied has left the parcel_writer. Only now the areas count it as archived.
+    void confirm();
     // The member finishes, and no more round comes. Areas that wait for one may close.
     void end_waits();
     // Ends the threads. The member closes.
@@ -52,6 +62,10 @@ private:
     void ended(std::size_t in_lane, const result<bool>& copied);
 
     std::vector<std::weak_ptr<area_archiver>> areas_;
+    instant started_;
+    std::shared_ptr<parcel_writer> parcels_;
+    std::function<void(const std::string&)> check_;
+    bool others_archive_ = false; // there are other full members
     std::size_t added_ = 0;
     std::size_t tidy_at_ = 0; // closed areas are taken out of `areas_` when it has so many
     std::uint64_t repository_id_ = 0;

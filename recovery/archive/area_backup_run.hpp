@@ -10,15 +10,17 @@
 namespace weft {
 
 // Backs up all areas of a member, one after the other, as a part of a backup of everything. Each area is open
-// only for its turn. Loop thread only.
+// only for its turn. Then it notes where all areas stand at one moment, the end. Areas that have changed
+// since their turn get their runs up to there. So a change in several areas is in the backup whole, or not at
+// all. Loop thread only.
 class area_backup_run : public std::enable_shared_from_this<area_backup_run> {
 public:
     struct listener {
         // Before each area, and after the last one. The status has the sums of all areas so far.
         std::function<void(const backup_status& sums)> progress;
         // Once, unless the run or the member goes before. An area whose files are damaged is in the list as
-        // left out.
-        std::function<void(result<area_backups>)> done;
+        // left out. `end` is where the common area stood at the end.
+        std::function<void(result<area_backups>, const time_mark& end)> done;
     };
 
     // `earlier` are the areas of the backup that this one builds on. An area that has not changed since then
@@ -26,9 +28,19 @@ public:
     area_backup_run(const std::shared_ptr<driver>& member, backup_means means,
                     backup_options options, area_backups earlier, listener whom);
     void begin();
+    // After `done`: takes a later end, and calls `done` again.
+    void end_again();
 
 private:
+    struct open_end {
+        std::shared_ptr<replica> area; // null for the common one
+        time_mark moment;
+    };
+
     void next();
+    void take_end(driver& member);
+    void close_one();
+    [[nodiscard]] std::uint64_t hash_in_backup(const std::string& area) const;
     void back_up_one(driver& member);
     void take(const result<made_backup>& made);
     void leave_out(const error& why);
@@ -45,6 +57,9 @@ private:
     std::shared_ptr<replica> open_; // the area whose turn it is
     std::unique_ptr<timer> timer_;
     area_backups made_;
+    std::map<std::string, open_end> ends_; // by area; empty during the turns
+    int ends_taken_ = 0;
+    bool has_end_ = false; // the backups in `made_` lead to `ends_`, once `areas_` are done
     backup_status sums_;
 };
 

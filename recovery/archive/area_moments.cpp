@@ -1,6 +1,7 @@
 #include "recovery/archive/area_moments.hpp"
 
 #include "clock/time_text.hpp"
+#include "recovery/archive/run_order.hpp"
 
 #include <algorithm>
 
@@ -57,12 +58,39 @@ result<archived_past> read_past(object_store& whole, const std::string& area,
     return archived_past{std::move(*when), std::move(built->image.objects)};
 }
 
+result<version_vector>
+read_changes(object_store& whole, const std::string& area, const version_vector& after,
+             const version_vector& upto,
+             const std::function<void(replica_id, const change_view&)>& take) {
+    auto store = open_area_objects(whole, area);
+    auto archive = archive_reader::open(*store);
+    if (!archive) return fail(archive.error());
+    run_order order{archive->run_source(), after, upto};
+    for (;;) {
+        auto runs = order.next();
+        if (!runs) return fail(runs.error());
+        if (runs->empty()) return std::move(order.have);
+        for (const shared_bytes& run : *runs) {
+            auto decoded = decode_run(run.view);
+            if (!decoded) return fail(decoded.error());
+            replica_id origin = (*decoded)->header.origin;
+            for (const change_view& change : (*decoded)->changes) {
+                if (!after.covers({origin, change.first})) take(origin, change);
+            }
+        }
+    }
+}
+
 result<area_moments> area_moments::of(object_store& whole, archive_reader& common,
                                       const wanted_moment& wanted, std::uint64_t now_ms) {
     area_moments out;
     out.wanted_ = wanted;
     out.now_ms_ = now_ms;
-    if (!wanted.before.empty() || wanted.is_latest()) return out;
+    if (wanted.is_latest()) return out;
+    auto known = common.find(wanted.at) ? std::vector<contact>() : common.contacts();
+    if (!known) return fail(known.error());
+    out.contacts_ = std::move(*known);
+    if (!wanted.before.empty()) return out;
     if (auto backup = common.find(wanted.at)) {
         auto parts = read_area_backups(whole, (*backup)->name, (*backup)->what);
         if (!parts) return fail(parts.error());
@@ -75,10 +103,8 @@ result<area_moments> area_moments::of(object_store& whole, archive_reader& commo
     return out;
 }
 
-area_moments area_moments::at_time(std::uint64_t wall_ms) {
-    area_moments out;
-    out.wall_ms_ = std::max<std::uint64_t>(wall_ms, 1);
-    return out;
+void area_moments::go_by_time(std::uint64_t wall_ms) {
+    wall_ms_ = std::max<std::uint64_t>(wall_ms, 1);
 }
 
 result<area_moments::found> area_moments::in(const std::string& area, archive_reader& from) const {
@@ -118,7 +144,7 @@ result<area_moments::found> area_moments::at_wall_time(archive_reader& from) con
     }
     moment start = marked.value_or(moment{});
     start.open.clear();
-    auto when = from.with_late_changes(std::move(start), wall_ms_);
+    auto when = from.with_late_changes(std::move(start), wall_ms_, contacts_);
     if (!when) return fail(when.error());
     return found{std::move(*when), {}};
 }

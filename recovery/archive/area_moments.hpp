@@ -16,8 +16,8 @@ public:
     // `common` reads `whole`.
     [[nodiscard]] static result<area_moments> of(object_store& whole, archive_reader& common,
                                                  const wanted_moment& wanted, std::uint64_t now_ms);
-    // The moment that the clocks of the members called `wall_ms`.
-    [[nodiscard]] static area_moments at_time(std::uint64_t wall_ms);
+    // From now on the moment is the one that the clocks of the members called `wall_ms`.
+    void go_by_time(std::uint64_t wall_ms);
 
     struct found {
         moment when;         // has nothing if the area was empty then, or if its past is not known
@@ -38,6 +38,7 @@ private:
     std::uint64_t now_ms_ = 0;
     std::optional<area_backups> backup_;
     std::uint64_t wall_ms_ = 0;
+    std::vector<contact> contacts_;
 };
 
 struct archived_past {
@@ -49,6 +50,13 @@ struct archived_past {
 [[nodiscard]] result<archived_past> read_past(object_store& whole, const std::string& area,
                                               const wanted_moment& to, const moment& known,
                                               std::uint64_t now_ms, const key_filter& wanted);
+
+// Gives `take` the changes of one area, or of the common one, that lie between two version vectors, each
+// behind its causes. Returns how far the archive had them.
+[[nodiscard]] result<version_vector>
+read_changes(object_store& whole, const std::string& area, const version_vector& after,
+             const version_vector& upto,
+             const std::function<void(replica_id, const change_view&)>& take);
 
 // Notices changes of several areas of which a restored state has only some parts.
 class torn_changes {

@@ -2,6 +2,7 @@
 
 #include "base/codec.hpp"
 #include "base/limits.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repository_format.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
@@ -26,7 +27,7 @@ std::optional<std::string> unescaped_area(std::string_view name) {
 class prefixed_store final : public object_store {
 public:
     prefixed_store(object_store& whole, std::string prefix)
-        : whole_(whole), prefix_(std::move(prefix)) {}
+        : kept_(with_parcels(whole)), whole_(*kept_), prefix_(std::move(prefix)) {}
 
     result<bool> put(std::string_view name, byte_view content) override {
         return whole_.put(in_whole(name), content);
@@ -43,15 +44,18 @@ public:
     }
     result<void> remove(std::string_view name) override { return whole_.remove(in_whole(name)); }
     std::string place() const override {
+        if (prefix_.empty()) return whole_.place();
         return whole_.place() + '/' + prefix_.substr(0, prefix_.size() - 1);
     }
     std::optional<std::uint64_t> clock_ms() const override { return whole_.clock_ms(); }
+    bool shows_parcels() const override { return true; }
 
 private:
     [[nodiscard]] std::string in_whole(std::string_view name) const {
         return prefix_ + std::string(name);
     }
 
+    std::shared_ptr<object_store> kept_;
     object_store& whole_;
     std::string prefix_;
 };
@@ -74,7 +78,7 @@ std::unique_ptr<object_store> open_area_objects(object_store& whole, std::string
 }
 
 result<std::vector<std::string>> archived_areas(object_store& whole) {
-    auto names = whole.list(area_names_prefix);
+    auto names = with_parcels(whole)->list(area_names_prefix);
     if (!names) return fail(names.error());
     std::vector<std::string> out;
     for (const stored_object& one : *names) {
@@ -85,9 +89,8 @@ result<std::vector<std::string>> archived_areas(object_store& whole) {
     return out;
 }
 
-result<void> add_archived_area(object_store& whole, std::string_view area) {
-    auto put = whole.put(std::string(area_names_prefix) + escaped_area(area), {});
-    return put ? result<void>{} : fail(put.error());
+std::string area_name_object(std::string_view area) {
+    return std::string(area_names_prefix) + escaped_area(area);
 }
 
 result<void> check_archived(const object_store& whole, const std::vector<std::string>& all,

@@ -17,7 +17,8 @@ inline constexpr std::string_view areas_prefix = "areas/";
 inline constexpr std::string_view area_names_prefix = "area-names/";
 inline constexpr std::string_view area_backups_prefix = "area-backups/";
 
-// The objects of one area, as a store of their own. `whole` outlives it.
+// The objects of one area, or of the common one, as a store of their own; also those in parcels. `whole`
+// outlives it.
 [[nodiscard]] std::unique_ptr<object_store> open_area_objects(object_store& whole,
                                                               std::string_view area);
 // The name that an object of `whole` has in its area; `name` itself if it belongs to no area.
@@ -26,7 +27,8 @@ inline constexpr std::string_view area_backups_prefix = "area-backups/";
 
 // The areas that have a repository there, sorted.
 [[nodiscard]] result<std::vector<std::string>> archived_areas(object_store& whole);
-[[nodiscard]] result<void> add_archived_area(object_store& whole, std::string_view area);
+// The empty object that makes an area one of those.
+[[nodiscard]] std::string area_name_object(std::string_view area);
 // not_found, with some of the names that are there, unless `area` is one of `all`.
 [[nodiscard]] result<void> check_archived(const object_store& whole,
                                           const std::vector<std::string>& all,
@@ -44,6 +46,9 @@ struct area_backup {
     bool operator==(const area_backup&) const = default;
 };
 using area_backups = std::map<std::string, area_backup, std::less<>>; // by area
+
+// In the name of the backup that has what was written in an area after its turn.
+inline constexpr std::string_view closing_part_word = "-closing";
 
 // The object that lists the areas of a backup. It is written before the manifest. Its name has the member and
 // the time of the manifest, so a list that an interrupted backup left is never taken for that of another one.

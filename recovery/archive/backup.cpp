@@ -3,6 +3,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/backup_job.hpp"
 #include "recovery/archive/member_areas.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/waited_answer.hpp"
 #include "replica/replica.hpp"
 
@@ -42,20 +43,21 @@ void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
     const archive_doors& doors = engine->archive();
     auto store = doors.open(url, options.store);
     if (!store) return done(fail(store.error()));
-    run_backup(
-        engine,
-        {std::move(*store), doors.make_worker(engine->run()), doors.make_worker(engine->run())},
-        options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
-        [done = std::move(done)](const result<made_backup>& made) {
-            done(made ? result<backup_status>(made->status) : fail(made.error()));
-        });
+    run_backup(engine,
+               {with_parcels(std::move(*store), damaged_parcels::skipped),
+                doors.make_worker(engine->run()), doors.make_worker(engine->run())},
+               options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
+               [done = std::move(done)](const result<made_backup>& made) {
+                   done(made ? result<backup_status>(made->status) : fail(made.error()));
+               });
 }
 
 void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
                        const backup_options& options,
-                       std::function<void(const result<made_backup>&)> done) {
+                       std::function<void(const result<made_backup>&)> done,
+                       std::optional<backup_end> end) {
     if (auto alone = check_none_under_way(*area); !alone) return done(fail(alone.error()));
-    run_backup(area, means, options, backup_role::part, std::move(done));
+    run_backup(area, means, options, backup_role::part, std::move(done), std::move(end));
 }
 
 namespace {

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace weft {
@@ -21,13 +22,14 @@ struct backup_options {
 // Makes a backup of a running replica at `url`. Writers go on meanwhile. If a backup was interrupted within
 // the last hour, this call continues it. replica::status() shows the progress.
 //
-//   areas              a backup of a member has all areas, each as it was when its turn came. A backup of
+//   areas              a backup of a member has all areas as they were at one moment, its end. A backup of
 //                      `replica::area` has that area alone
 //   kinds              a full backup has the state. A differential one has the runs since the last full one,
 //                      an incremental one those since the last of any kind. If there is none to build on, a
 //                      full backup is made instead, and `note` says so
 //   store              a store that fails is asked again for ten minutes
 //   log_damaged        the backup was made, but without the areas that are named: their files are damaged
+//   outdated           the log was cut again and again before the backup had all areas at one moment
 //   timed_out          the store did not answer for ten minutes
 //   not_found          the archive that the replica had there is gone: a disk may not be mounted
 //   wrong_cluster      another cluster's archive is there
@@ -62,9 +64,15 @@ struct made_backup {
     backup_status status;
     time_mark moment; // the moment that the backup restores
 };
+// The moment at which an incremental backup is to end, and the backup that it builds on, if any.
+struct backup_end {
+    std::string base;
+    time_mark moment;
+};
 // A backup of one area that reports no events. `done` is called once, also if the area closes. On the loop.
 void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
                        const backup_options& options,
-                       std::function<void(const result<made_backup>&)> done);
+                       std::function<void(const result<made_backup>&)> done,
+                       std::optional<backup_end> end = {});
 
 } // namespace weft

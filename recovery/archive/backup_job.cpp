@@ -88,15 +88,15 @@ public:
     using callback = std::function<void(const result<made_backup>&)>;
 
     backup_job(const std::shared_ptr<driver>& from, backup_options options, backup_means means,
-               callback done, role as)
+               callback done, role as, std::optional<backup_end> end)
         : engine_(from), run_(from->run()), options_(std::move(options)), role_(as),
           means_(std::move(means)), worker_(std::make_unique<counted_worker>(
                                         means_.work, [this](int change) { count_call(change); })),
           repository_(std::make_shared<repository>(means_.store, from->area())),
-          done_(std::move(done)), is_named_(!options_.name.empty()) {
+          done_(std::move(done)), is_named_(!options_.name.empty()), end_(std::move(end)) {
         status_.under_way = true;
         status_.place = repository_->store().place();
-        status_.begun_ms = asked_ms_ = from->wall_ms();
+        status_.begun_ms = from->wall_ms();
         status_.kind = to_string(options_.kind);
     }
 
@@ -157,22 +157,27 @@ private:
         for (const listed_backup& one : all) { // the newest is the last
             if (options_.kind == backup_kind::differential && one.what.kind != backup_kind::full)
                 continue;
+            if (end_ && one.name != end_->base) continue;
             manifest_.base = one.name;
             base_ = one.what.moment.vector();
             base_backup_ = one;
         }
+        if (end_ && manifest_.base == end_->base) return go_on_to(end_->moment);
         if (manifest_.base.empty())
             return fall_back_to_full("there is no full backup yet to build on");
         publish_status("copying changes");
         engine->mark([weak = weak_from_this()](const time_mark& mark) {
             auto self = weak.lock();
-            if (!self) return;
-            if (!mark.vector().covers(self->base_))
-                return self->fall_back_to_full("this member has not yet all of backup '" +
-                                               self->manifest_.base + "'");
-            self->manifest_.moment = mark;
-            self->ship();
+            if (self) self->go_on_to(mark);
         });
+    }
+
+    void go_on_to(const time_mark& moment) {
+        if (!moment.vector().covers(base_))
+            return fall_back_to_full("this member has not yet all of backup '" + manifest_.base +
+                                     "'");
+        manifest_.moment = moment;
+        ship();
     }
 
     // ---- changes
@@ -206,13 +211,19 @@ private:
                     return fall_back_to_full("the log does not reach back to backup '" +
                                              manifest_.base + "'");
                 manifest_.packs = std::move(found->names);
-                manifest_.pack_bytes = status_.stored_bytes = found->bytes;
+                status_.stored_bytes += found->bytes;
+                status_.stored_bytes -= std::exchange(manifest_.pack_bytes, found->bytes);
                 put_manifest();
             });
     }
 
     void fall_back_to_full(const std::string& why) {
-        status_.note = "a full backup was made, and not a " + status_.kind + " one: " + why;
+        if (options_.kind != backup_kind::full)
+            status_.note = "a full backup was made, and not a " + status_.kind + " one: " + why;
+        if (hold_) remove_backup_marker(engine_.lock()->files()); // its state is too old
+        release_snapshot();
+        parts_ = 0;
+        has_ended_areas_ = false;
         status_.kind = to_string(options_.kind = backup_kind::full);
         manifest_ = {};
         base_backup_.reset();
@@ -236,7 +247,7 @@ private:
             status_.note =
                 "it goes on with the backup that was interrupted: what was written since " +
                 time_text(interrupted->begun_ms) + " is not in it";
-            asked_ms_ = interrupted->begun_ms;
+            is_resumed_ = true;
             return read_state(interrupted->snapshot);
         }
         engine->mark([weak = weak_from_this()](const time_mark& mark) {
@@ -301,12 +312,8 @@ private:
             out.wall_ms = marks->front().wall_ms;
             out.clock_doubted = marks->front().clock_doubted;
         }
-        // The common area may rest for weeks while the others change. Expiry must not take the backup for so
-        // old.
-        if (has_areas(engine) && out.wall_ms < asked_ms_) {
-            out.wall_ms = asked_ms_;
-            out.clock_doubted = clock_doubted_;
-        }
+        // The common area may rest for weeks while the others change. The name must not say so.
+        if (has_areas(engine)) out.wall_ms = std::max(out.wall_ms, status_.begun_ms);
         return out;
     }
 
@@ -396,6 +403,7 @@ private:
     }
 
     void copy_areas() {
+        if (area_run_) return area_run_->end_again();
         on_worker<area_backups>(
             [base = base_backup_](repository& into) -> result<area_backups> {
                 if (!base) return area_backups{};
@@ -408,11 +416,10 @@ private:
                     status_.reused_bytes = before.reused_bytes + sums.reused_bytes;
                     publish_status(sums.doing);
                 };
-                auto done = [this](result<area_backups> made) {
+                auto done = [this](result<area_backups> made, const time_mark& end) {
                     if (!made) return finish(fail(made.error()));
                     areas_ = std::move(*made);
-                    ending_ = false;
-                    put_manifest();
+                    end_with_areas(end);
                 };
                 area_run_ = std::make_shared<area_backup_run>(
                     engine_.lock(), means_, options_, std::move(earlier),
@@ -421,11 +428,25 @@ private:
             });
     }
 
+    // The common area ends at the same moment as the others. So a full backup may name packs, too.
+    void end_with_areas(const time_mark& end) {
+        has_ended_areas_ = true;
+        ending_ = false;
+        if (is_resumed_) status_.note = "it goes on with the backup that was interrupted";
+        if (std::exchange(manifest_.moment, end).vector() == end.vector()) return put_manifest();
+        if (manifest_.state) base_ = manifest_.state->vector();
+        runs_.reset();
+        publish_status("copying changes");
+        go_on_to(end);
+    }
+
     // ---- the end
 
     void choose_name() {
         if (!options_.name.empty()) return;
-        std::string name = time_text(manifest_.moment.wall_ms) + "-" + status_.kind;
+        std::string name =
+            time_text(manifest_.moment.wall_ms) +
+            (end_ && !manifest_.state ? std::string(closing_part_word) : "-" + status_.kind);
         std::erase(name, ':');
         options_.name = name;
         for (int n = 2; names_.contains(options_.name); ++n)
@@ -440,7 +461,7 @@ private:
     void put_manifest() {
         if (std::exchange(ending_, true)) return;
         auto engine = engine_.lock();
-        if (!area_run_ && has_areas(*engine)) return copy_areas();
+        if (!has_ended_areas_ && has_areas(*engine)) return copy_areas();
         choose_name();
         manifest_.kind = options_.kind;
         manifest_.cluster = engine->options().cluster;
@@ -479,7 +500,7 @@ private:
         auto engine = engine_.lock();
         if (!engine || !done_) return;
         source_.reset();
-        if (hold_) engine->with_core([this](core& c) { c.data.snapshots.release(*hold_); });
+        release_snapshot();
         status_.under_way = false;
         status_.ended_ms = engine->wall_ms();
         status_.moment_ms = manifest_.moment.wall_ms;
@@ -494,6 +515,11 @@ private:
         engine->let_go(this);
         auto done = std::exchange(done_, {});
         done(outcome ? result<made_backup>({status_, manifest_.moment}) : fail(outcome.error()));
+    }
+
+    void release_snapshot() {
+        if (auto held = std::exchange(hold_, {}))
+            engine_.lock()->with_core([&](core& c) { c.data.snapshots.release(*held); });
     }
 
     // ---- how work is done
@@ -599,10 +625,11 @@ private:
     backup_status status_;
     backup_manifest manifest_;
     std::shared_ptr<const existing_parts> parts_there_;
-    bool is_named_;               // the caller chose the name
+    bool is_named_; // the caller chose the name
+    std::optional<backup_end> end_;
     std::set<std::string> names_; // of the backups that are there
     bool ending_ = false;
-    std::uint64_t asked_ms_ = 0; // when the state was asked for, perhaps before an interruption
+    bool is_resumed_ = false;    // after an interruption
     bool clock_doubted_ = false; // when the snapshot was taken
 
     version_vector base_; // of the backup that this one builds on
@@ -611,6 +638,7 @@ private:
 
     std::shared_ptr<area_backup_run> area_run_;
     area_backups areas_;
+    bool has_ended_areas_ = false; // at the moment of the manifest
 
     std::optional<log_hold> hold_;
     std::unique_ptr<file> snapshot_;
@@ -626,8 +654,10 @@ private:
 
 void run_backup(const std::shared_ptr<driver>& engine, const backup_means& means,
                 const backup_options& options, backup_role as,
-                std::function<void(const result<made_backup>&)> done) {
-    auto job = std::make_shared<backup_job>(engine, options, means, std::move(done), as);
+                std::function<void(const result<made_backup>&)> done,
+                std::optional<backup_end> end) {
+    auto job =
+        std::make_shared<backup_job>(engine, options, means, std::move(done), as, std::move(end));
     engine->keep(job);
     job->begin();
 }

@@ -13,6 +13,7 @@ enum class backup_role : std::uint8_t {
 // On the loop.
 void run_backup(const std::shared_ptr<driver>& engine, const backup_means& means,
                 const backup_options& options, backup_role as,
-                std::function<void(const result<made_backup>&)> done);
+                std::function<void(const result<made_backup>&)> done,
+                std::optional<backup_end> end = {});
 
 } // namespace weft

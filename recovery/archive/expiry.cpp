@@ -4,7 +4,7 @@
 #include "recovery/archive/age.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
-#include "recovery/archive/verify_archive.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
 #include <algorithm>
@@ -36,15 +36,22 @@ result<std::map<std::string, expiry_mark>> marks_in(object_store& store) {
 
 // What the backups that stay need, and the moments between them.
 struct needed {
-    std::set<std::string> names;
+    std::set<std::string> names; // of the parts of states
+    // The op counters [first, end) that each backup names. Their packs may have been merged since.
+    std::multimap<replica_id, std::pair<std::uint64_t, std::uint64_t>> runs;
     version_vector runs_from; // runs after this vector stay
     bool all_runs = true;     // all runs stay, whatever `runs_from` is
     std::uint64_t marks_from = 0;
 
     [[nodiscard]] bool covers(const std::string& name) const {
         if (names.contains(name)) return true;
-        if (auto pack = parse_pack_name(name))
-            return all_runs || pack->end - 1 > runs_from.at(pack->origin);
+        if (auto pack = parse_pack_name(name)) {
+            auto [first, end] = runs.equal_range(pack->origin);
+            return all_runs || pack->end - 1 > runs_from.at(pack->origin) ||
+                   std::any_of(first, end, [&](const auto& named) {
+                       return named.second.first < pack->end && pack->first < named.second.second;
+                   });
+        }
         if (auto marks = parse_mark_batch_name(name)) return marks->last_ms >= marks_from;
         return !name.starts_with(states_prefix);
     }
@@ -85,10 +92,19 @@ result<void> sweep(object_store& store, const needed& stays, const repository_ab
                    std::uint64_t now_ms, bool dry_run, expiry_report& out) {
     auto marks = marks_in(store);
     if (!marks) return fail(marks.error());
-    auto all = store.list("");
-    if (!all) return fail(all.error());
-    for (const stored_object& one : *all) {
-        if (one.name.starts_with(expired_prefix) || one.name.starts_with(backups_prefix)) continue;
+    std::vector<stored_object> all;
+    for (std::string_view prefix :
+         {marks_prefix, runs_prefix, states_prefix}) { // so they are sorted
+        auto some = store.list(prefix);
+        if (!some) return fail(some.error());
+        std::ranges::move(*some, std::back_inserter(all));
+    }
+    for (const auto& [name, marked] : *marks) { // its object was merged with others
+        if (dry_run || std::ranges::binary_search(all, name, {}, &stored_object::name)) continue;
+        if (auto removed = store.remove(marked.mark); !removed) return removed;
+    }
+    for (const stored_object& one : all) {
+        if (one.in_parcel) continue; // it expires once it is unpacked
         auto marked = marks->find(one.name);
         bool is_marked = marked != marks->end();
         std::uint64_t at_ms = is_marked ? marked->second.at_ms : 0;
@@ -117,28 +133,35 @@ result<void> sweep(object_store& store, const needed& stays, const repository_ab
 needed needed_by(const std::vector<listed_backup>& all) {
     needed out;
     for (const listed_backup& one : all) {
-        for (std::string& name : objects_of(one.what)) out.names.insert(std::move(name));
+        for (const state_part& part : one.what.parts) out.names.insert(name_of(part));
+        std::map<replica_id, std::pair<std::uint64_t, std::uint64_t>> named;
+        for (const pack_name& pack : one.what.packs) // those of an origin are in order
+            named.try_emplace(pack.origin, pack.first, 0).first->second.second = pack.end;
+        out.runs.insert(named.begin(), named.end());
     }
     return out;
 }
 
-result<void> check_whole(object_store& store, const std::vector<listed_backup>& all) {
-    std::set<std::string> there;
-    for (std::string_view prefix : {states_prefix, runs_prefix}) {
-        auto names = store.list(prefix);
-        if (!names) return fail(names.error());
-        for (stored_object& one : *names) there.insert(std::move(one.name));
-    }
+result<void> check_whole(const object_store& store, const archive_reader& archive,
+                         const std::vector<listed_backup>& all) {
     for (const listed_backup& one : all) {
-        for (const std::string& name : objects_of(one.what)) {
-            if (there.contains(name)) continue;
-            return fail(errc::not_found,
-                        store.place() + ": backup '" + one.name + "' needs " + name +
-                            ", which is missing; nothing was deleted. 'weft backups repair' may "
-                            "bring it back, or delete that backup first");
-        }
+        std::vector<std::string> missing;
+        (void)archive.objects_for(one.what, &missing);
+        if (missing.empty()) continue;
+        return fail(errc::not_found,
+                    store.place() + ": backup '" + one.name + "' needs " + missing.front() +
+                        ", which is missing; nothing was deleted. 'weft backups repair' may "
+                        "bring it back, or delete that backup first");
     }
     return {};
+}
+
+// Whether the backup has changes of a replica id of which a newer state knows nothing, as after a member
+// started empty. The backup may then be the only copy of them.
+bool has_lost_origin(const listed_backup& older, const version_vector& newer) {
+    return older.what.state && std::ranges::any_of(older.what.state->origins, [&](const auto& o) {
+               return newer.at(o.id) == 0;
+           });
 }
 
 // Takes the backups that are to go out of `all`. Those in `kept` stay.
@@ -146,7 +169,9 @@ std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, std::ui
                                         std::uint64_t keep_full, std::set<std::string> kept) {
     std::uint64_t full = 0;
     bool before_window = false; // the state on which the oldest moments build was found
+    version_vector in_kept;     // in the states that stay
     for (auto one = all.rbegin(); one != all.rend(); ++one) { // the newest first
+        if (has_lost_origin(*one, in_kept)) kept.insert(one->name);
         bool is_full = one->what.kind == backup_kind::full;
         bool is_recent = one->what.moment.wall_ms >= keep_from_ms;
         bool is_base = is_full && !is_recent && !before_window;
@@ -154,6 +179,7 @@ std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, std::ui
         if (is_full) ++full;
         if (is_recent || is_base || (is_full && full <= keep_full) || kept.contains(one->name)) {
             kept.insert(one->name);
+            if (one->what.state) in_kept.join(one->what.state->vector());
             if (!one->what.base.empty())
                 kept.insert(one->what.base); // it is older, and comes later here
         }
@@ -249,7 +275,7 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
     std::vector<listed_backup> all = archive.backups();
     std::vector<listed_backup> gone =
         take_expired(all, rule.keep_from_ms, rule.keep_full, std::move(kept));
-    if (auto whole = check_whole(store, all); !whole) return fail(whole.error());
+    if (auto whole = check_whole(store, archive, all); !whole) return fail(whole.error());
     needed stays = needed_by(all);
     for (auto one = all.rbegin(); one != all.rend() && stays.all_runs; ++one) { // the newest first
         auto begins = begins_window(*one, archive, all, rule.keep_from_ms);
@@ -369,13 +395,21 @@ result<void> delete_parts(object_store& whole, const area_backups& parts,
     auto needed_ones = area_backups_needed_by(whole, others);
     if (!needed_ones) return fail(needed_ones.error());
     for (const auto& [area, part] : parts) {
-        if (part.name.empty() || (*needed_ones)[area].contains(part.name)) continue;
-        auto gone = delete_one(*open_area_objects(whole, area), part.name, now_ms);
-        if (gone) {
-            add_area(*gone, out);
-        } else if (gone.error().code != errc::invalid_argument &&
-                   gone.error().code != errc::not_found) {
-            return fail(in_area(area, gone.error()));
+        auto store = open_area_objects(whole, area);
+        auto all = list_backups(*store);
+        if (!all) return fail(in_area(area, all.error()));
+        // A part that only leads to the end of the backup builds on the rest of it.
+        for (std::string name = part.name; !name.empty() && !(*needed_ones)[area].contains(name);) {
+            auto gone = delete_one(*store, name, now_ms);
+            if (gone) {
+                add_area(*gone, out);
+            } else if (gone.error().code != errc::invalid_argument &&
+                       gone.error().code != errc::not_found) {
+                return fail(in_area(area, gone.error()));
+            }
+            auto which = std::ranges::find(*all, name, &listed_backup::name);
+            bool is_closing = which != all->end() && name.find(closing_part_word) != name.npos;
+            name = is_closing ? which->what.base : "";
         }
     }
     return {};
@@ -407,7 +441,8 @@ result<expiry_report> delete_backup(object_store& store, const std::string& name
 
 result<expiry_report> expire(object_store& store, std::uint64_t keep_ms, std::uint64_t keep_full,
                              std::uint64_t now_ms, bool dry_run) {
-    auto archive = archive_reader::open(store);
+    auto whole = with_parcels(store);
+    auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
     judged_time now = judge_time(store, archive->times(), now_ms);
     expiry_rule rule{now, kept_since(archive->times(), now.now_ms, keep_ms), keep_full, dry_run};
@@ -415,7 +450,7 @@ result<expiry_report> expire(object_store& store, std::uint64_t keep_ms, std::ui
     out.doubt = now.doubt;
     auto staying = expire_one(store, *archive, rule, {}, out);
     if (!staying) return fail(staying.error());
-    if (auto done = expire_areas(store, *staying, rule, out); !done) return fail(done.error());
+    if (auto done = expire_areas(*whole, *staying, rule, out); !done) return fail(done.error());
     return out;
 }
 

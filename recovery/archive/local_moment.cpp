@@ -1,6 +1,7 @@
 #include "recovery/archive/local_moment.hpp"
 
 #include "clock/time_text.hpp"
+#include "recovery/archive/contacts.hpp"
 
 namespace weft {
 namespace {
@@ -30,6 +31,19 @@ result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
         if (!some->front().clock_doubted) best = std::move(some->front());
     }
     return best;
+}
+
+// Whether some mark up to that time was made after the clock had been set back.
+result<bool> went_back_to(mark_store& marks, std::uint64_t wall_ms) {
+    auto all = marks.read(log_index{}, SIZE_MAX);
+    if (!all) return fail(all.error());
+    std::uint64_t latest_ms = 0;
+    for (const time_mark& one : *all) {
+        if (one.clock_doubted) continue;
+        if (one.wall_ms <= wall_ms && one.wall_ms + contact_slack_ms < latest_ms) return true;
+        latest_ms = std::max(latest_ms, one.wall_ms);
+    }
+    return false;
 }
 
 } // namespace
@@ -66,8 +80,17 @@ void local_moment::refuse_before_state(driver& engine) {
 }
 
 void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {
+    auto went_back = engine.options().is_partial() ? went_back_to(engine.marks(), wall_ms) : false;
+    if (!went_back) return done_(fail(went_back.error()));
+    if (*went_back) {
+        return done_(
+            fail(errc::not_found, "this member's clock was set back, so it cannot tell what it "
+                                  "had at " +
+                                      time_text(wall_ms) + ": revert at a full member"));
+    }
     auto mark = newest_mark(engine.marks(), engine.log().end(), wall_ms);
-    if (!mark) return done_(fail(mark.error()));
+    auto soon = newest_mark(engine.marks(), engine.log().end(), wall_ms + contact_slack_ms);
+    if (!mark || !soon) return done_(fail((mark ? soon : mark).error()));
     if (!*mark || (*mark)->at < engine.log().first()) {
         error why = not_here(time_text(wall_ms));
         auto oldest = engine.marks().read(engine.log().first(), 1);
@@ -80,9 +103,20 @@ void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {
     (*mark)->wall_ms = wall_ms;
     found_.marks = {std::move(**mark)};
     found_.wall_ms = wall_ms;
+    std::vector<contact> known = noted_contacts(engine.member()->files());
+    for (contact& one : known) one.until_ms = one.lasts ? UINT64_MAX : one.until_ms;
+    std::map<replica_id, stamp_trust> trusts;
+    version_vector came_soon = *soon ? (*soon)->vector() : found_.upto;
+    engine.with_core([&](core& c) {
+        for (const auto& [id, origin] : c.data.history.origins()) {
+            stamp_trust& trust = trusts[id] = trust_in(known, origin.who.member, wall_ms);
+            if (trust.was_linked) trust.last = came_soon.at(id);
+        }
+    });
     scan(
-        [this](const run_header& header, const shared_bytes& run) -> result<bool> {
-            if (auto added = found_.add_late(header, run); !added) return fail(added.error());
+        [this, trusts](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
+            if (auto added = found_.add_late(header, run, trusts[header.origin]); !added)
+                return fail(added.error());
             return false;
         },
         false);

@@ -11,7 +11,8 @@ namespace weft {
 // of the loop. Loop thread only.
 //
 //   a time      what this replica had then, and changes of others that are stamped up to then and came here
-//               later, if their causes belong to the moment, too
+//               later, if their causes belong to the moment, too. contacts.hpp says which stamps are
+//               believed
 //   not_found   the marks or the log do not reach back so far, or only an archive knows that moment
 class local_moment : public std::enable_shared_from_this<local_moment> {
 public:

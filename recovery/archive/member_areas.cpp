@@ -28,6 +28,13 @@ std::vector<std::string> other_full_members(driver& member) {
     });
 }
 
+bool is_linked_with(driver& member, const std::string& name) {
+    return member.with_core([&](core& c) {
+        auto peer = c.links.peers.named(name);
+        return peer && c.links.peers[*peer].session.has_value();
+    });
+}
+
 error only_full_members(const std::string& member, const std::string& what) {
     return {errc::invalid_argument,
             "'" + member + "' is a partial member and cannot " + what +

@@ -28,6 +28,9 @@ class replica;
 // The other members that can archive and make backups, sorted. `member` is the driver of the common area.
 [[nodiscard]] std::vector<std::string> other_full_members(driver& member);
 
+// Whether a link with that member is open. `member` is the driver of the common area.
+[[nodiscard]] bool is_linked_with(driver& member, const std::string& name);
+
 // invalid_argument at a partial member, with the reason. `what` is what it was asked to do.
 [[nodiscard]] error only_full_members(const std::string& member, const std::string& what);
 

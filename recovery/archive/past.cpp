@@ -20,6 +20,7 @@ result<void> past::go_to(const version_vector& upto, const run_source& runs) {
 result<void> past::go_towards(const version_vector& upto, const run_source& runs) {
     waiting_.clear();
     missing_.clear();
+    forked_.reset();
     ready_.clear();
     for (const auto& e : upto.above(applied_)) ready_.push_back(e.replica);
     while (!ready_.empty()) {
@@ -41,7 +42,12 @@ result<void> past::follow(replica_id origin, const version_vector& upto, const r
                 missing_[origin] = done + 1;
                 return {};
             }
-            if (auto opened = open(from, origin, std::move(**run)); !opened) return opened;
+            auto opened = open(from, origin, std::move(**run));
+            if (!opened && opened.error().code != errc::dot_reused) return opened;
+            if (!opened) {
+                forked_ = forked_.value_or(opened.error());
+                return {};
+            }
         }
         const change_view& change = from.run->changes[from.next];
         if (change.end - 1 > last) return {};
@@ -121,6 +127,7 @@ image_origin& past::origin_of(replica_id id) {
 }
 
 error past::why_stuck(const version_vector& upto) const {
+    if (forked_) return *forked_;
     for (const auto& [origin, counter] : missing_) {
         return {errc::not_found, "the operation " + to_string(dot{origin, counter}) +
                                      " is missing, and so is what comes after it"};

@@ -24,7 +24,8 @@ public:
     // Applies all changes up to that vector. not_found names an operation that `runs` lacks. invalid_argument
     // if the vector ends inside a change, or lacks a cause.
     [[nodiscard]] result<void> go_to(const version_vector& upto, const run_source& runs);
-    // Like go_to, but stops without an error at what is missing or lacks a cause.
+    // Like go_to, but stops without an error at what is missing, lacks a cause, or is of
+    // another history.
     [[nodiscard]] result<void> go_towards(const version_vector& upto, const run_source& runs);
     // Applies the changes of one run up to that vector. Their causes must be applied: pass runs in log order.
     [[nodiscard]] result<void> take(const shared_bytes& run, const version_vector& upto);
@@ -63,6 +64,7 @@ private:
     std::vector<replica_id> ready_;               // origins to go on with
     std::multimap<replica_id, waiter> waiting_;   // by the origin whose operation they need
     std::map<replica_id, std::uint64_t> missing_; // operations that no run holds
+    std::optional<error> forked_;                 // the first run that does not continue the state
     std::uint64_t changes_ = 0;
     hlc newest_;
 };

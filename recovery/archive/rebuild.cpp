@@ -140,7 +140,14 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
         out.compared = true;
         checked = built.changes();
     }
-    auto went = latest ? built.go_towards(when.upto, runs) : built.go_to(when.upto, runs);
+    // A run that no mark covers may be of a side of a fork that was given up.
+    version_vector sure = latest ? version_vector() : when.upto;
+    if (!latest && when.wall_ms != UINT64_MAX) {
+        sure = {};
+        for (const time_mark* mark : marks) sure.join(mark->vector());
+    }
+    auto went = built.go_to(sure, runs);
+    if (went) went = built.go_towards(when.upto, runs);
     if (!went) return fail(went.error());
     std::erase_if(out.joint_parts,
                   [&](const auto& one) { return !built.applied().covers(one.first); });

@@ -3,7 +3,10 @@
 #include "base/codec.hpp"
 #include "base/limits.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/disk/envelope.hpp"
+
+#include <xxhash.h>
 
 #include <algorithm>
 #include <set>
@@ -45,48 +48,89 @@ std::vector<missing_runs> decode_request(byte_view content) {
     return in.good() ? out : std::vector<missing_runs>();
 }
 
-result<std::vector<missing_runs>> missing_in_one(object_store& store) {
-    auto archive = archive_reader::open(store);
-    if (!archive) return fail(archive.error());
+result<std::vector<missing_runs>> runs_named_at(object_store& store, std::string_view prefix) {
+    auto names = store.list(prefix);
+    if (!names) return fail(names.error());
     std::vector<missing_runs> out;
-    auto expected = archive->expected();
-    if (!expected) return fail(expected.error());
-    auto look = [&](replica_id origin, std::uint64_t after, std::uint64_t last) {
-        while (after < last) {
-            auto some = archive->runs().cover(origin, after, last);
-            if (!some.empty()) after = some.back().end - 1;
-            if (after >= last) return;
-            std::uint64_t next = archive->runs().next_after(origin, after);
-            std::uint64_t end = next == 0 ? last + 1 : std::min(next, last + 1);
-            out.push_back({origin, after + 1, end});
-            after = end - 1;
-        }
-    };
-    for (const auto& e : expected->upto.entries())
-        look(e.replica, expected->after.at(e.replica), e.counter);
-    for (const listed_backup& one : archive->backups()) {
-        for (const pack_name& pack : one.what.packs)
-            look(pack.origin, pack.first - 1, pack.end - 1);
+    for (const stored_object& one : *names) {
+        auto content = store.get(one.name, 0, one.size_bytes);
+        if (!content && content.error().code == errc::not_found) continue; // it was just answered
+        if (!content) return fail(content.error());
+        auto some = decode_request(*content);
+        out.insert(out.end(), some.begin(), some.end());
     }
-    std::sort(out.begin(), out.end());
-    out.erase(std::unique(out.begin(), out.end()), out.end());
     return out;
 }
 
+// Adds what `there` lacks of the operations after `after`, up to `last`.
+void add_missing_runs(const run_index& there, replica_id origin, std::uint64_t after,
+                      std::uint64_t last, std::vector<missing_runs>& out) {
+    while (after < last) {
+        auto some = there.cover(origin, after, last);
+        if (!some.empty()) after = some.back().end - 1;
+        if (after >= last) return;
+        std::uint64_t next = there.next_after(origin, after);
+        std::uint64_t end = next == 0 ? last + 1 : std::min(next, last + 1);
+        out.push_back({origin, after + 1, end});
+        after = end - 1;
+    }
+}
+
 // The empty name is the common area.
-result<std::vector<missing_runs>> missing_in(object_store& whole,
-                                             const std::set<std::string>& areas) {
-    std::vector<missing_runs> out;
+result<archive_holes> holes_in_areas(object_store& store, const std::set<std::string>& areas) {
+    auto whole = with_parcels(store);
+    archive_holes out;
     for (const std::string& area : areas) {
-        auto some =
-            area.empty() ? missing_in_one(whole) : missing_in_one(*open_area_objects(whole, area));
+        auto part = open_area_objects(*whole, area);
+        auto archive = archive_reader::open(*part);
+        auto some = archive ? holes_in(*archive, *part) : fail(archive.error());
         if (!some) return fail(in_area(area, some.error()));
-        for (missing_runs& one : *some) out.push_back({one.origin, one.first, one.end, area});
+        for (auto which : {&archive_holes::missing, &archive_holes::gaps}) {
+            for (const missing_runs& one : (*some).*which)
+                (out.*which).push_back({one.origin, one.first, one.end, area});
+        }
     }
     return out;
 }
 
 } // namespace
+
+result<archive_holes> holes_in(archive_reader& archive, object_store& store) {
+    auto expected = archive.expected();
+    if (!expected) return fail(expected.error());
+    std::vector<missing_runs> absent;
+    for (const auto& e : expected->upto.entries())
+        add_missing_runs(archive.runs(), e.replica, expected->after.at(e.replica), e.counter,
+                         absent);
+    auto notes = absent.empty() ? absent : runs_named_at(store, gaps_prefix);
+    if (!notes) return fail(notes.error());
+    std::ranges::sort(*notes, {}, &missing_runs::end);
+    run_index noted;
+    for (const missing_runs& one : *notes) noted.add({one.origin, one.end, one.first, {}});
+    version_vector restorable = archive.furthest();
+    archive_holes out;
+    for (const missing_runs& one : absent) {
+        bool is_gap = noted.has(one.origin, one.first, one.end) &&
+                      restorable.covers({one.origin, one.end - 1});
+        (is_gap ? out.gaps : out.missing).push_back(one);
+    }
+    for (const listed_backup& one : archive.backups()) {
+        for (const pack_name& pack : one.what.packs)
+            add_missing_runs(archive.runs(), pack.origin, pack.first - 1, pack.end - 1,
+                             out.missing);
+    }
+    std::ranges::sort(out.missing);
+    out.missing.erase(std::ranges::unique(out.missing).begin(), out.missing.end());
+    return out;
+}
+
+result<void> note_gaps(object_store& store, const std::vector<missing_runs>& which) {
+    if (which.empty()) return {};
+    bytes content = encode(which);
+    std::uint64_t hash = XXH3_64bits(content.data(), content.size());
+    auto put = store.put(std::string(gaps_prefix) + to_hex(hash), content);
+    return put ? result<void>{} : fail(put.error());
+}
 
 std::string to_string(const missing_runs& which) {
     return "operations " + std::to_string(which.first) + " to " + std::to_string(which.end - 1) +
@@ -94,12 +138,29 @@ std::string to_string(const missing_runs& which) {
            (which.area.empty() ? "" : " in area '" + which.area + "'");
 }
 
-result<std::vector<missing_runs>> find_missing_runs(object_store& store) {
+result<archive_holes> find_holes(object_store& store) {
     if (auto about = read_about(store); !about) return fail(about.error());
     auto areas = archived_areas(store);
     if (!areas) return fail(areas.error());
     areas->emplace_back();
-    return missing_in(store, {areas->begin(), areas->end()});
+    return holes_in_areas(store, {areas->begin(), areas->end()});
+}
+
+result<std::vector<missing_runs>> find_missing_runs(object_store& store) {
+    auto holes = find_holes(store);
+    if (!holes) return fail(holes.error());
+    return std::move(holes->missing);
+}
+
+result<void> replace_request(object_store& store, const std::string& member,
+                             const std::vector<missing_runs>& which) {
+    std::string name = std::string(requests_prefix) + "of-" + as_name(member);
+    auto there = store.get(name, 0, 1);
+    if (there || there.error().code != errc::not_found) {
+        if (auto removed = store.remove(name); !removed) return removed;
+    }
+    auto put = which.empty() ? true : store.put(name, encode(which));
+    return put ? result<void>{} : fail(put.error());
 }
 
 result<std::string> request_runs(object_store& store, random_source& random,
@@ -125,26 +186,16 @@ result<archive_repair> repair_archive(object_store& store, time_source& time, ra
         std::this_thread::sleep_for(std::chrono::milliseconds(look_every_ms));
         std::set<std::string> areas;
         for (const missing_runs& one : out.left) areas.insert(one.area);
-        auto still = missing_in(store, areas);
+        auto still = holes_in_areas(store, areas);
         if (!still) return fail(still.error());
-        out.left = std::move(*still);
+        out.left = std::move(still->missing);
     }
     if (auto removed = store.remove(*request); !removed) return fail(removed.error());
     return out;
 }
 
 result<std::vector<missing_runs>> requested_runs(object_store& store) {
-    auto names = store.list(requests_prefix);
-    if (!names) return fail(names.error());
-    std::vector<missing_runs> out;
-    for (const stored_object& one : *names) {
-        auto content = store.get(one.name, 0, one.size_bytes);
-        if (!content && content.error().code == errc::not_found) continue; // it was just answered
-        if (!content) return fail(content.error());
-        auto some = decode_request(*content);
-        out.insert(out.end(), some.begin(), some.end());
-    }
-    return out;
+    return runs_named_at(store, requests_prefix);
 }
 
 } // namespace weft

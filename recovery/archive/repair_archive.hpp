@@ -24,8 +24,21 @@ struct missing_runs { // of one origin, op counters [first, end)
 };
 [[nodiscard]] std::string to_string(const missing_runs& which);
 
-// Runs that marks tell of or a backup names, and that are not there: of all areas.
+// Runs that marks tell of or a backup names, and that are not there.
+struct archive_holes {
+    std::vector<missing_runs> missing;
+    // These never came there: a member got their result as a state, or had to cut its log. A backup has that
+    // result, so only the moments in between cannot be restored.
+    std::vector<missing_runs> gaps;
+};
+// Of the one repository in `store`, which `archive` reads.
+[[nodiscard]] result<archive_holes> holes_in(archive_reader& archive, object_store& store);
+// Of all areas.
+[[nodiscard]] result<archive_holes> find_holes(object_store& store);
 [[nodiscard]] result<std::vector<missing_runs>> find_missing_runs(object_store& store);
+
+// A member says that its log never had these runs for the repository in `store`.
+[[nodiscard]] result<void> note_gaps(object_store& store, const std::vector<missing_runs>& which);
 
 struct archive_repair {
     std::size_t found = 0; // gaps
@@ -40,6 +53,10 @@ struct archive_repair {
 // Only asks, and does not wait. Gives the request's name; whoever put it removes it.
 [[nodiscard]] result<std::string> request_runs(object_store& store, random_source& random,
                                                const std::vector<missing_runs>& which);
+
+// The same for a member, which has one request at most. Without runs it only removes that.
+[[nodiscard]] result<void> replace_request(object_store& store, const std::string& member,
+                                           const std::vector<missing_runs>& which);
 
 // For members: what is asked for, and is still missing.
 [[nodiscard]] result<std::vector<missing_runs>> requested_runs(object_store& store);

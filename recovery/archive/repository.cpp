@@ -1,6 +1,9 @@
 #include "recovery/archive/repository.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/parcel.hpp"
+#include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/repair_archive.hpp"
 #include "replica/area_status.hpp"
 
 #include <algorithm>
@@ -9,6 +12,11 @@ namespace weft {
 namespace {
 
 std::string note_of_replaced(std::uint64_t id) { return std::string(replaced_prefix) + to_hex(id); }
+
+result<void> write_now(object_store& into, const std::string& name, byte_view content) {
+    auto put = into.put(name, content);
+    return put ? result<void>{} : fail(put.error());
+}
 
 } // namespace
 
@@ -51,10 +59,15 @@ result<repository_about> read_about(object_store& store) {
 }
 
 repository::repository(std::shared_ptr<object_store> whole, std::string area)
-    : area_(std::move(area)), store_(std::move(whole)) {
+    : area_(std::move(area)), store_(with_parcels(std::move(whole), damaged_parcels::skipped)) {
     if (area_.empty()) return;
     common_ = std::make_unique<repository>(std::move(store_));
     store_ = open_area_objects(common_->store(), area_);
+}
+
+result<void> repository::write(const std::string& in_whole, byte_view content) {
+    object_store& whole = common_ ? common_->store() : *store_;
+    return parcels_ ? parcels_->put(whole, in_whole, content) : write_now(whole, in_whole, content);
 }
 
 // An area's repository has the id of the common one, so members that begin it at the same time agree.
@@ -65,7 +78,7 @@ result<void> repository::open_area(const repository_user& who) {
     auto about = read_about(*store_);
     if (!about && about.error().code == errc::not_found) {
         about = repository_about{id_, cluster_, who.now_ms};
-        auto made = store_->put(repository_object, encode(*about));
+        auto made = write(name_in_whole(area_, repository_object), encode(*about));
         if (!made) return fail(made.error());
     }
     if (!about) return fail(about.error());
@@ -77,7 +90,7 @@ result<void> repository::open_area(const repository_user& who) {
                                              ": it is left over from another archive that was at " +
                                              whole_place() + "; move it away");
     }
-    return add_archived_area(common_->store(), area_); // last, so that each listed area can be read
+    return write(area_name_object(area_), {}); // last, so that each listed area can be read
 }
 
 result<void> repository::open(const repository_user& who) {
@@ -101,7 +114,7 @@ result<void> repository::open(const repository_user& who) {
         if (!noted) return fail(noted.error());
         if (!*noted) return gone();
     }
-    if (auto good = check_owner(who); !good) return good;
+    if (auto good = check_owner(who, id_ == 0 && about->id == who.expected); !good) return good;
     if (replaces && who.begins_anew) {
         auto put = store_->put(note_of_replaced(who.expected), {});
         if (!put) return fail(put.error());
@@ -149,8 +162,10 @@ tl::unexpected<error> repository::gone() const {
             store_->place() + " --new-archive' begins another one in its place");
 }
 
-// Members know each other by the id of their list. While one side has no list, by their changes.
-result<void> repository::check_owner(const repository_user& who) {
+// Members know each other by the id of their list. While one side has no list, by their replica ids. An id
+// that never wrote in the common area is known only to its neighbours, and only while it is in use. So each
+// member that is let in adds its own, and one that `was_here` in an earlier process needs none.
+result<void> repository::check_owner(const repository_user& who, bool was_here) {
     auto content = store_->get(owner_object, 0, UINT32_MAX);
     if (!content && content.error().code == errc::not_found) {
         auto fits = fits_history(who);
@@ -168,15 +183,29 @@ result<void> repository::check_owner(const repository_user& who) {
         auto owner = decode_owner(*content);
         if (!owner) return fail(owner.error().code, store_->place() + ": " + owner.error().detail);
         bool by_list = owner->cluster_id != 0 && !who.cluster_ids.empty();
-        if (by_list ? who.cluster_ids.contains(owner->cluster_id)
-                    : who.known.contains(owner->writer))
+        if (by_list ? who.cluster_ids.contains(owner->cluster_id) : who.self == owner->writer)
             return {};
+        auto known = by_list                                         ? false
+                     : was_here || who.known.contains(owner->writer) ? true
+                                                                     : knows_a_writer(who);
+        if (!known) return fail(known.error());
+        if (*known)
+            return write_now(*store_, std::string(writers_prefix) + to_string(who.self), {});
     }
     return fail(errc::wrong_cluster,
                 store_->place() + ": it holds the archive of another cluster that has the name '" +
                     who.cluster +
                     "', too; give this one a place of its own. If this node is of that cluster and "
                     "lost its data, 'weft restore' brings it back first");
+}
+
+result<bool> repository::knows_a_writer(const repository_user& who) {
+    auto all = store_->list(writers_prefix);
+    if (!all) return fail(all.error());
+    return std::ranges::any_of(*all, [&](const stored_object& one) {
+        auto id = parse_replica_id(std::string_view(one.name).substr(writers_prefix.size()));
+        return id && who.known.contains(*id);
+    });
 }
 
 result<bool> repository::fits_history(const repository_user& who) {
@@ -234,7 +263,7 @@ result<run_index> repository::packs_of(replica_id origin, std::uint64_t after,
 }
 
 result<repository::coverage> repository::covered(const version_vector& from,
-                                                 const version_vector& upto) {
+                                                 const version_vector& upto, bool notes_gaps) {
     coverage out;
     for (const auto& e : upto.entries()) {
         std::uint64_t floor = std::min(from.at(e.replica), e.counter);
@@ -243,11 +272,17 @@ result<repository::coverage> repository::covered(const version_vector& from,
         if (!packs) return fail(packs.error());
         std::uint64_t reached = packs->reach({{e.replica, before}}).at(e.replica);
         out.upto.advance(e.replica, std::max(reached, floor));
+        for (const auto& [origin, some] : packs->all()) {
+            for (const pack_name& one : some) out.packs.add(one);
+        }
         if (reached < floor) out.lacking.advance(e.replica, floor);
     }
     if (out.lacking.empty()) return out;
     auto all = backups();
     if (!all) return fail(all.error());
+    if (notes_gaps) {
+        if (auto noted = note_gaps_before(out.lacking, *all); !noted) return fail(noted.error());
+    }
     for (const listed_backup& one : *all) {
         if (!one.what.state) continue;
         version_vector left;
@@ -256,6 +291,26 @@ result<repository::coverage> repository::covered(const version_vector& from,
         out.lacking = std::move(left);
     }
     return out;
+}
+
+// Runs that the oldest backup has may have expired: they leave no gap.
+result<void> repository::note_gaps_before(const version_vector& floor,
+                                          const std::vector<listed_backup>& all) {
+    auto oldest =
+        std::ranges::find_if(all, [](const auto& one) { return one.what.state.has_value(); });
+    version_vector expired = oldest == all.end() ? version_vector() : oldest->what.state->vector();
+    std::vector<missing_runs> gaps;
+    for (const auto& e : floor.entries()) {
+        auto packs = packs_of(e.replica, 0);
+        if (!packs) return fail(packs.error());
+        std::uint64_t first = 1;
+        for (const auto& [origin, some] : packs->all()) {
+            for (const pack_name& one : some) first = one.end <= e.counter ? one.end : first;
+        }
+        if (first > 1 || expired.at(e.replica) < e.counter)
+            gaps.push_back({e.replica, first, e.counter + 1});
+    }
+    return note_gaps(*store_, gaps);
 }
 
 result<version_vector> repository::look_again(const version_vector& covered,
@@ -271,16 +326,14 @@ result<version_vector> repository::look_again(const version_vector& covered,
 
 result<pack_name> repository::put_runs(std::span<const shared_bytes> runs) {
     pack_name name = pack(runs, buffer_);
-    auto put = store_->put(to_string(name), buffer_);
-    if (!put) return fail(put.error());
+    if (auto done = write(name_in_whole(area_, to_string(name)), buffer_); !done)
+        return fail(done.error());
     return name;
 }
 
 result<void> repository::put_marks(const mark_batch& batch) {
     bytes content = encode(batch);
-    auto put = store_->put(to_string(name_of(batch, content)), content);
-    if (!put) return fail(put.error());
-    return {};
+    return write(name_in_whole(area_, to_string(name_of(batch, content))), content);
 }
 
 result<std::uint64_t> repository::newest_mark_ms(const std::string& member,

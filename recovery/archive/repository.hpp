@@ -36,6 +36,7 @@ struct repository_user {
 };
 
 class driver;
+class parcel_writer;
 // Describes the member that `any_area` belongs to. `place` is that of the common repository. On the loop.
 [[nodiscard]] repository_user user_of(driver& any_area, const std::string& place);
 
@@ -52,6 +53,9 @@ class repository {
 public:
     // The repository of the common area in that store, or that of another area below it.
     explicit repository(std::shared_ptr<object_store> whole, std::string area = {});
+
+    // From now on runs and marks go through that writer, and so does what begins an area's repository.
+    void write_through(std::shared_ptr<parcel_writer> parcels) { parcels_ = std::move(parcels); }
 
     // Creates the repository, or checks whose it is. An area's repository opens the common one first, and has
     // the same owner.
@@ -73,12 +77,15 @@ public:
     [[nodiscard]] bool settled() const { return settled_; }
 
     // How far the repository has the runs of the origins in `upto`. `from` is where a replica's log begins:
-    // what the repository lacks before that is in `lacking`, and no log can bring it.
+    // what the repository lacks before that is in `lacking`, and no log can bring it. With
+    // `notes_gaps` the repository is told so, and can tell such a gap from runs that it has lost.
     struct coverage {
         version_vector upto;
         version_vector lacking;
+        run_index packs = {}; // from `from` on
     };
-    [[nodiscard]] result<coverage> covered(const version_vector& from, const version_vector& upto);
+    [[nodiscard]] result<coverage> covered(const version_vector& from, const version_vector& upto,
+                                           bool notes_gaps = false);
     // Looks again for runs of these origins, behind those that are known to be there.
     [[nodiscard]] result<version_vector> look_again(const version_vector& covered,
                                                     const std::vector<replica_id>& origins);
@@ -100,10 +107,15 @@ public:
 
 private:
     [[nodiscard]] result<void> open_area(const repository_user& who);
+    [[nodiscard]] result<void> write(const std::string& in_whole, byte_view content);
+    [[nodiscard]] result<void> note_gaps_before(const version_vector& floor,
+                                                const std::vector<listed_backup>& all);
     [[nodiscard]] result<repository_about> find_or_begin(const repository_user& who);
     [[nodiscard]] result<bool> was_replaced(std::uint64_t earlier);
     [[nodiscard]] tl::unexpected<error> of_another(const std::string& cluster) const;
-    [[nodiscard]] result<void> check_owner(const repository_user& who);
+    [[nodiscard]] result<void> check_owner(const repository_user& who, bool was_here);
+    // For members without a list: whether `who` knows one of the other members that were let in.
+    [[nodiscard]] result<bool> knows_a_writer(const repository_user& who);
     // Whether the repository is empty, or holds changes that `who` knows.
     [[nodiscard]] result<bool> fits_history(const repository_user& who);
     [[nodiscard]] tl::unexpected<error> gone() const;
@@ -113,6 +125,7 @@ private:
     std::string area_;
     std::unique_ptr<repository> common_; // null if this is the common one
     std::shared_ptr<object_store> store_;
+    std::shared_ptr<parcel_writer> parcels_; // null: each object is written by itself
     std::uint64_t id_ = 0;
     std::string cluster_;
     bool settled_ = true;

@@ -19,10 +19,12 @@ namespace weft {
 inline constexpr std::string_view repository_object = "repository.weft";
 inline constexpr std::string_view owner_object = "owner.weft";
 inline constexpr std::string_view replaced_prefix = "replaced/";
+inline constexpr std::string_view writers_prefix = "writers/";
 inline constexpr std::string_view runs_prefix = "runs/";
 inline constexpr std::string_view marks_prefix = "marks/";
 inline constexpr std::string_view states_prefix = "states/";
 inline constexpr std::string_view backups_prefix = "backups/";
+inline constexpr std::string_view gaps_prefix = "gaps/";
 
 // Names the cluster that a repository belongs to. The first member that opens the repository writes it.
 struct repository_about {

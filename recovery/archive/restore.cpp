@@ -7,6 +7,7 @@
 #include "clock/system_time.hpp"
 #include "recovery/archive/area_moments.hpp"
 #include "recovery/archive/known_archives.hpp"
+#include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/numbered_file.hpp"
@@ -196,8 +197,8 @@ class restoration {
 public:
     restoration(object_store& from, time_source& time, random_source& random,
                 const restore_options& options, const progress_function& progress)
-        : store_(from), time_(time), random_(random), options_(options), progress_(progress),
-          begun_(time.now()) {}
+        : whole_(with_parcels(from)), store_(*whole_), time_(time), random_(random),
+          options_(options), progress_(progress), begun_(time.now()) {}
 
     result<void> prepare() {
         auto archive = archive_reader::open(store_);
@@ -327,7 +328,7 @@ private:
         if (!of_one_area || moments_.wall_ms() != 0) return;
         std::uint64_t wall_ms = built.image.header.newest.ms();
         for (const time_mark& mark : when.marks) wall_ms = std::max(wall_ms, mark.wall_ms);
-        moments_ = area_moments::at_time(wall_ms);
+        moments_.go_by_time(wall_ms);
         if (!areas_.empty()) report_.complete_ms = std::min(report_.complete_ms, wall_ms);
     }
 
@@ -465,6 +466,7 @@ private:
         return written;
     }
 
+    std::shared_ptr<object_store> whole_;
     object_store& store_;
     time_source& time_;
     random_source& random_;

@@ -8,13 +8,14 @@
 #include "recovery/archive/revert_deeds.hpp"
 #include "recovery/archive/revert_history.hpp"
 #include "recovery/archive/revert_record.hpp"
+#include "recovery/archive/revert_request.hpp"
+#include "recovery/archive/running_revert.hpp"
 #include "recovery/archive/waited_answer.hpp"
 #include "replica/replica.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/way_back.hpp"
 
 #include <algorithm>
-#include <mutex>
 #include <set>
 
 namespace weft {
@@ -26,31 +27,6 @@ constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
 constexpr std::int64_t pause_ms = 1;          // between two changes
 constexpr std::int64_t log_room_wait_ms = 10; // before looking for room in the log again
-
-// Keeps two reverts of one replica apart. True if no other revert ran there when this object was made.
-class running_revert {
-public:
-    running_revert(const driver* of, bool only_looks) : of_(of) {
-        if (only_looks) return;
-        std::lock_guard hold(mutex);
-        first_ = running.insert(of).second;
-    }
-    ~running_revert() {
-        if (!first_) return;
-        std::lock_guard hold(mutex);
-        running.erase(of_);
-    }
-    running_revert(const running_revert&) = delete;
-    running_revert& operator=(const running_revert&) = delete;
-    explicit operator bool() const { return first_; }
-
-private:
-    static inline std::mutex mutex;
-    static inline std::set<const driver*> running;
-
-    const driver* of_;
-    bool first_ = false;
-};
 
 class revert_job : public std::enable_shared_from_this<revert_job> {
 public:
@@ -173,26 +149,25 @@ private:
         past_->build(found);
     }
 
+    result<std::shared_ptr<object_store>> open_archive(driver& engine,
+                                                       const std::string& why) const {
+        const archive_options& own = engine.options().archive;
+        if (!request_.archive.empty())
+            return engine.archive().open(request_.archive, request_.store);
+        if (!own.url.empty()) return engine.archive().open(own.url, own.store);
+        return fail(errc::not_found,
+                    why + "; if an archive reaches back further, give it with --archive URL");
+    }
+
     // A moment that is not known yet is looked for there.
     void build_from_archive(const error& why_not_here, const moment& known = {},
                             take_objects take = &revert_job::take_then) {
         auto engine = engine_.lock();
-        bool given = !request_.archive.empty();
-        const archive_options& own = engine->options().archive;
-        std::string url = given ? request_.archive : own.url;
-        if (url.empty()) {
-            return finish(
-                fail(errc::not_found,
-                     why_not_here.detail +
-                         "; if an archive reaches back further, give it with --archive URL"));
-        }
-        auto store = engine->archive().open(url, given ? request_.store : own.store);
+        auto store = open_archive(*engine, why_not_here.detail);
         if (!store) return finish(fail(store.error()));
         auto found = std::make_shared<result<archived_past>>();
-        // clang-tidy takes the store for lost. NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
-        auto build = [from = std::shared_ptr<object_store>(std::move(*store)), found,
-                      to = request_.to, known, now = engine->wall_ms(), wanted = filter(),
-                      area = engine->area()] {
+        auto build = [from = *store, found, to = request_.to, known, now = engine->wall_ms(),
+                      wanted = filter(), area = engine->area()] {
             *found = read_past(*from, area, to, known, now, wanted);
         };
         bool finds = known.upto.empty();
@@ -211,22 +186,7 @@ private:
         });
     }
 
-    [[nodiscard]] key_filter filter() const {
-        using names = std::set<std::string, std::less<>>;
-        names prefixes; // none of them begins with another one
-        for (const std::string& one : names(request_.prefixes.begin(), request_.prefixes.end())) {
-            if (prefixes.empty() || !one.starts_with(*prefixes.rbegin())) prefixes.insert(one);
-        }
-        return [keys = names(request_.keys.begin(), request_.keys.end()),
-                prefixes = std::move(prefixes), all = request_.all,
-                undone = request_.change.empty() ? nullptr : to_.change](std::string_view key) {
-            if (is_reserved(key) || (undone && !undone->keys.contains(key))) return false;
-            // Only the last prefix that is not behind the key can be one of it.
-            auto behind = prefixes.upper_bound(key);
-            bool begins = behind != prefixes.begin() && key.starts_with(*std::prev(behind));
-            return all || keys.contains(key) || begins;
-        };
-    }
+    [[nodiscard]] key_filter filter() const { return keys_to_revert(request_, to_.change); }
 
     // ---- what differs
 
@@ -244,14 +204,39 @@ private:
         return record_.since.empty() ? record_.begun : record_.since;
     }
 
-    // What an earlier revert brought back must not count twice. The log says what that was.
+    // What an earlier revert brought back must not count twice. The log says what that was, and the archive
+    // for the changes that the log lacks.
     void read_earlier_reverts() {
         if (!record_.deleted && !undoes()) return compare();
-        read_log(&revert_job::note_history, &revert_job::compare);
+        auto engine = engine_.lock();
+        version_vector floor = engine->log().floor();
+        engine->with_core([&](core& c) { floor.join(c.data.history.floor()); });
+        noted_ = to_.upto;
+        auto store = noted_.covers(floor) ? nullptr : open_archive(*engine, "").value_or(nullptr);
+        auto found = std::make_shared<std::pair<revert_history, version_vector>>(history_, noted_);
+        auto then = [weak = weak_from_this(), found, floor] {
+            auto self = weak.lock();
+            if (!self || !self->done_) return;
+            std::tie(self->history_, self->noted_) = std::move(*found);
+            self->knows_history_ = self->noted_.covers(floor);
+            self->read_log(&revert_job::note_history, &revert_job::compare);
+        };
+        if (!store) return then();
+        auto read = [store, found, floor, area = engine->area(), record = record_] {
+            auto note = [&](replica_id origin, const change_view& change) {
+                if (record.begun.covers({origin, change.first}))
+                    found->first.note(change, record.undone);
+            };
+            auto reached = read_changes(*store, area, found->second, floor, note);
+            if (reached) found->second = std::move(*reached);
+        };
+        worker_->run(read, then);
     }
     void note_history(replica_id origin, const change_view& change) {
         // What this revert wrote before it was interrupted is not of an earlier one.
-        if (record_.begun.covers({origin, change.first})) history_.note(change, record_.undone);
+        dot first{origin, change.first};
+        if (record_.begun.covers(first) && !noted_.covers(first))
+            history_.note(change, record_.undone);
     }
     [[nodiscard]] bool undoes() const { return record_.undone.counter != 0; }
 
@@ -288,6 +273,7 @@ private:
             out.steps.clear();
             plan_key(key, begun_, out);
             if (!out.steps.empty()) note_key(key);
+            if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
             report_.operations += out.steps.size();
         }
         impossible_.insert(impossible_.end(), out.impossible.begin(), out.impossible.end());
@@ -305,6 +291,10 @@ private:
         report_.going += what == way::goes ? 1 : 0;
         if (request_.dry_run && report_.list.size() < limits::reverted_keys_told_max)
             report_.list.push_back({.key = key, .what = what});
+    }
+    void note_counted(const std::string& key) {
+        if (counted_key_.empty()) counted_key_ = key;
+        if (!knows_history_ && (undoes() || is_there(begun_, key))) doubted_key_ = key;
     }
     static bool is_there(const keyspace& in, const std::string& key) {
         const auto& children = in.root().children();
@@ -324,6 +314,15 @@ private:
                                           hint + "--area names another area"));
         }
         if (!impossible_.empty()) return refuse();
+        if (!doubted_key_.empty()) {
+            return finish(
+                fail(errc::not_found,
+                     "nothing was written: neither the log nor an archive has all changes "
+                     "since then, so an earlier revert of '" +
+                         doubted_key_ +
+                         "' might count twice. Revert at a member whose log reaches back, or "
+                         "go back to a moment, without --change and --deleted"));
+        }
         if (request_.dry_run) return find_writers();
         if (keys_.empty()) return clean_up();
         report_.operations = 0;
@@ -459,7 +458,9 @@ private:
         }
         if (record_.to.empty()) {
             record_.to = to_.upto;
-            if (auto written = write_revert_record(c, record_); !written) return written;
+            auto written = write_revert_record(c, record_);
+            if (written && !counted_key_.empty()) written = write_counting_revert(c, counted_key_);
+            if (!written) return written;
         }
         std::size_t written = 0;
         std::size_t bytes = 0;
@@ -494,7 +495,7 @@ private:
     static std::size_t counts_last(std::vector<back_step>& steps) {
         auto first = std::stable_partition(steps.begin(), steps.end(), [](const back_step& s) {
             bool expires = s.type.kind == type_kind::expiry && s.what == action::write;
-            return s.what != action::increment && s.what != action::insert && !expires;
+            return !s.adds_up() && !expires;
         });
         return static_cast<std::size_t>(first - steps.begin());
     }
@@ -591,6 +592,10 @@ private:
     std::set<std::string, std::less<>>::iterator next_;
     deed_list deeds_; // that led to it
     revert_history history_;
+    version_vector noted_;          // `history_` has these changes without the log
+    bool knows_history_ = true;     // no change since the moment is missing in it
+    std::string counted_key_;       // the first one whose steps add up
+    std::string doubted_key_;       // one whose steps an earlier revert may have made already
     std::string member_;            // whose run is read
     bool wanted_key_found_ = false; // some wanted key was there
     std::vector<std::string> impossible_;
@@ -615,31 +620,18 @@ void begin_revert(const std::shared_ptr<driver>& engine, const revert_request& r
     job->begin();
 }
 
-result<void> check_request(const revert_request& r) {
-    int ways = (r.all ? 1 : 0) + (r.keys.empty() && r.prefixes.empty() ? 0 : 1);
-    if (!r.change.empty()) {
-        if (!parse_dot(r.change)) return fail(not_a_change(r.change));
-        if (r.to.is_latest() && r.since.empty() && ways < 2) return {};
-        return fail(errc::invalid_argument,
-                    "one change is undone, or all since a moment: say one of them");
-    }
-    if (ways != 1)
-        return fail(errc::invalid_argument, "say what goes back: keys, prefixes, or all");
-    if (r.to.is_latest())
-        return fail(errc::invalid_argument,
-                    "say to which moment: a time, an age (90s, 30m, 2h, 7d), a backup, a "
-                    "version vector, or before which change");
-    return {};
-}
-
 } // namespace
 
 result<void> forget_revert(replica& node) {
     driver& engine = node.engine();
     if (engine.closed()) return fail(engine.why_closed());
     return engine.with_core([&](core& c) -> result<void> {
-        if (!read_revert_record(c.state())) return fail(errc::not_found, "no revert is under way");
-        return forget_revert_record(c, engine.wall_ms());
+        if (!read_revert_record(c.state()) && concurrent_reverts(c.state()).empty())
+            return fail(errc::not_found, "no revert is under way");
+        return c.data.changes.make(engine.wall_ms(), [&] {
+            auto removed = remove_revert_record(c);
+            return removed ? write_counting_revert(c, "") : removed;
+        });
     });
 }
 

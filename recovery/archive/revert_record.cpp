@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/state/vector_codec.hpp"
+#include "replica/way_back.hpp"
 
 #include <array>
 
@@ -83,6 +84,12 @@ result<void> write_revert_record(core& c, const revert_record& what) {
 result<void> write_revert_progress(core& c, const std::string& done) {
     return c.data.changes.write_reserved(
         archive_key, {{std::string(progress_field)}, value::of_bytes(as_bytes(done))});
+}
+
+result<void> write_counting_revert(core& c, const std::string& key) {
+    std::optional<value> note;
+    if (!key.empty()) note = value("of '" + key + "' at '" + c.name() + "'");
+    return c.data.changes.write_reserved(archive_key, {{std::string(counting_revert_field)}, note});
 }
 
 result<void> remove_revert_record(core& c) {

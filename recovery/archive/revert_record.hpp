@@ -33,9 +33,11 @@ inline constexpr std::array<std::string_view, 2> revert_fields = {"revert", "rev
 // Decodes the content of the first of these fields.
 [[nodiscard]] std::optional<revert_record> decode_revert_record(byte_view content);
 
-// These three write into the open change.
+// These four write into the open change.
 [[nodiscard]] result<void> write_revert_record(core& c, const revert_record& what);
 [[nodiscard]] result<void> write_revert_progress(core& c, const std::string& done);
+// For concurrent_reverts: `key` is the first that this revert counts in. Empty: earlier ones are forgotten.
+[[nodiscard]] result<void> write_counting_revert(core& c, const std::string& key);
 [[nodiscard]] result<void> remove_revert_record(core& c);
 // The same as a change of its own.
 [[nodiscard]] result<void> forget_revert_record(core& c, std::uint64_t wall_ms);

@@ -43,6 +43,11 @@ std::optional<std::vector<pack_name>> run_index::cover(const version_vector& aft
     return out;
 }
 
+bool run_index::has(replica_id origin, std::uint64_t first, std::uint64_t end) const {
+    std::vector<pack_name> some = cover(origin, first - 1, end - 1);
+    return !some.empty() && some.back().end >= end;
+}
+
 std::uint64_t run_index::next_after(replica_id origin, std::uint64_t counter) const {
     std::uint64_t out = 0;
     auto found = packs_.find(origin);

@@ -22,6 +22,8 @@ public:
     // The same for all origins. Nothing if there is a gap.
     [[nodiscard]] std::optional<std::vector<pack_name>> cover(const version_vector& after,
                                                               const version_vector& upto) const;
+    // Whether the operations [first, end) are there, in whatever packs: a merge gives packs other names.
+    [[nodiscard]] bool has(replica_id origin, std::uint64_t first, std::uint64_t end) const;
     // Where the runs of that origin begin again behind a gap after `counter`; 0 if nowhere.
     [[nodiscard]] std::uint64_t next_after(replica_id origin, std::uint64_t counter) const;
     [[nodiscard]] const std::map<replica_id, std::vector<pack_name>>& all() const { return packs_; }

@@ -43,6 +43,18 @@ void run_shipper::ship(callback done) {
         own_ = {c.identity().id};
         version_vector earlier = c.data.history.known_of(c.name());
         for (const auto& e : earlier.entries()) own_.insert(e.replica);
+        unawaited_.clear();
+        for (const auto& [id, origin] : c.data.history.origins()) {
+            const listed_member* listed = c.links.membership.listed().find(origin.who.member);
+            if (never_archive_.contains(origin.who.member) ||
+                (listed != nullptr && listed->what.partial))
+                unawaited_.insert(id);
+        }
+        // A state has come, and with it changes whose runs will never be in this log.
+        if (coverage_known_ && !covered_.covers(c.data.history.floor())) {
+            coverage_known_ = false;
+            jumped_ = true;
+        }
     });
     // What was cut from the log meanwhile may be missing there for good.
     if (engine->log().first() > next_) coverage_known_ = false;
@@ -67,13 +79,22 @@ void run_shipper::read_coverage() {
         floor.join(c.data.history.floor());
         return c.applied();
     });
+    applied_at_look_ = applied;
     log_index first = engine->log().first();
     on_worker<repository::coverage>(
-        [floor, applied](repository& there) { return there.covered(floor, applied); },
+        [floor, applied, whole = needless_.empty()](repository& there) {
+            return there.covered(floor, applied, whole);
+        },
         [this, first](repository::coverage found) {
             covered_ = std::move(found.upto);
             covered_.join(needless_);
             lacking_ = std::move(found.lacking);
+            jumped_ = jumped_ || !lacking_.empty();
+            replica_identity self = engine_.lock()->with_core([](core& c) { return c.identity(); });
+            own_packs_ = found.packs.all();
+            std::erase_if(own_packs_, [&](const auto& one) {
+                return one.first != self.id && std::ranges::count(self.earlier.ids, one.first) == 0;
+            });
             next_ = first;
             foreign_.clear();
             coverage_known_ = true;
@@ -116,6 +137,13 @@ void run_shipper::gather() {
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     if (auto read = read_some(*engine); !read) return finish(fail(read.error()));
+    if (auto id = std::exchange(forked_, {})) {
+        return finish(
+            fail(errc::dot_reused,
+                 "the archive has changes of this member's replica id " + to_string(*id) +
+                     " that its log lacks: the machine may have been rolled back. If this "
+                     "stays, use 'weft restore --replace', or give the cluster a new archive"));
+    }
     if (waiting_bytes_ >= pack_bytes) return send();
     if (next_ >= engine->log().durable_end()) {
         asked_.clear();
@@ -161,17 +189,19 @@ bool run_shipper::take_newest(driver& engine) {
 }
 
 void run_shipper::copy_again(std::vector<missing_runs> which) {
-    asked_ = std::move(which);
+    std::ranges::move(which, std::back_inserter(asked_));
     if (auto engine = engine_.lock(); engine && coverage_known_) next_ = engine->log().first();
 }
 
 void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t first,
                        std::uint64_t end, instant now) {
+    compare(run, origin, first, end);
     bool is_asked = std::any_of(asked_.begin(), asked_.end(), [&](const missing_runs& gap) {
         return gap.origin == origin && first < gap.end && gap.first < end;
     });
     if (!is_asked && end - 1 <= covered_.at(origin)) return;
-    bool is_due = is_asked || patience_ms_ == 0 || next_ < take_all_ || own_.contains(origin);
+    bool is_due = is_asked || patience_ms_ == 0 || next_ < take_all_ || own_.contains(origin) ||
+                  unawaited_.contains(origin);
     if (!is_due) {
         foreign_.push_back({next_, {origin, end - 1}, now});
         return;
@@ -180,25 +210,46 @@ void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t
     waiting_bytes_ += run.view.size();
 }
 
+// Packs end where runs end, and their names have the hash there.
+void run_shipper::compare(const shared_bytes& run, replica_id origin, std::uint64_t first,
+                          std::uint64_t end) {
+    auto packs = own_packs_.find(origin);
+    if (packs == own_packs_.end()) return;
+    auto next = std::ranges::upper_bound(packs->second, first, {}, &pack_name::end);
+    if (next == packs->second.end()) return;
+    bool differs = next->end < end || (next->end == end && next->last != hash_of(run.view));
+    // With a pack that ends behind the log, the names cannot tell.
+    bool is_ahead =
+        next->end - 1 > applied_at_look_.at(origin) && end - 1 <= applied_at_look_.at(origin);
+    if (differs || is_ahead) forked_ = origin;
+}
+
 void run_shipper::send() {
     auto all = std::make_shared<batch>(std::exchange(waiting_, {}));
     waiting_bytes_ = 0;
-    on_worker<version_vector>(
-        [all](repository& there) -> result<version_vector> {
-            version_vector out;
+    on_worker<std::vector<pack_name>>(
+        [all](repository& there) -> result<std::vector<pack_name>> {
+            std::vector<pack_name> out;
             for (const auto& [origin, runs] : *all) {
                 for (std::span<const shared_bytes> left = runs; !left.empty();) {
                     std::size_t count = consecutive(left);
                     auto put = there.put_runs(left.first(count));
                     if (!put) return fail(put.error());
-                    out.advance(origin, put->end - 1);
+                    out.push_back(*put);
                     left = left.subspan(count);
                 }
             }
             return out;
         },
-        [this](const version_vector& sent) {
-            covered_.join(sent);
+        [this](const std::vector<pack_name>& sent) {
+            for (const pack_name& one : sent) {
+                if (one.first <= covered_.at(one.origin) + 1) {
+                    covered_.advance(one.origin, one.end - 1);
+                } else { // it lies behind a gap
+                    coverage_known_ = false;
+                    jumped_ = true;
+                }
+            }
             gather();
         });
 }

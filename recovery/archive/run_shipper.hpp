@@ -7,13 +7,15 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
+#include <utility>
 #include <vector>
 
 namespace weft {
 
 // Copies the runs of a replica's log to a repository, unchanged. The replica's own runs are copied as soon as
-// they are durable. Runs of other members are copied only if those have not archived them in time. Loop
-// thread only.
+// they are durable. Runs of other members are copied only if those have not archived them in time, or
+// never archive. Loop thread only.
 class run_shipper : public std::enable_shared_from_this<run_shipper> {
 public:
     // `patience_ms`: how long to wait for other members to bring their runs; 0: all are copied at once.
@@ -26,6 +28,9 @@ public:
     using callback = std::function<void(result<void>)>;
     // Copies what is durable by now, or as much of it as is due; `done` is called once, unless this or the
     // replica goes before. One at a time.
+    //
+    //   dot_reused   the repository has another history of an id of this directory, or more of it than the
+    //                log, as after a machine was rolled back. Nothing is copied, so it keeps one history
     void ship(callback done);
 
     // What the repository has of what was applied here.
@@ -37,7 +42,11 @@ public:
     // From now on runs of other members are copied at once, too.
     void take_all() { patience_ms_ = 0; }
     // Runs of other members are copied only if the repository lacks them when their turn comes.
-    void look_before_copying() { looks_first_ = true; }
+    void look_before_copying(bool on) { looks_first_ = on; }
+    // These full members do not archive. Like partial ones, they are not waited for.
+    void take_all_of(std::set<std::string> members) { never_archive_ = std::move(members); }
+    // Whether some runs were never in the log since the last call. The repository may have a hole then.
+    [[nodiscard]] bool take_jumped() { return std::exchange(jumped_, false); }
     // The next `ship` looks again at what the repository has.
     void look_anew() { coverage_known_ = false; }
 
@@ -55,6 +64,8 @@ private:
     [[nodiscard]] bool take_newest(driver& engine);
     void take(const shared_bytes& run, replica_id origin, std::uint64_t first, std::uint64_t end,
               instant now);
+    void compare(const shared_bytes& run, replica_id origin, std::uint64_t first,
+                 std::uint64_t end);
     void send();
     void ask_for_others();
     void finish(result<void> outcome);
@@ -74,9 +85,16 @@ private:
     bool coverage_known_ = false; // what the repository has is known
     version_vector covered_;
     version_vector lacking_;
+    bool jumped_ = false;
+    std::set<std::string> never_archive_;
     std::set<replica_id> own_;
-    log_index next_{};     // the runs before it were looked at
-    log_index take_all_{}; // before it, runs of other members are copied, too
+    std::map<replica_id, std::vector<pack_name>>
+        own_packs_; // of this directory's ids, at the last look
+    version_vector applied_at_look_;
+    std::optional<replica_id> forked_;
+    std::set<replica_id> unawaited_; // of members that never archive
+    log_index next_{};               // the runs before it were looked at
+    log_index take_all_{};           // before it, runs of other members are copied, too
     std::deque<foreign_run> foreign_;
     std::vector<missing_runs> asked_; // by a repair
     batch waiting_;

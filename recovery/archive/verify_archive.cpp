@@ -1,6 +1,8 @@
 #include "recovery/archive/verify_archive.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/parcel.hpp"
+#include "recovery/archive/parcel_store.hpp"
 
 #include <set>
 
@@ -39,6 +41,13 @@ result<void> check_object(const std::string& whole_name, bytes content) {
     if (name.starts_with(backups_prefix)) return checked(decode_manifest(content));
     if (name.starts_with(area_backups_prefix)) return checked(decode_area_backups(content));
     if (name.starts_with(states_prefix)) return checked(check_part(name, content));
+    if (name.starts_with(contacts_prefix)) return checked(decode_contacts(content));
+    if (!name.starts_with(parcels_prefix)) return {};
+    auto inside = open_parcel(whole_name, content);
+    if (!inside) return fail(inside.error());
+    for (auto& [inner_name, inner] : *inside) {
+        if (auto good = check_object(inner_name, std::move(inner)); !good) return checked(good);
+    }
     return {};
 }
 
@@ -119,15 +128,25 @@ result<void> verify_areas(object_store& whole, const archive_reader& common,
 // Adds what the backups of one area, or of the common one, need and `there` lacks.
 result<void> find_missing(object_store& whole, const std::string& area,
                           const std::set<std::string>& there, std::vector<std::string>& missing) {
-    auto backups =
-        area.empty() ? list_backups(whole) : list_backups(*open_area_objects(whole, area));
+    auto store = open_area_objects(whole, area);
+    auto backups = list_backups(*store);
     if (!backups) return fail(backups.error());
+    auto packs = backups->empty() ? std::vector<stored_object>() : store->list(runs_prefix);
+    if (!packs) return fail(packs.error());
+    run_index runs;
+    for (const stored_object& one : *packs) {
+        if (auto name = parse_pack_name(one.name)) runs.add(*name);
+    }
     for (const listed_backup& backup : *backups) {
         auto need = [&](const std::string& name) {
             if (!there.contains(name))
                 missing.push_back(name + ", which backup " + backup.name + " needs");
         };
-        for (const std::string& name : objects_of(backup.what)) need(name_in_whole(area, name));
+        for (const std::string& name : objects_of(backup.what)) {
+            auto pack = parse_pack_name(name);
+            if (!pack || !runs.has(pack->origin, pack->first, pack->end))
+                need(name_in_whole(area, name));
+        }
         if (!there.contains(area_backups_object(backup.name, backup.what)) || !area.empty())
             continue;
         // A list that cannot be read was reported as damaged.
@@ -152,11 +171,12 @@ std::vector<std::string> objects_of(const backup_manifest& manifest) {
 result<std::vector<verified_moment>> verify_archive(object_store& store, time_source& time,
                                                     const std::string& name,
                                                     const progress_function& progress) {
-    auto archive = archive_reader::open(store);
+    auto whole = with_parcels(store);
+    auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
     std::vector<verified_moment> out;
     auto with_areas = [&]() -> result<std::vector<verified_moment>> {
-        auto verified = verify_areas(store, *archive, name, time, progress, out);
+        auto verified = verify_areas(*whole, *archive, name, time, progress, out);
         if (!verified) return fail(verified.error());
         return std::move(out);
     };
@@ -195,11 +215,12 @@ result<checked_objects> check_objects(object_store& store, const progress_functi
             out.damaged.push_back(good.error());
         if (progress) progress("bytes", out.bytes, bytes_all);
     }
-    auto areas = archived_areas(store);
+    auto whole = with_parcels(store, damaged_parcels::skipped); // those were just named
+    auto areas = archived_areas(*whole);
     if (!areas) return fail(areas.error());
     areas->emplace(areas->begin());
     for (const std::string& area : *areas) {
-        if (auto found = find_missing(store, area, there, out.missing); !found)
+        if (auto found = find_missing(*whole, area, there, out.missing); !found)
             return fail(found.error());
     }
     return out;

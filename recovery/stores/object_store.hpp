@@ -15,6 +15,7 @@ namespace weft {
 struct stored_object {
     std::string name;
     std::uint64_t size_bytes = 0;
+    bool in_parcel = false; // see object_store::shows_parcels
 
     bool operator==(const stored_object&) const = default;
 };
@@ -47,6 +48,8 @@ public:
     virtual void tell_waits(std::function<void(const std::string& why)> whom) { (void)whom; }
     // The time by the store's own clock, in Unix milliseconds. Nothing if it has none, or was not asked yet.
     [[nodiscard]] virtual std::optional<std::uint64_t> clock_ms() const { return std::nullopt; }
+    // True only for weft's own views of a store, which also list and read the objects inside parcels.
+    [[nodiscard]] virtual bool shows_parcels() const { return false; }
 };
 
 [[nodiscard]] result<void> check_object_name(std::string_view name);

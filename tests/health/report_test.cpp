@@ -37,6 +37,23 @@ health_level level_of(const health_facts& now, const std::string& name) {
 
 BOOST_AUTO_TEST_SUITE(health_reports)
 
+BOOST_AUTO_TEST_CASE(what_an_archive_lacks_or_has_alone_is_named) {
+    auto finding = [](const archive_status& of) {
+        health_facts now = well();
+        now.status.archive = of;
+        health_report report = judged(now);
+        return *std::ranges::find(report.findings, "archive", &health_finding::name);
+    };
+    for (auto which :
+         {&archive_status::missing, &archive_status::only_there, &archive_status::gaps}) {
+        archive_status status;
+        (status.*which).emplace_back("operations 4 to 9");
+        BOOST_TEST(finding(status).text.ends_with("operations 4 to 9"));
+        BOOST_TEST((finding(status).level == health_level::pass) ==
+                   (which == &archive_status::gaps));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(trouble_of_others_is_a_warning_and_never_makes_unready) {
     health_facts now = well();
     now.status.peers = {peer("oslo", peer_state::failed), peer("lima", peer_state::paused)};

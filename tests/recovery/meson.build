@@ -23,4 +23,6 @@ recovery_tests = files(
   'wal_drop_test.cpp',
   'wal_test.cpp',
   'application_loop_test.cpp',
+  'archive_upkeep_test.cpp',
+  'parcel_test.cpp',
 )

@@ -353,6 +353,7 @@ BOOST_AUTO_TEST_CASE(others_bring_the_runs_of_a_member_that_does_not) {
     archived_world world;
     host& a = world.open_archiving("a", {"b"});
     host& b = world.open("b", {"a"}); // it archives nothing
+    world.run_ms(2'000);
     for (int i = 0; i < 10; ++i) {
         add_to(b, "n");
         world.run_ms(50);
@@ -364,7 +365,10 @@ BOOST_AUTO_TEST_CASE(others_bring_the_runs_of_a_member_that_does_not) {
     auto archive = archive_reader::open(*store);
     BOOST_REQUIRE(archive.has_value());
     BOOST_TEST(archive->latest()->upto.covers(a.applied()));
-    BOOST_TEST(archive->members()->at("b") == 0U);
+    BOOST_TEST(!archive->members()->contains("b")); // all that it wrote came through a
+    BOOST_TEST(archive->complete_until(a.applied()).value() > 0U);
+    world.run_ms(70'000);
+    BOOST_TEST(archive_reader::open(*store)->members()->at("b") == 0U); // now it may have more
 }
 
 // The log goes on without an archive that does not answer; what was cut from it is made up for by a state.

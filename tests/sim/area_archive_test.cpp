@@ -1,15 +1,5 @@
-#include "clock/time_text.hpp"
-#include "recovery/archive/area_objects.hpp"
-#include "recovery/archive/backup.hpp"
-#include "recovery/archive/expiry.hpp"
-#include "recovery/archive/repair_archive.hpp"
-#include "recovery/archive/restore.hpp"
-#include "recovery/archive/revert.hpp"
-#include "recovery/archive/verify_archive.hpp"
 #include "recovery/disk/volume.hpp"
-#include "replica/driver.hpp"
-#include "simulator/store.hpp"
-#include "tests/sim/member_story.hpp"
+#include "tests/sim/archiving_office.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -17,123 +7,6 @@
 // Archives, backups, restores, reverts and repairs of members that have areas.
 using namespace weft;
 using namespace weft::sim;
-
-namespace {
-
-template <class T>
-T must_be(result<T> outcome) {
-    BOOST_REQUIRE_MESSAGE(outcome.has_value(), (outcome ? "" : to_string(outcome.error())));
-    if constexpr (!std::is_void_v<T>) return std::move(*outcome);
-}
-
-// An office that archives, and its gateways.
-struct archiving_office : member_story {
-    store_contents store;
-    host& hub;
-
-    explicit archiving_office(std::uint64_t seed = seeds::unit)
-        : store(timeline(), seed), hub(add("hub", {})) {
-        hub.set_archive(store.doors());
-        hub.options().archive = {.url = "sim", .interval_ms = 200};
-        start(hub);
-        run_ms(1'000);
-    }
-
-    host& gateway(const std::string& name, const std::string& area) {
-        host& fresh = add(name, {});
-        fresh.set_archive(store.doors());
-        fresh.options().join = {"sim:hub"};
-        fresh.options().hold = {area};
-        start(fresh);
-        run_ms(15'000);
-        return fresh;
-    }
-
-    static void add_in(host& where, std::string_view area, std::int64_t by = 1) {
-        must_be(where->area(area).counter("n").increment(by));
-    }
-    static std::int64_t count_in(host& where, std::string_view area) {
-        return where->area(area).counter("n").read().value_or(-1);
-    }
-
-    // A time that lies well between what was written before and what is written after.
-    std::string now() {
-        run_ms(2'500);
-        std::string out = time_text(hub->engine().wall_ms());
-        run_ms(2'500);
-        return out;
-    }
-
-    template <class Outcome, class Start>
-    result<Outcome> answer(Start begin) {
-        std::optional<result<Outcome>> out;
-        begin([&](result<Outcome> how) { out = std::move(how); });
-        wait_until([&] { return out.has_value(); }, 600'000);
-        return *out;
-    }
-    result<backup_status> backup(host& at, const backup_options& how, std::string_view area = "") {
-        auto of = must_be(at->open_area(area));
-        return answer<backup_status>([&](auto done) { back_up(*of, "sim", how, done); });
-    }
-    result<revert_report> revert_in(host& at, std::string_view area, const revert_request& what) {
-        return answer<revert_report>(
-            [&](auto done) { revert(*must_be(at->open_area(area)), what, done); });
-    }
-
-    // Calls `use` with the doors of a process that works on a directory in which nothing runs.
-    template <class Use>
-    auto with_doors(sim_directory& of, Use use) {
-        sim_time time(timeline(), 0, 0);
-        sim_loop run(timeline(), time);
-        sim_random chance(random().fork());
-        struct : event_sink {
-            void on(const log_event&) override {}
-        } nobody;
-        sim_disk files(of, run, time, [] { return 0; });
-        return use(env{time, chance, files, run, nobody});
-    }
-    result<restore_report> restore_to(sim_directory& into, const restore_options& how) {
-        return with_doors(into, [&](env doors) { return restore(*store.open(), doors, how); });
-    }
-    // A new cluster of one member on what was restored.
-    host& restored(restore_options how, restore_report* told = nullptr) {
-        how.as_cluster = how.name = "copy" + std::to_string(all().size());
-        host& copy = add(how.name, {});
-        restore_report report = must_be(restore_to(copy.directory(), how));
-        if (told != nullptr) *told = report;
-        copy.options().cluster = how.as_cluster;
-        start(copy);
-        run_ms(100);
-        return copy;
-    }
-
-    std::vector<verified_moment> problems() {
-        sim_time time(timeline(), 0, 0);
-        auto all = must_be(verify_archive(*store.open(), time, ""));
-        std::erase_if(all, [](const verified_moment& one) { return !one.problem; });
-        return all;
-    }
-    void expect_verified() {
-        for (const verified_moment& one : problems())
-            BOOST_ERROR(one.area << ' ' << one.name << ": " << one.problem->detail);
-        BOOST_TEST(must_be(find_missing_runs(*store.open())).empty());
-        checked_objects objects = must_be(check_objects(*store.open()));
-        BOOST_TEST((objects.damaged.empty() && objects.missing.empty()));
-    }
-    [[nodiscard]] std::vector<std::string> objects_at(std::string_view prefix) const {
-        std::vector<std::string> out;
-        for (const auto& [name, content] : store.objects) {
-            if (name.starts_with(prefix)) out.push_back(name);
-        }
-        return out;
-    }
-    static std::size_t open_areas(host& at) {
-        auto all = must_be(at->areas());
-        return static_cast<std::size_t>(std::ranges::count_if(all, &area_status::open));
-    }
-};
-
-} // namespace
 
 BOOST_AUTO_TEST_SUITE(simulated_area_archive)
 
@@ -358,6 +231,7 @@ BOOST_AUTO_TEST_CASE(a_restore_names_a_change_of_which_it_has_one_part) {
     s.add_in(s.hub, "from", 10);
     s.add_in(s.hub, "to", 10);
     s.run_ms(3'000);
+    s.unpack_parcels();
     auto before = s.objects_at("areas/to/");
     must_be(s.hub->transact({"from", "to"}, [](transaction& t) {
         (void)t.area("from").counter("n").decrement();
@@ -367,6 +241,7 @@ BOOST_AUTO_TEST_CASE(a_restore_names_a_change_of_which_it_has_one_part) {
     restore_report told;
     s.restored({}, &told);
     BOOST_TEST(told.torn_changes.empty());
+    s.unpack_parcels();
     for (const std::string& name : s.objects_at("areas/to/")) {
         if (!std::ranges::binary_search(before, name)) s.store.objects.erase(name);
     }
@@ -435,7 +310,8 @@ BOOST_DATA_TEST_CASE(an_interrupted_revert_of_an_area_goes_on, boost::unit_test:
     add_to_all();
     s.run_ms(100);
     revert(*must_be(s.hub->open_area("a")), {.all = true, .to = {then}}, [](const auto&) {});
-    s.wait_until([&] { return s.hub->area("a").counter("k11000").read() == 1; });
+    for (int ms = 0; ms < 10'000 && s.hub->area("a").counter("k11000").read() != 1; ++ms)
+        s.run_ms(1); // the rest takes only some milliseconds
     BOOST_REQUIRE(s.hub->area("a").counter("k11999").read() == 2);
     if (killed != 0) {
         s.hub.kill(false);

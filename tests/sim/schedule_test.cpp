@@ -19,6 +19,7 @@ struct scheduled_world : archived_world {
             fresh.set_archive(store.doors());
             start(fresh);
         }
+        run_ms(1'000); // until each knows that the others have nothing
         for (int i = 0; i < 50; ++i) write(*all()[static_cast<std::size_t>(i) % names.size()]);
         expect_equal();
         for (const auto& one : all()) {

@@ -1,0 +1,87 @@
+#pragma once
+#include "recovery/archive/archive_survey.hpp"
+#include "recovery/archive/archive_worker.hpp"
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+class replica;
+
+// Compares a member with its archive, one area at a time, and mends what differs.
+//
+//   runs are missing there   all members are asked for them. If none has them, a full backup makes the
+//                            later moments whole, and the status names the hole
+//   the archive has more     and no peer brings it, as after a lost disk: the runs are applied here. The
+//                            status names what the archive has only as a state, or behind a hole
+//   another history          stays there. A full backup lets restores begin behind the fork
+//   when                     all areas at the start and once a day, the common one once an hour, and any area
+//                            whose log has not had all of its runs. A closed area that equals its newest
+//                            mark stays closed
+//
+// Works beside the rounds of the archive, and counts time in their intervals. Loop thread only.
+class archive_check : public std::enable_shared_from_this<archive_check> {
+public:
+    explicit archive_check(const std::shared_ptr<driver>& member);
+
+    // The empty name is the common area.
+    void look_at(const std::string& area);
+    // After each round that succeeded.
+    void tend(driver& member);
+    // Fills in `missing`, `gaps` and `only_there`.
+    void describe(archive_status& out) const;
+
+private:
+    struct inquiry { // into one area, until all is well there
+        instant due;
+        int looks = 0;
+        std::vector<missing_runs> asked; // of the members
+        instant answered;                // by then they have answered
+        bool backed_up = false;
+        version_vector awaited; // what the archive had at the last look
+        std::optional<instant> lacks_since;
+    };
+    struct findings {
+        std::vector<std::string> missing;
+        std::vector<std::string> gaps;
+        std::vector<std::string> only_there;
+    };
+    using names = std::vector<std::string>;
+
+    void take_areas(driver& member, const result<names>& archived);
+    void send_request(driver& member);
+    void take_request(driver& member, const result<void>& sent);
+    void go_on(driver& member);
+    void take_survey(driver& member, const result<archive_survey>& found);
+    void judge_holes(driver& member, driver& area, const archive_survey& found);
+    [[nodiscard]] bool begin_fetching(driver& member, driver& area, const archive_survey& found);
+    void back_up(driver& member, driver& area);
+    void fetch();
+    void take_runs(driver& member, const result<std::vector<shared_bytes>>& runs);
+    void end_fetching(driver& member, const std::string& why_not_all);
+    void end_look(driver& member, bool again);
+    [[nodiscard]] driver& area_of(driver& member) const;
+
+    archive_worker archive_;
+    std::int64_t interval_ms_;
+    std::int64_t answer_ms_; // so long members may take to answer a request
+    instant next_common_;
+    instant next_all_;
+    std::map<std::string, inquiry> open_;      // by area
+    std::map<std::string, findings> findings_; // by area; only of those that have some
+    std::vector<missing_runs> wanted_;         // for the next request
+    instant request_ends_;                     // an earlier process may have left one
+
+    // Of the look that is under way.
+    bool busy_ = false;
+    std::string area_;
+    std::shared_ptr<replica> kept_; // the area, unless it is the common one or stays closed
+    std::shared_ptr<run_order> fetching_;
+    std::vector<image_origin> newest_state_; // as in archive_survey
+    std::uint64_t fetched_changes_ = 0;
+};
+
+} // namespace weft

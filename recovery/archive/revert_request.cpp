@@ -1,0 +1,43 @@
+#include "recovery/archive/revert_request.hpp"
+
+#include "base/reserved_key.hpp"
+
+#include <set>
+
+namespace weft {
+
+result<void> check_request(const revert_request& r) {
+    int ways = (r.all ? 1 : 0) + (r.keys.empty() && r.prefixes.empty() ? 0 : 1);
+    if (!r.change.empty()) {
+        if (!parse_dot(r.change)) return fail(not_a_change(r.change));
+        if (r.to.is_latest() && r.since.empty() && ways < 2) return {};
+        return fail(errc::invalid_argument,
+                    "one change is undone, or all since a moment: say one of them");
+    }
+    if (ways != 1)
+        return fail(errc::invalid_argument, "say what goes back: keys, prefixes, or all");
+    if (r.to.is_latest())
+        return fail(errc::invalid_argument,
+                    "say to which moment: a time, an age (90s, 30m, 2h, 7d), a backup, a "
+                    "version vector, or before which change");
+    return {};
+}
+
+key_filter keys_to_revert(const revert_request& r,
+                          const std::shared_ptr<const named_change>& change) {
+    using names = std::set<std::string, std::less<>>;
+    names prefixes; // none of them begins with another one
+    for (const std::string& one : names(r.prefixes.begin(), r.prefixes.end())) {
+        if (prefixes.empty() || !one.starts_with(*prefixes.rbegin())) prefixes.insert(one);
+    }
+    return [keys = names(r.keys.begin(), r.keys.end()), prefixes = std::move(prefixes), all = r.all,
+            undone = r.change.empty() ? nullptr : change](std::string_view key) {
+        if (is_reserved(key) || (undone && !undone->keys.contains(key))) return false;
+        // Only the last prefix that is not behind the key can be one of it.
+        auto behind = prefixes.upper_bound(key);
+        bool begins = behind != prefixes.begin() && key.starts_with(*std::prev(behind));
+        return all || keys.contains(key) || begins;
+    };
+}
+
+} // namespace weft

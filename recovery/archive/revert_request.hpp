@@ -1,0 +1,13 @@
+#pragma once
+#include "recovery/archive/revert.hpp"
+
+namespace weft {
+
+// invalid_argument unless the request says which keys go back, and to where.
+[[nodiscard]] result<void> check_request(const revert_request& r);
+
+// Selects the keys of a request. If it undoes one change, `change` is that one.
+[[nodiscard]] key_filter keys_to_revert(const revert_request& r,
+                                        const std::shared_ptr<const named_change>& change);
+
+} // namespace weft
