@@ -21,6 +21,10 @@ public:
     // has.
     void has_at_most(const std::string& name, const version_vector& applied);
 
+    void forget_seen() { // of all members
+        for (auto& [name, has] : seen_) has = {};
+    }
+
     // Empty for a name that is no member.
     [[nodiscard]] const version_vector& seen_by(const std::string& name) const;
     // The entry-wise minimum over the members; empty if there are none.

@@ -49,6 +49,7 @@ void describe_reload(CLI::App& app, const chosen_command& chosen);
 void describe_access(CLI::App& app, const chosen_command& chosen);
 void describe_dr(CLI::App& app, const chosen_command& chosen);
 void describe_areas(CLI::App& app, const chosen_command& chosen);
+void describe_reset(CLI::App& app, const chosen_command& chosen);
 void describe_finding(CLI::App& app, const chosen_command& chosen);
 void describe_watching(CLI::App& app, const chosen_command& chosen);
 

@@ -55,6 +55,8 @@ int run(const backups_command& given);
 int run(const restore_command& given);
 int run(const revert_command& given);
 int run(const claim_command& given);
+int run(const reset_command& given);
+int run(const void_command& given);
 int run(const primary_command& given);
 int run(const primary_run_command& given);
 int run(const health_command& given);

@@ -48,6 +48,7 @@ public:
         describe_finding(app_, chosen);
         describe_watching(app_, chosen);
         describe_areas(app_, chosen);
+        describe_reset(app_, chosen);
         describe_conflicts(app_, chosen);
         describe_topology(app_, chosen);
         describe_members(app_, chosen);
@@ -374,20 +375,6 @@ void command_line::describe_reading() {
         verify.add_flag("--json", given.json, "one JSON object");
     }
     {
-        auto [claim, given] = add<claim_command>(
-            "claim",
-            "take over the rights on bounded counters that this member's earlier replica ids had",
-            "  weft claim\n  weft claim --gone oslo\n\nAfter the member's directory was copied, "
-            "moved to another machine or restored, or was lost. Only for the one copy that lives "
-            "on: nothing may start again from another copy, nor under the name of a member that is "
-            "gone.");
-        node_and_area(claim, given.dir, given.area);
-        claim
-            .add_option("--gone", given.gone,
-                        "a member that never comes back: take over its rights, too")
-            ->type_name("NAME");
-    }
-    {
         auto [get, given] = add<get_command>("get", "print an object", "  weft get user:42 --json");
         node_and_area(get, given.dir, given.area);
         get.add_option("KEY", given.key, "the object's key")->required();
@@ -604,7 +591,8 @@ void command_line::group_commands() {
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",
           {"members", "member", "topology", "primary", "secret", "token", "bundle", "apply"});
-    group("Archive and recovery", {"backup", "backups", "restore", "revert", "dr"});
+    group("Archive and recovery",
+          {"backup", "backups", "restore", "revert", "reset", "void", "dr"});
 }
 
 std::string command_line::completion_script() const {

@@ -402,6 +402,25 @@ struct claim_command {
     std::vector<std::string> gone;
 };
 
+struct reset_command {
+    std::string dir;
+    std::string area;
+    std::string from;
+    bool dry_run = false;
+    bool accept_loss = false;
+    bool yes = false; // no summary, and nobody is asked
+    bool json = false;
+};
+
+struct void_command { // without `retry` and `drop` it lists
+    std::string dir;
+    std::string area;
+    std::string retry; // a change, or "all"
+    std::string drop;
+    bool yes = false;
+    bool json = false;
+};
+
 struct hold_command {
     std::string dir;
     std::vector<std::string> areas;
@@ -435,18 +454,17 @@ struct completion_command {
     std::string script;
 };
 
-using command =
-    std::variant<serve_command, repair_command, link_command, snapshot_command, status_command,
-                 set_command, incr_command, expire_command, transfer_command, add_command,
-                 remove_command, put_command, delete_command, get_command, keys_command,
-                 export_command, watch_command, import_command, completion_command,
-                 conflicts_command, audit_command, verify_command, claim_command, scenario_command,
-                 topology_command, members_command, backup_command, backups_command,
-                 restore_command, revert_command, primary_command, primary_run_command,
-                 health_command, stop_command, dr_command, secret_command, token_command,
-                 reload_command, bundle_command, apply_command, insert_command, convert_command,
-                 edit_command, hold_command, release_command, areas_command, area_move_command,
-                 presence_command, publish_command, listen_command, sql_command, index_command>;
+using command = std::variant<
+    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
+    incr_command, expire_command, transfer_command, add_command, remove_command, put_command,
+    delete_command, get_command, keys_command, export_command, watch_command, import_command,
+    completion_command, conflicts_command, audit_command, verify_command, claim_command,
+    scenario_command, topology_command, members_command, backup_command, backups_command,
+    restore_command, revert_command, primary_command, primary_run_command, health_command,
+    stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
+    apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
+    areas_command, area_move_command, presence_command, publish_command, listen_command,
+    sql_command, index_command, reset_command, void_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

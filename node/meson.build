@@ -63,6 +63,7 @@ node_parts = static_library('node_parts',
   'terminal.cpp',
   'token_text.cpp',
   'toml_reader.cpp',
+  'http/reset_api.cpp',
   cpp_args: version_argument, dependencies: [weft, tomlplusplus])
 
 subdir('redis')
@@ -150,6 +151,8 @@ weft_exe = executable('weft',
   with_mimalloc ? 'unused_memory_mimalloc.cpp' : 'unused_memory.cpp',
   'wait_notice.cpp',
   'watch_commands.cpp',
+  'reset_commands.cpp',
+  'commands/reset.cpp',
   link_with: [redis_door, node_parts],
   cpp_args: [version_argument, libedit.found() ? '-DWEFT_HAS_LIBEDIT' : []],
   dependencies: [weft, tomlplusplus, mimalloc, libedit],

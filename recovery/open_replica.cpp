@@ -5,6 +5,7 @@
 #include "recovery/archive/contacts.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
+#include "recovery/disk/afresh_files.hpp"
 #include "recovery/disk/audit_log.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/mark_log.hpp"
@@ -15,6 +16,7 @@
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "recovery/slow_strategies.hpp"
+#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 
@@ -202,6 +204,7 @@ identity identify(env& doors, const replica_options& options, const std::optiona
     identity who = settle_identity(known, decision, now, fresh);
     if (decisions.applied().empty())
         who.awaits_state = !options.peers.empty() || !options.join.empty() || place.expects_state;
+    who.unsent = unsent_at_start(who.unsent, who.id, decisions.applied());
     // The snapshot holds a peer's state, and the process died before the identity said so.
     if (!who.base && !log.floor().covers(there.start.floor)) who.base = there.start.at;
     if (options.new_cluster && options.area.empty() && !who.awaits_state && known) {
@@ -320,6 +323,8 @@ private:
         who_.met = next.met;
         who_.awaits_state = next.awaits_state;
         who_.clock_behind = next.clock_behind;
+        who_.unsent = next.unsent;
+        who_.newest = next.newest;
         who_.log_first = next.log_first;
         who_.snapshots = next.snapshots;
         who_.durable = log_.durable_position();
@@ -350,6 +355,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     if (!facts) return fail(facts.error());
     auto known = find_identity(doors, options.cluster);
     if (!known) return fail(known.error());
+    if (auto settled = settle_afresh(doors.files, *known ? (*known)->base : std::nullopt); !settled)
+        return fail(settled.error());
 
     auto snapshots = open_snapshots(doors.files, doors.run);
     if (!snapshots) return fail(snapshots.error());
@@ -392,7 +399,9 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      who.formats,
                      who.met,
                      who.awaits_state,
-                     who.clock_behind},
+                     who.clock_behind,
+                     who.unsent,
+                     who.newest},
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged()},
                     doors.time.now());
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
@@ -405,6 +414,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     bool same_place = *known && same_directory((*known)->where, *facts) && !log->report().put_back;
     auto votes = open_votes(doors.files, voter_id{doors.random.draw() | 1U}, same_place);
     if (!votes) return fail(votes.error());
+    auto afresh = open_afresh_files(doors, options.cluster, *log, **snapshots, *identities);
     auto engine = std::make_shared<driver>(
         std::move(start.state),
         driver_parts{doors, home.transports, std::move(place.ties), std::move(*lock),
@@ -413,7 +423,9 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      std::move(votes->store), std::move(votes->on_disk), !*begun, home.on_fatal,
                      std::make_shared<const archive_doors>(home.archive)},
         options);
-    if (auto started = engine->start(); !started) {
+    auto started = mender::begin(*engine, std::move(afresh));
+    if (started) started = engine->start();
+    if (!started) {
         (void)engine->close(); // a clean stop: the next attempt goes on under the same id
         return fail(started.error());
     }

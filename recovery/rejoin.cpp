@@ -1,18 +1,23 @@
 #include "recovery/rejoin.hpp"
 
+#include "base/reserved_key.hpp"
 #include "recovery/archive/known_archives.hpp"
+#include "recovery/disk/afresh_files.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/disk/wal.hpp"
+#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
+#include "replica/object_content.hpp"
 #include "replica/replica.hpp"
-#include "replica/state/change_codec.hpp"
+#include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace weft {
@@ -30,42 +35,20 @@ bool is_aside(std::string_view name) { return name.starts_with(rejoin_prefix); }
 
 std::string aside(std::string_view name) { return std::string(rejoin_prefix) + std::string(name); }
 
-// The files that were put aside, by their old names. They are only read.
-class old_files final : public disk {
-public:
-    explicit old_files(disk& all) : all_(all) {}
-
-    result<std::unique_ptr<directory_lock>> lock() override { return all_.lock(); }
-    result<directory_facts> facts() override { return all_.facts(); }
-    result<std::vector<std::string>> list() override {
-        auto names = all_.list();
-        if (!names) return names;
-        std::vector<std::string> out;
-        for (const std::string& name : *names) {
-            if (is_aside(name)) out.push_back(name.substr(rejoin_prefix.size()));
-        }
-        return out;
-    }
-    result<std::unique_ptr<file>> create(std::string_view) override { return fail(read_only()); }
-    result<std::unique_ptr<file>> open(std::string_view name) override {
-        return all_.open(aside(name));
-    }
-    result<void> rename(std::string_view, std::string_view) override { return fail(read_only()); }
-    result<void> remove(std::string_view) override { return fail(read_only()); }
-    result<void> sync_directory() override { return {}; }
-    void sync_directory_later(std::function<void(result<void>)> done) override { done({}); }
-    [[nodiscard]] std::string place() const override { return all_.place(); }
-
-private:
-    static error read_only() { return {errc::invalid_argument, "old files are only read"}; }
-
-    disk& all_;
-};
+// How far a member of release 0.2.0 had written the old changes again.
+version_vector rewritten_before(core& c) {
+    if (!c.is_area()) return c.links.membership.listed().find(c.name())->rewritten;
+    std::array<std::string_view, 3> path{archive_key, "rewritten", c.name()};
+    auto content = newest_bytes_in(c.state().find(path, {type_kind::lww_register}));
+    if (!content) return {};
+    byte_reader in(*content);
+    return decode_vector(in);
+}
 
 struct rewritten_sums {
     std::uint64_t changes = 0;
-    std::uint64_t left_out = 0; // operations
-    bool complete = true;       // the old logs have all that only the old member had
+    std::uint64_t listed = 0;
+    bool complete = true; // the old logs have all that only the old member had
 };
 
 // The old log of one area, or of the common one.
@@ -81,6 +64,7 @@ public:
         if (!*known) return fail(errc::not_found, "no files of an earlier member are there");
         ids_.insert((*known)->earlier.ids.begin(), (*known)->earlier.ids.end());
         ids_.insert({(*known)->id, (*known)->predecessor});
+        number_ = static_cast<std::uint64_t>((*known)->id);
         auto names = files_.list();
         if (!names) return fail(names.error());
         for (const std::string& name : *names) {
@@ -93,22 +77,28 @@ public:
                             [](log_index, const shared_bytes&) -> result<void> { return {}; });
         if (!log) return fail(log.error());
         log_ = std::move(*log);
-        seen_ = log_->floor();
         return {};
     }
 
-    [[nodiscard]] bool at_end() const { return so_far_ && next_ >= log_->end(); }
+    [[nodiscard]] bool at_end() const { return is_written_; }
 
     // One piece of the log. `engine` has the state of the cluster.
     result<void> write_piece(driver& engine) {
-        if (!so_far_) {
-            so_far_ = {engine.with_core([&](core& c) {
-                if (!engine.area().empty()) return c.links.second_writing.done_in_area();
-                return c.links.membership.listed().find(c.name())->rewritten;
-            })};
+        if (!sorter_) {
+            // All of the old member's changes that the cluster lacks are void.
+            version_vector has = engine.with_core([](core& c) { return c.applied(); });
+            fork_points ends;
+            for (replica_id id : ids_) ends[id] = {has.at(id), has.at(id) + 1};
+            sorter_.emplace(std::move(ends), std::move(has), log_->floor());
             look_for_gap(engine);
         }
-        return at_end() ? result<void>{} : write_some(engine);
+        auto runs = log_->read(next_, old_log_read_bytes);
+        if (!runs) return fail(runs.error());
+        for (const shared_bytes& run : *runs) {
+            if (auto taken = sorter_->take(run); !taken) return taken;
+            next_ = next(next_);
+        }
+        return next_ < log_->end() ? result<void>() : write_all(engine);
     }
 
 private:
@@ -131,36 +121,37 @@ private:
                  "their own, take 'rejoin-' from their names, and run 'weft serve' there"});
     }
 
-    result<void> write_some(driver& engine) {
-        auto runs = log_->read(next_, old_log_read_bytes);
-        if (!runs) return fail(runs.error());
-        for (const shared_bytes& run : *runs) {
-            auto header = read_run_header(run.view);
-            if (!header) return fail(header.error());
-            if (!ids_.contains(header->origin)) {
-                seen_.advance(header->origin, header->end - 1);
-            } else if (auto done = write_run(engine, run); !done) {
-                return done;
-            }
-            next_ = next(next_);
+    // Other members bring their own changes.
+    result<void> write_all(driver& engine) {
+        set_aside& all = sorter_->sorted();
+        all.of_removed_member = true;
+        all.valid.clear();
+        std::erase_if(all.branches, [this](const auto& one) { return !ids_.contains(one.origin); });
+        std::erase_if(all.void_runs, [this](const shared_bytes& run) {
+            return !ids_.contains(read_run_header(run.view)->origin);
+        });
+        for (const shared_bytes& run : all.void_runs) {
+            if (auto decoded = decode_run(run.view); !decoded) return fail(decoded.error());
         }
-        return {};
-    }
-
-    result<void> write_run(driver& engine, const shared_bytes& run) {
-        auto decoded = decode_run(run.view);
-        if (!decoded) return fail(decoded.error());
-        replica_id origin = (*decoded)->header.origin;
-        for (const change_view& change : (*decoded)->changes) {
-            seen_.advance(origin, change.end - 1);
-            auto left_out = engine.with_core([&](core& c) {
-                return c.links.second_writing.write_again({origin, change.end - 1}, change, seen_,
-                                                          *so_far_, engine.wall_ms());
-            });
-            if (!left_out) return fail(left_out.error());
-            if (*left_out) ++sums_.changes;
-            sums_.left_out += left_out->value_or(0);
+        for (void_branch& one : all.branches) {
+            one.member = engine.options().name;
+            one.own = true;
+            one.hash = {}; // more of that id may come before the next start
         }
+        version_vector done = engine.with_core([&](core& c) {
+            find_first_clocks(all, c.state(), false);
+            return rewritten_before(c);
+        });
+        std::set<dot> dropped;
+        for_each_void_change(all, [&](const old_change& old) {
+            if (done.covers(old.id())) dropped.insert(old.id());
+        });
+        all.dropped = std::move(dropped);
+        auto summary = engine.mending()->take_over(number_, std::move(all));
+        if (!summary) return fail(summary.error());
+        sums_.changes += summary->written_again;
+        sums_.listed += summary->listed;
+        is_written_ = true;
         return {};
     }
 
@@ -172,8 +163,9 @@ private:
     std::unique_ptr<wal> log_;
     std::set<replica_id> ids_; // that the old member had
     log_index next_{};
-    version_vector seen_;              // what the old member had seen before the next run
-    std::optional<made_again> so_far_; // begins with what the cluster has noted
+    std::uint64_t number_ = 0; // of what is set aside
+    std::optional<log_sorter> sorter_;
+    bool is_written_ = false;
 };
 
 // Reads the old logs piece by piece, on the loop, so that links and callers go on in between. The common area
@@ -181,12 +173,13 @@ private:
 class rewriting : public std::enable_shared_from_this<rewriting> {
 public:
     rewriting(env doors, std::string cluster, const std::shared_ptr<driver>& by)
-        : doors_(doors), files_(doors.files), cluster_(std::move(cluster)), member_(by) {}
+        : doors_(doors), files_(files_with_prefix(doors.files, std::string(rejoin_prefix))),
+          cluster_(std::move(cluster)), member_(by) {}
 
     result<void> begin() {
-        log_.emplace(doors_, files_, cluster_, sums_);
+        log_.emplace(doors_, *files_, cluster_, sums_);
         if (auto opened = log_->open(); !opened) return opened;
-        auto areas = salvage_volume(files_, cluster_);
+        auto areas = salvage_volume(*files_, cluster_);
         if (!areas) return fail(areas.error());
         areas_ = std::move(*areas);
         areas_.erase(""); // that directory is the member's own
@@ -290,14 +283,12 @@ private:
         doors_.events.on({severity::info, "rejoin.done",
                           std::to_string(sums_.changes) +
                               " changes that only the old member had were written again; " +
-                              std::to_string(sums_.left_out) +
-                              " operations were left out, for others had written later, or "
-                              "they spend rights" +
+                              std::to_string(sums_.listed) + " were refused, and stay listed" +
                               (sums_.complete ? ". The files rejoin-* can be deleted" : "")});
     }
 
     env doors_;
-    old_files files_;
+    std::unique_ptr<disk> files_; // that were put aside; they are only read
     std::string cluster_;
     std::weak_ptr<driver> member_;
     std::unique_ptr<timer> timer_;

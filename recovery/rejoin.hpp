@@ -18,10 +18,10 @@ class driver;
 
 // Begins to write the old member's changes again, once the replica has the state of the cluster. Each start
 // does so until all are written. The areas follow the common one, and a partial member holds its old areas
-// again. What others wrote later stays; see second_writing::write_again.
+// again. What others wrote later stays; see second_writing.
 //
-//   events  rejoin.done says how much was written, and what was left out. rejoin.incomplete: some of it is no
-//           longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read
+//   events  rejoin.done says how much was written, and how much stays listed. rejoin.incomplete: some of it
+//           is no longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read
 void write_again_later(env doors, const replica_options& options,
                        const std::shared_ptr<driver>& by);
 

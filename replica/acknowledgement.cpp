@@ -62,6 +62,23 @@ void acknowledgements::forget_deadline(instant when, std::pair<std::size_t, dot>
     if (at != end) deadlines_.erase(at);
 }
 
+std::vector<acknowledgements::due>
+acknowledgements::redirect(const std::function<result<dot>(dot)>& to) {
+    std::vector<due> out;
+    deadlines_.clear();
+    size_ = 0;
+    for (auto& [members, queue] : std::exchange(waiting_, {})) {
+        for (auto& [last, w] : queue) {
+            if (auto instead = to(last)) {
+                wait(*instead, members, w.deadline, std::move(w.whom));
+            } else {
+                out.push_back({std::move(w.whom), fail(instead.error())});
+            }
+        }
+    }
+    return out;
+}
+
 std::vector<acknowledgements::due> acknowledgements::cancel(const error& why) {
     std::vector<due> out;
     for (auto& [members, queue] : waiting_) {

@@ -33,6 +33,8 @@ public:
     // out.
     [[nodiscard]] std::vector<due> collect(const version_vector& own_durable, const stability& seen,
                                            instant now);
+    // Each caller waits for the dot that `to` gives instead. Takes out those for which it gives an error.
+    [[nodiscard]] std::vector<due> redirect(const std::function<result<dot>(dot)>& to);
     // Takes out all callers, each with this error.
     [[nodiscard]] std::vector<due> cancel(const error& why);
 

@@ -46,6 +46,7 @@ struct area_status {
     std::uint64_t conflicts_failing = 0;
     std::uint64_t conflicts_out_of_bounds = 0;
     std::uint64_t unclaimed_counters = 0;
+    std::uint64_t void_changes = 0; // that are listed: replica::void_changes
 };
 
 // Totals over all areas of a member, except the common area.
@@ -66,6 +67,7 @@ struct area_totals {
     std::uint64_t unclaimed_counters = 0;
     std::string largest = {}; // the area that is nearest to replica_options::state_bytes_max
     std::uint64_t largest_state_bytes = 0;
+    std::uint64_t void_changes = 0; // those of the common area, too
 };
 
 // The state of an area has changed.

@@ -152,6 +152,12 @@ private:
             bytes_ += run.view.size();
             if (bytes_ >= bytes_max_) break;
         }
+        here.with_core([&](core& c) {
+            for (const shared_bytes& run : *runs) {
+                if (auto header = read_run_header(run.view))
+                    c.data.ids.note_given({header->origin, header->end - 1}, {});
+            }
+        });
         if (at_ >= log.end() || bytes_ >= bytes_max_) return done_(std::move(made_));
         here.run().post([self = shared_from_this()] {
             auto still = self->driver_.lock();

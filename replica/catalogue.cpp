@@ -279,8 +279,4 @@ catalogue_write return_of(const std::string& name, replica_id as) {
     return {{members_field, name, "returned"}, to_string(as)};
 }
 
-catalogue_write write_of_rewritten(const std::string& name, const version_vector& upto) {
-    return {{members_field, name, "rewritten"}, text_of(upto)};
-}
-
 } // namespace weft

@@ -23,7 +23,7 @@ struct listed_member {
     std::uint32_t priority = default_priority; // in the election of the primary
     bool observer = false;                     // an observer is never the primary
     std::string http;                          // where programs reach it
-    // The changes of the member's old directory that it wrote again after it came back from a removal.
+    // The changes of the member's old directory that it wrote again under release 0.2.0, after a removal.
     version_vector rewritten;
 };
 
@@ -78,8 +78,5 @@ struct catalogue {
                                                       const version_vector& known);
 // A member that was removed comes back, with this replica id.
 [[nodiscard]] catalogue_write return_of(const std::string& name, replica_id as);
-// Sets listed_member::rewritten.
-[[nodiscard]] catalogue_write write_of_rewritten(const std::string& name,
-                                                 const version_vector& upto);
 
 } // namespace weft

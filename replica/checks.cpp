@@ -82,7 +82,8 @@ void checks::want(turn& step, session_id with, instant deadline, comparison_call
 std::optional<error> checks::cannot_check(const view& here, const session& s) {
     if ((s.greeting.features & feature_checks) == 0)
         return error{errc::incompatible, "its version of weft knows no checks"};
-    if (s.state.below_floor || !s.known.covers(here.floor)) {
+    if (s.forked && s.blocked) return s.blocked;
+    if ((s.state.below_floor && s.fork.compares == 0) || !s.known.covers(here.floor)) {
         return error{errc::outdated, "one of the two has to fetch a state first: no log leads both "
                                      "to a common point"};
     }
@@ -159,10 +160,8 @@ void checks::on_check(const view& here, session& s, const check_message& said) {
 void checks::meet(const view& here, session& s, state_check& its, const version_vector& theirs) {
     s.their_applied.join(theirs);
     s.lag.probe_stale = true;
-    for (const auto& e : its.meet(theirs)) {
-        if (auto refused = here.replica.refusal_of(e.replica))
-            return end_check(here, s, *refused, true);
-    }
+    bool lacks = !its.meet(theirs).empty();
+    if (lacks && s.forked && s.blocked) end_check(here, s, *s.blocked, true);
 }
 
 // Ends a check early. With `tell`, the peer learns why.

@@ -18,8 +18,6 @@ class checked_replica {
 public:
     // A copy of the state, with nothing open or unsealed.
     [[nodiscard]] virtual state_image freeze() = 0;
-    // Why changes of that origin are refused here; nothing if they are not.
-    [[nodiscard]] virtual std::optional<error> refusal_of(replica_id origin) const = 0;
     // Why an operation that the peer has did not come here, for people.
     [[nodiscard]] virtual std::string why_missing(dot operation) const = 0;
     // Two digests at one version vector, here and at the peer.

@@ -247,7 +247,9 @@ replica_identity core::identity() const {
                          .earlier = data.ids.rights().earlier(),
                          .formats = basics.formats.stated(),
                          .awaits_state = data.first_state.awaits(),
-                         .clock_behind = basics.clocks.is_behind()};
+                         .clock_behind = basics.clocks.is_behind(),
+                         .unsent = data.ids.unsent(),
+                         .newest = data.history.newest_stamps()};
     for (const snapshot_info& s : kept.snapshots()) out.snapshots.push_back(s.at);
     for (const peer_entry& p : links.peers) {
         if (p.configured && p.met) out.met.push_back(p.url);

@@ -71,8 +71,8 @@ void digests::note_comparison(session& s, const state_digest& ours, const state_
                  "equal version vectors, but another state at " + s.name + ": here " +
                      to_string(ours) + ", there " + to_string(theirs) +
                      ". One of the two is damaged in memory or by a defect, or a directory that "
-                     "was put back wrote under an id that others knew more of; keep both "
-                     "directories");
+                     "was put back wrote under an id that others knew more of; keep a copy of both "
+                     "directories, then run 'weft reset --from MEMBER' at the wrong one");
 }
 
 void digests::note_keys(session& s, const std::string& keys) {

@@ -58,9 +58,6 @@ private:
                 *this};
     }
     [[nodiscard]] state_image freeze() override;
-    [[nodiscard]] std::optional<error> refusal_of(replica_id which) const override {
-        return history_.refusal_of(which);
-    }
     [[nodiscard]] std::string why_missing(dot operation) const override;
     void note_comparison(session& s, const state_digest& ours, const state_digest& theirs) override;
     void note_keys(session& s, const std::string& keys) override;

@@ -2,6 +2,8 @@
 
 #include "base/check.hpp"
 #include "base/reused.hpp"
+#include "replica/afresh/log_search.hpp"
+#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/elector.hpp"
 #include "replica/state/state_release.hpp"
@@ -490,6 +492,12 @@ void driver::perform(dial& what) {
 }
 
 void driver::perform(part_ready& what) { ties().all->on_part_ready(*this, what); }
+
+void driver::perform(compare_log& what) { search_log(*this, std::move(what)); }
+
+void driver::perform(mend& what) {
+    if (parts_.mends) parts_.mends->hear(what);
+}
 
 void driver::perform(send_message& what) {
     if (const auto* runs = std::get_if<runs_message>(&what.what))

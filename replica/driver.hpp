@@ -27,6 +27,7 @@ namespace weft {
 
 struct archive_doors; // recovery/archive/archiver.hpp
 class elector;
+class mender; // afresh/mender.hpp
 
 // Everything outside the core that a running replica uses. The references are borrowed for the driver's
 // lifetime.
@@ -48,6 +49,7 @@ struct driver_parts {
     // the process should stop.
     std::function<void(const error&)> on_fatal = {};
     std::shared_ptr<const archive_doors> archive = {};
+    std::shared_ptr<mender> mends = {}; // set by mender::begin
 };
 
 // A call that holds the lock may run a function of the application, and that function may call the replica
@@ -279,6 +281,9 @@ public:
     // Ends a subscription of any kind. `locked` is this driver's core.
     void unsubscribe(core& locked, subscription_id id);
     [[nodiscard]] elector& election() { return *elector_; }
+    [[nodiscard]] std::shared_ptr<mender>& mending() { return parts_.mends; } // on the loop
+    // Whether no identity and no run waits for the disk. On the loop.
+    [[nodiscard]] bool has_written_all() const { return writes_.is_idle(); }
     [[nodiscard]] bundle_shelf& bundles() { return bundles_; }
     // For how long the loop has been busy with this replica, in all.
     [[nodiscard]] std::uint64_t busy_us() const {
@@ -354,6 +359,8 @@ private:
     void perform(record_audit& what);
     void perform(answer& what);
     void perform(part_ready& what);
+    void perform(compare_log& what);
+    void perform(mend& what);
     void perform(report& what);
     [[nodiscard]] result<void> end();
     void report_thrown(const std::string& what);

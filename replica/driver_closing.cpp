@@ -1,4 +1,5 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
+#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/driver.hpp"
 #include "replica/elector.hpp"
@@ -118,6 +119,7 @@ void driver::stop() {
     closing_.time_limit.reset();
     closing_.before_close.clear();
     kept_.clear();
+    if (parts_.mends) parts_.mends->stop();
     writes_.stop();
     parts_.audits->stop();
     wake_writers();

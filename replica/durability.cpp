@@ -17,6 +17,26 @@ void durability::start(log_index log_end, const version_vector& applied) {
     of_members_.seen_by(self_member, durable_);
 }
 
+void durability::start_afresh(log_index log_end, const version_vector& applied) {
+    of_members_.forget_seen();
+    start(log_end, applied);
+}
+
+void durability::stand_in(const std::vector<dot>& first_void, std::optional<dot> instead) {
+    for (dot first : first_void) void_[first.replica] = {first.counter, instead};
+    for (auto& over : waiting_.redirect([this](dot last) { return waited_for(last); }))
+        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+}
+
+result<dot> durability::waited_for(dot last) const {
+    auto found = void_.find(last.replica);
+    if (found == void_.end() || last.counter < found->second.first) return last;
+    if (found->second.instead) return waited_for(*found->second.instead);
+    return fail(errc::dot_reused, "change " + to_string(last) +
+                                      " was made on the wrong side of a fork, and not all such "
+                                      "changes were written again: 'weft void' lists the others");
+}
+
 void durability::advance(log_index durable_end) {
     while (durable_end_ < durable_end && !undurable_.empty()) {
         durable_.advance(undurable_.front().replica, undurable_.front().counter);
@@ -45,7 +65,7 @@ void durability::note_disk(bool full) {
 }
 
 void durability::want_sync() {
-    if (syncing_ || undurable_.empty() || disk_full_) {
+    if (syncing_ || undurable_.empty() || disk_full_ || syncs_held_) {
         next_sync_ = instant::never();
         return;
     }
@@ -105,7 +125,9 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
         turn_.ask(answer{std::move(whom), std::move(possible)});
         return;
     }
-    dot last{change.first.replica, change.end - 1};
+    auto valid = waited_for({change.first.replica, change.end - 1});
+    if (!valid) return turn_.ask(answer{std::move(whom), fail(valid.error())});
+    dot last = *valid;
     std::size_t members = members_for(level, knows_members);
     bool asks_others = members > 1 && !waiting_.for_others();
     // If the change is not durable yet, a sync is due or is asked for here. The end of that sync brings a

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -23,6 +24,13 @@ public:
 
     // All that the start replayed is durable.
     void start(log_index log_end, const version_vector& applied);
+    // The same for a log that begins anew. What members were known to have may be of another history.
+    void start_afresh(log_index log_end, const version_vector& applied);
+    // Own changes from these operations on are void. Who waits for one, now or later, waits for `instead`,
+    // the last change that was written again. Without that, the wait fails.
+    void stand_in(const std::vector<dot>& first_void, std::optional<dot> instead);
+    // No sync is begun while the log is about to be replaced.
+    void hold_syncs(bool held) { syncs_held_ = held; }
     // The log's next run ends with that operation.
     void logged(dot last) { undurable_.push_back(last); }
     // A run before `end` spends rights: under every sync policy it is sent only once it is durable.
@@ -84,6 +92,7 @@ public:
 
 private:
     [[nodiscard]] std::size_t members_for(ack_level level, bool knows_members) const;
+    [[nodiscard]] result<dot> waited_for(dot last) const;
 
     const replica_options& options_;
     turn& turn_;
@@ -96,10 +105,16 @@ private:
     std::deque<dot> undurable_; // the last operation of each run from `durable_end_` on
     bool syncing_ = false;
     bool sync_asked_ = false;
+    bool syncs_held_ = false;
     instant next_sync_ = instant::never();
     bool disk_full_ = false;
     stability of_members_;
     acknowledgements waiting_;
+    struct void_part {
+        std::uint64_t first = 0;
+        std::optional<dot> instead;
+    };
+    std::map<replica_id, void_part> void_;
 };
 
 } // namespace weft

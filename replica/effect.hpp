@@ -113,14 +113,28 @@ struct part_ready {
     joint_part of;
     dot last;
 };
+// Looks for the ends of runs in the log on the disk. Answered by a call of forks::on_compared.
+struct compare_log {
+    session_id session{};
+    std::vector<origin_state> points;
+    // What the points are: the peer's newest runs, its question, or runs that verdicts name.
+    enum class kind : std::uint8_t { hello, question, verdicts };
+    kind of = kind::hello;
+};
+// Something is known of a fork that was not known before: afresh/mender.hpp.
+struct mend {
+    session_id session{};
+    std::optional<fork_message> answer = {}; // of that peer
+};
 struct report {
     log_event what;
 };
 
-using effect = std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot,
-                            remove_snapshot, verify_snapshot, set_aside_snapshot, find_log_cut,
-                            drop_log, read_state, stage_state, join_state, discard_staged,
-                            note_mark, release_state, dial, send_message, close_link, notify,
-                            notify_conflict, record_audit, answer, part_ready, report>;
+using effect =
+    std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot, remove_snapshot,
+                 verify_snapshot, set_aside_snapshot, find_log_cut, drop_log, read_state,
+                 stage_state, join_state, discard_staged, note_mark, release_state, dial,
+                 send_message, close_link, notify, notify_conflict, record_audit, answer,
+                 part_ready, compare_log, mend, report>;
 
 } // namespace weft

@@ -1,11 +1,16 @@
 #include "replica/forks.hpp"
 
+#include "replica/afresh/fork_notes.hpp"
+
 #include <algorithm>
+#include <set>
 
 namespace weft {
 
-forks::forks(own_ids& ids, history& history, sessions& sessions, hangups& hangups)
-    : ids_(ids), history_(history), sessions_(sessions), hangups_(hangups) {}
+forks::forks(turn& turn, own_ids& ids, const durability& durability, history& history,
+             sessions& sessions, interests& interests, hangups& hangups)
+    : turn_(turn), ids_(ids), durability_(durability), history_(history), sessions_(sessions),
+      interests_(interests), hangups_(hangups) {}
 
 void forks::take_new_id(const std::string& why, bool forked) {
     history_.take_new_id(why, forked);
@@ -23,84 +28,198 @@ void forks::lost_tail(const session& s, std::uint64_t theirs) {
 // peer has of `which` now. Our directory may be a copy, and the original may go on writing under that id.
 // Those later writes hold nothing up.
 void forks::note_more(session& s, replica_id which, std::uint64_t theirs) {
-    if (theirs <= history_.applied().at(which) || s.withheld.lacked_past.at(which) > 0) return;
+    if (theirs <= history_.applied().at(which) || s.fork.lacked_past.at(which) > 0) return;
     if (which != ids_.id() && ids_.rights().spends(which))
         ids_.lose_rights(history_.objects(),
                          "'" + s.name + "' has more of replica id " + to_string(which));
     if (std::find(ids_.past().begin(), ids_.past().end(), which) == ids_.past().end()) return;
-    s.withheld.lacked_past.advance(which, theirs);
-    s.withheld.holds = true;
+    s.fork.lacked_past.advance(which, theirs);
+    s.fork.holds = true;
     s.state.serving.reset(); // it asks again
+    // If the peer's log no longer reaches back, no run would show a fork, and its state would cover it up.
+    dot newest{which, history_.applied().at(which)};
+    auto doubted = ids_.doubted_from(which);
+    if (!doubted || newest.counter < *doubted || is_confirmed(newest)) return;
+    s.fork.doubted = true;
+    ask_again(s);
+    turn_.ask(mend{s.id});
+}
+
+bool forks::is_confirmed(dot operation) const {
+    std::size_t here = durability_.durable().covers(operation) ? 1 : 0;
+    return durability_.of_members().members_with(operation) > here;
+}
+
+void forks::end_doubt(session& s) {
+    for (const auto& e : s.fork.lacked_past.entries()) ids_.end_doubt(e.replica);
+    s.fork.doubted = false;
+    ask_again(s);
+}
+
+// The session stands still, or no longer does.
+void forks::ask_again(session& s) {
+    s.state.below_floor = interests_.below_floor(s);
+    sessions_.note_durable(s);
+    if (s.asking.asked_once || !s.stands_still()) interests_.refresh();
+    turn_.again();
+}
+
+// ---- two histories
+
+bool forks::found_at(session& s, replica_id which) {
+    return found(
+        s, which,
+        {errc::dot_reused, "replica id " + to_string(which) + " has another history at '" + s.name +
+                               "': two histories under one id. No changes pass between the two. " +
+                               std::string(fork_remedy)});
+}
+
+bool forks::found(session& s, replica_id which, const error& why) {
+    if (!s.fork.origins.insert(which).second) return true;
+    if (!s.forked) sessions_.block(s, why);
+    s.forked = true;
+    s.fork.judged = false;
+    history_.drop_orphans([&](session_id from) { return from == s.id; }, instant::never());
+    ask_again(s);
+    fork_message said{fork_message::step::found};
+    for (replica_id each : s.fork.origins)
+        said.verdicts.set(each, 1 + verdict_on(history_.state(), each));
+    bool has_verdict = said.verdicts.at(which) > 1;
+    if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(said));
+    turn_.ask(mend{s.id});
+    return has_verdict || stop_spreading(which, why);
+}
+
+// If the id is one of this replica, its forked changes stay here from now on.
+bool forks::stop_spreading(replica_id which, const error& why) {
+    auto doubted = ids_.doubted_from(which);
+    if (!doubted || history_.seen().at(which) < *doubted) return true;
+    if (which != ids_.id()) {
+        ids_.note_fork(history_.objects(), which);
+        return true;
+    }
+    take_new_id(why.detail, true);
+    return false;
+}
+
+bool forks::loses_to(const session& s) const {
+    bool newer_there = false;
+    for (const auto& e : s.fork.their_verdicts.entries()) {
+        std::uint64_t here = 1 + verdict_on(history_.objects(), e.replica);
+        if (here > e.counter) return false;
+        newer_there = newer_there || e.counter > here;
+    }
+    return newer_there;
+}
+
+void forks::on_message(session& s, const fork_message& said) {
+    using step = fork_message::step;
+    switch (said.what) {
+        case step::found:
+            s.fork.their_verdicts.join(said.verdicts);
+            s.fork.judged = false;
+            turn_.ask(mend{s.id});
+            for (const auto& e : said.verdicts.entries()) {
+                if (!found_at(s, e.replica)) return;
+            }
+            return;
+        case step::ask:
+            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::question});
+        case step::void_runs:
+            ++s.fork.compares;
+            ask_again(s);
+            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::verdicts});
+        case step::answer: return turn_.ask(mend{s.id, said});
+        case step::wants_state:
+        case step::takes_state:
+            history_.seal();
+            s.fork.gives_state = said.what == step::takes_state || ids_.forked() == replica_id{};
+            s.greeting.our_end = history_.tail().end();
+            return;
+    }
+}
+
+void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
+                        version_vector stamps) {
+    session* s = sessions_.find(asked.session);
+    if (s == nullptr) return;
+    if (asked.of == compare_log::kind::question) {
+        return sessions_.send(*s, fork_message{fork_message::step::answer,
+                                               {},
+                                               history_.heads(),
+                                               std::move(findings),
+                                               std::move(stamps)});
+    }
+    finding shows_fork = asked.of == compare_log::kind::hello ? finding::differs : finding::same;
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        if (findings[i] == shows_fork && !found_at(*s, asked.points[i].origin)) return;
+    }
+    --s->fork.compares;
+    ask_again(*s);
 }
 
 // ---- what a Hello says
 
 bool forks::check_hello(session& s, const hello_message& hello) {
     if (yields_rights(s)) return false;
-    std::set<replica_id> forked = forked_below(hello);
-    for (const origin_state& theirs : hello.applied) {
+    std::vector<finding> findings = find_in_tail(hello.applied);
+    compare_log on_disk{s.id, {}};
+    fork_message void_runs{fork_message::step::void_runs};
+    version_vector unsent = ids_.unsent();
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        const origin_state& theirs = hello.applied[i];
         if (theirs.origin == ids_.id() && theirs.counter >= history_.own().next_counter()) {
             lost_tail(s, theirs.counter);
             return false;
         }
+        if (findings[i] == finding::same) continue;
+        std::ranges::copy(void_runs_of(history_.state(), theirs.origin),
+                          std::back_inserter(void_runs.points));
+        if (findings[i] != finding::dropped) continue;
+        if (theirs.counter >= history_.floor().at(theirs.origin)) {
+            on_disk.points.push_back(theirs);
+        } else if (std::uint64_t from = unsent.at(theirs.origin);
+                   from > 0 && theirs.counter >= from) {
+            findings[i] = finding::differs; // it has what was never sent
+        }
+    }
+    void_runs.points.resize(std::min(void_runs.points.size(), limits::vector_entries_max));
+    if (!void_runs.points.empty() && (hello.features & feature_forks) != 0)
+        sessions_.send(s, std::move(void_runs));
+    if (!on_disk.points.empty()) {
+        ++s.fork.compares;
+        turn_.ask(std::move(on_disk));
+    }
+    s.state.below_floor = interests_.below_floor(s);
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        const origin_state& theirs = hello.applied[i];
         note_more(s, theirs.origin, theirs.counter);
-        auto known = history_.origins().find(theirs.origin);
-        if (known == history_.origins().end()) continue;
-        if (known->second.refused && theirs.counter > history_.applied().at(theirs.origin)) {
-            sessions_.block(s, *known->second.refused);
-        }
-        bool both_there = history_.applied().at(theirs.origin) == theirs.counter;
-        bool same =
-            both_there ? known->second.last == theirs.last : !forked.contains(theirs.origin);
-        // The peer's state may hold the other history of a refused origin, unless both stand at one run.
-        if (known->second.refused && !(both_there && same))
-            s.state.bad_state_until = instant::never();
+        bool same = findings[i] != finding::differs; // as far as is known
         if (same) continue;
-        error fork{errc::dot_reused,
-                   "operation " + to_string(dot{theirs.origin, theirs.counter}) +
-                       " has another content at '" + s.name +
-                       "': two histories under one replica id. Applying stops for that "
-                       "origin; both are kept. Remedy: stop the copy, remove its "
-                       "directory, start it again empty"};
-        sessions_.block(s, fork);
-        // Our own id is forked, and the two stand at different operations. A new id would not help: peers
-        // would take its causes for operations of the other history.
-        if (theirs.origin == ids_.id() && !both_there) continue;
-        history_.refuse_origin(theirs.origin, fork);
-        ids_.note_fork(history_.objects(), theirs.origin);
-        if (theirs.origin == ids_.id()) {
-            // Nobody would take what this replica still wrote under its id.
-            take_new_id(fork.detail, true);
-            return false;
-        }
+        if (!found_at(s, theirs.origin)) return false;
     }
     return true;
 }
 
-// The origins of which the peer has fewer operations than we have, and another history. That is so if no run
-// of our log ends where the peer stands, or if that run has another hash. Searches only the runs in memory,
-// newest first.
-std::set<replica_id> forks::forked_below(const hello_message& hello) const {
-    std::vector<origin_state> looked_for;
-    for (const origin_state& theirs : hello.applied) {
-        if (theirs.counter < history_.applied().at(theirs.origin)) looked_for.push_back(theirs);
+// As history::find, in one pass over the runs in memory, newest first. `points` are sorted by origin.
+std::vector<finding> forks::find_in_tail(std::span<const origin_state> points) const {
+    std::vector<finding> out;
+    std::set<replica_id> left;
+    for (const origin_state& point : points) {
+        out.push_back(history_.find(point, 0));
+        if (out.back() == finding::dropped) left.insert(point.origin);
     }
-    std::set<replica_id> out;
-    std::size_t left = looked_for.size();
-    for (log_index at = history_.tail().end(); left > 0 && at > history_.tail().begin();) {
+    for (log_index at = history_.tail().end(); !left.empty() && at > history_.tail().begin();) {
         at = previous(at);
         const logged_run& run = history_.tail().at(at);
-        auto theirs = std::lower_bound(
-            looked_for.begin(), looked_for.end(), run.origin,
-            [](const origin_state& one, replica_id id) { return one.origin < id; });
-        bool there = theirs != looked_for.end() && theirs->origin == run.origin &&
-                     run.first <= theirs->counter && theirs->counter > 0;
-        if (!there) continue;
-        bool ends_there = run.end - 1 == theirs->counter;
-        bool in_log = run.end > theirs->counter; // else a state brought it
-        if (in_log && !(ends_there && run.hash == theirs->last)) out.insert(run.origin);
-        theirs->counter = 0; // found
-        --left;
+        if (!left.contains(run.origin)) continue;
+        auto point = std::ranges::lower_bound(points, run.origin, {}, &origin_state::origin);
+        if (run.first > point->counter) continue;
+        left.erase(run.origin);
+        if (run.end <= point->counter) continue; // a state brought it
+        bool same = run.end - 1 == point->counter && run.hash == point->last;
+        out[static_cast<std::size_t>(point - points.begin())] =
+            same ? finding::same : finding::differs;
     }
     return out;
 }

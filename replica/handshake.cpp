@@ -88,7 +88,7 @@ hello_message handshake::make_hello() const {
     hello.process_nonce = nonce_;
     hello.codecs = all_codecs;
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
-                     feature_address | feature_areas | feature_presence |
+                     feature_address | feature_areas | feature_presence | feature_forks |
                      (options_.is_partial() ? 0 : feature_full);
     hello.clock = clocks_.last();
     hello.floor = history_.floor();

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/afresh/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>
@@ -11,6 +12,8 @@ namespace weft {
 namespace {
 
 constexpr std::size_t runs_counted_max = 1'000;
+constexpr std::size_t stamps_kept_max = 2'048;
+constexpr std::size_t runs_compared_max = 256; // with a run that comes a second time
 
 // Reports of expiry come every second, and no part has to read the other reserved keys again for them.
 bool is_setting(std::string_view key) { return is_reserved(key) && key != expiry_reports_key; }
@@ -78,6 +81,12 @@ result<void> history::replay(const shared_bytes& run, std::uint64_t wall_ms) {
 void history::start(const replica_identity& who, const version_vector& log_floor) {
     ids_.start(who, ids_before(who.predecessor));
     know(who.id, own_incarnation());
+    for (const stamped_dot& one : who.newest) {
+        auto known = origins_.find(one.at.replica);
+        if (known != origins_.end() && known->second.newest.at.counter == 0 &&
+            applied_.covers(one.at))
+            known->second.newest = one;
+    }
     base_ = who.base;
     floor_.join(log_floor);
     arbiter_.start(tail_.end());
@@ -243,7 +252,7 @@ void history::take_new_id(const std::string& why, bool forked) {
     read_gate::change meanwhile(readers_);
     bool wrote = own_.next_counter() > 1;
     if (wrote) dependencies_.open(ids_.id()) = own_.dependencies();
-    ids_.renew(state_, {replica_id{random_.next()}, wrote, forked}, why);
+    ids_.renew(state_, {replica_id{random_.next()}, wrote, forked, own_.next_counter() - 1}, why);
     know(ids_.id(), own_incarnation());
     own_.start(ids_.id(), 1, {});
 }
@@ -268,40 +277,27 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
     auto name = [&] { return "run " + to_string(dot{header.origin, header.first}); };
     std::uint64_t expected = applied_.at(header.origin) + 1;
     auto known = origins_.find(header.origin);
-    if (known != origins_.end()) {
-        if (const auto& refused = known->second.refused) return fail(*refused);
-    }
     if (expected == 1 && id_table_full()) {
         return fail(errc::over_limit, name() + ": " + too_many_origins().detail);
     }
     auto forked = [&](const std::string& how) {
         std::string who = known != origins_.end() ? known->second.who.member : std::string();
-        error fork{
-            errc::dot_reused,
-            name() + (who.empty() ? "" : " of " + who) + " " + how +
-                ": two histories under one replica id. Applying stops for that origin; both are "
-                "kept. Remedy: stop the copy, remove its directory, start it again empty"};
-        refuse_origin(header.origin, fork);
-        ids_.note_fork(state_, header.origin);
-        return fail(fork);
+        return fail(errc::dot_reused, name() + (who.empty() ? "" : " of " + who) + " " + how +
+                                          ": two histories under one replica id. " +
+                                          std::string(fork_remedy));
     };
+    if (!replaying && is_void(state_, header.origin, run.view))
+        return forked("is void by a verdict");
     if (header.end <= expected) {
-        // Only the hash of the newest run is known, so only a fork there shows now. An earlier fork shows
-        // when the run behind it comes.
-        bool newest = header.end == expected && known != origins_.end();
-        if (newest && hash_of(run.view) != known->second.last)
+        // Only recent runs are compared. An older fork shows when the run behind it comes.
+        origin_state end{header.origin, header.end - 1, hash_of(run.view)};
+        if (find(end, runs_compared_max) == finding::differs)
             return forked("differs from the one here");
         return taken_run{run_outcome::duplicate};
     }
     if (header.first > expected)
         return taken_run{run_outcome::missing_causes, {header.origin, header.first - 1}};
     if (header.first < expected) return forked("overlaps what is here");
-    if (header.who) { // an incarnation whose first run came before the refusal goes on
-        if (auto why = builds_on_refused(header.origin, *header.who)) {
-            refuse_origin(header.origin, *why);
-            return fail(*why);
-        }
-    }
     run_hash last = known == origins_.end() ? run_hash{} : known->second.last;
     if (header.previous != last) return forked("does not continue the run before it");
 
@@ -312,11 +308,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
         for (const auto& e : change.dependencies) {
             dot needed{e.replica, e.counter};
             if (applied_.covers(needed)) continue;
-            auto cause = origins_.find(e.replica);
-            if (cause == origins_.end() || !cause->second.refused)
-                return taken_run{run_outcome::missing_causes, needed};
-            refuse_origin(header.origin, depends_on_refused(e.replica));
-            return fail(*origins_[header.origin].refused);
+            return taken_run{run_outcome::missing_causes, needed};
         }
     }
     if (!replaying && !parts_.passes(turn_, header)) return taken_run{run_outcome::missing_causes};
@@ -329,6 +321,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
     }
     apply_changes(whole, from, replaying);
     hlc newest = whole.changes.back().stamp;
+    from.newest = {{header.origin, header.end - 1}, newest};
     if (replaying) clocks_.replay({header.origin, header.end - 1}, newest);
     bool ahead = !replaying && !clocks_.observe(newest) && report_ahead(header.origin, newest);
     if (!replaying && ids_.rights().spends(header.origin))
@@ -426,41 +419,21 @@ bool history::much_to_tell() const {
     return turn_.untold_bytes > limits::buffer_share(options_.buffer_bytes_max);
 }
 
-// ---- origins that are refused
-
-void history::refuse_origin(replica_id which, const error& why) {
-    origins_[which].refused = why;
-    held_back_.drop_covered(which, UINT64_MAX);
-    for (auto [origin_id, first] : held_back_.heads()) {
-        const held_back::waiting* head = held_back_.find(origin_id, first);
-        if (head == nullptr || head->missing.replica != which) continue;
-        refuse_origin(origin_id, depends_on_refused(which));
+finding history::find(const origin_state& point, std::size_t runs_max) const {
+    auto by_hash = [&](run_hash here) {
+        return here == point.last ? finding::same : finding::differs;
+    };
+    std::uint64_t newest = applied_.at(point.origin);
+    if (point.counter > newest) return finding::beyond;
+    if (point.counter == newest) return by_hash(origins_.at(point.origin).last);
+    for (log_index at = tail_.end(); at > tail_.begin() && runs_max > 0; --runs_max) {
+        at = previous(at);
+        const logged_run& run = tail_.at(at);
+        if (run.origin != point.origin || run.first > point.counter) continue;
+        if (run.end <= point.counter) break; // a state brought it
+        return run.end - 1 == point.counter ? by_hash(run.hash) : finding::differs;
     }
-}
-
-void history::forget_refusals() {
-    for (auto& [id, known] : origins_) known.refused.reset();
-}
-
-std::optional<error> history::refusal_of(replica_id which) const {
-    auto known = origins_.find(which);
-    return known == origins_.end() ? std::nullopt : known->second.refused;
-}
-
-std::optional<error> history::builds_on_refused(replica_id which, const incarnation& who) const {
-    if (who.predecessor == replica_id{} || which == ids_.id() || !refusal_of(who.predecessor))
-        return std::nullopt;
-    return depends_on_refused(who.predecessor);
-}
-
-error history::depends_on_refused(replica_id which) const {
-    const known_origin& cause = origins_.at(which);
-    std::string_view root = cause.refused->detail; // of a chain of refusals only the first is told
-    constexpr std::string_view either = " cannot be applied either: ";
-    if (auto at = root.find(either); at != root.npos) root.remove_prefix(at + either.size());
-    return {cause.refused->code, "what depends on operations of " + name_of(which) + " after " +
-                                     std::to_string(applied_.at(which)) + std::string(either) +
-                                     std::string(root)};
+    return finding::dropped;
 }
 
 // ---- whole states
@@ -507,6 +480,27 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     turn_.store_identity_before_runs();
 }
 
+keyspace history::start_afresh(state_image&& given, const replica_identity& who) {
+    WEFT_CHECK(own_.is_sealed() && !own_.is_open());
+    read_gate::change meanwhile(readers_);
+    keyspace before = state_;
+    log_index at = given.header.at;
+    clocks_.observe(given.header.newest);
+    origins_.clear();
+    held_back_.drop_orphans([](session_id) { return true; }, instant::never());
+    floor_ = loaded_ = {};
+    turn_.drop_appends();
+    replace(std::move(given), {});
+    tail_ = log_tail(at, applied_);
+    durability_.start_afresh(at, applied_);
+    ids_.start(who, ids_before(who.predecessor));
+    know(who.id, own_incarnation());
+    own_.start(who.id, 1, {});
+    run_spends_ = false;
+    arbiter_.rebuild(state_, at, turn_.wall_ms);
+    return before;
+}
+
 // ---- questions
 
 version_vector history::seen() const {
@@ -520,6 +514,17 @@ std::vector<origin_state> history::heads() const {
     out.reserve(applied_.size());
     for (const auto& e : applied_.entries())
         out.push_back({e.replica, e.counter, origins_.at(e.replica).last});
+    return out;
+}
+
+std::vector<stamped_dot> history::newest_stamps() const {
+    std::vector<stamped_dot> out;
+    for (const auto& [id, known] : origins_) {
+        if (known.newest.at.counter > 0) out.push_back(known.newest);
+    }
+    if (out.size() <= stamps_kept_max) return out;
+    std::ranges::stable_sort(out, std::greater(), &stamped_dot::stamp);
+    out.resize(stamps_kept_max);
     return out;
 }
 

@@ -32,8 +32,8 @@ namespace weft {
 struct known_origin {
     run_hash last{}; // of its newest run here
     incarnation who;
-    std::optional<error> refused; // why no more of it is applied: a fork, for example
-    instant next_ahead_report;    // stamps that are ahead are reported once a second at most
+    stamped_dot newest = {};   // of its newest change that came in a run
+    instant next_ahead_report; // stamps that are ahead are reported once a second at most
 };
 
 enum class run_outcome : std::uint8_t { applied, duplicate, missing_causes };
@@ -44,6 +44,11 @@ struct taken_run {
     dot missing = {};   // with missing_causes: an operation that the run waits for
     bool ahead = false; // the origin is to be told that its clock is ahead
 };
+
+// Ends each message about two histories under one replica id.
+inline constexpr std::string_view fork_remedy =
+    "A replica whose forked changes have not left it mends this by itself. Otherwise run 'weft "
+    "reset --from MEMBER' on the side that is to give way, and name a member whose history stays";
 
 // Owns the state and all that says how it came about: the version vector, the chain of hashes of each
 // origin, the newest runs of the log, the open run, and the runs that are held back. Decides whether a run
@@ -131,21 +136,16 @@ public:
     // Whether subscribers have to be told before more runs are applied.
     [[nodiscard]] bool much_to_tell() const;
 
-    // No more runs of that origin are applied, nor runs that depend on them, until an operator resumes a peer
-    // or the process starts again. So none are held back or asked for in vain.
-    void refuse_origin(replica_id which, const error& why);
-    void forget_refusals();
-    // Why runs of that origin are refused; nothing if they are not.
-    [[nodiscard]] std::optional<error> refusal_of(replica_id which) const;
-    // An error if the predecessor of a new incarnation is refused. The new one may build on the history that
-    // is not here.
-    [[nodiscard]] std::optional<error> builds_on_refused(replica_id which,
-                                                         const incarnation& who) const;
+    // Whether a run with that end and hash is here, as far as the newest `runs_max` runs in memory show it.
+    [[nodiscard]] finding find(const origin_state& point, std::size_t runs_max) const;
 
     // A copy of the state, to be written or compared. Nothing may be open or unsealed.
     [[nodiscard]] state_image image() const;
     // A joined state becomes this one, with its version vector. `durable` is the part of it that is on disk.
     void replace(state_image&& joined, const version_vector& durable);
+    // Another member's state takes the place of this one, which is returned. The log begins anew at that
+    // state's index, and the replica goes on as `who`. Nothing may be open or unsealed.
+    [[nodiscard]] keyspace start_afresh(state_image&& given, const replica_identity& who);
     // The log has lost its runs up to this vector.
     void raise_floor(const version_vector& to) { floor_.join(to); }
     // Runs before that index are in the log, and no session needs their bytes soon.
@@ -167,6 +167,9 @@ public:
     [[nodiscard]] version_vector seen() const;
     // `applied`, with the hash of each origin's newest run.
     [[nodiscard]] std::vector<origin_state> heads() const;
+    // known_origin::newest of the origins that wrote last. It outlives the log, and shows that a change which
+    // is stamped later is not here: afresh/comparison.hpp.
+    [[nodiscard]] std::vector<stamped_dot> newest_stamps() const;
     [[nodiscard]] const version_vector& floor() const { return floor_; }
     [[nodiscard]] const std::optional<log_index>& base() const { return base_; }
     [[nodiscard]] const std::map<replica_id, known_origin>& origins() const { return origins_; }
@@ -231,7 +234,6 @@ private:
                                              bool replaying);
     void apply_changes(decoded_run& run, const known_origin& from, bool replaying);
     [[nodiscard]] bool report_ahead(replica_id which, hlc stamp);
-    [[nodiscard]] error depends_on_refused(replica_id which) const;
 
     const replica_options& options_;
     random_generator& random_;

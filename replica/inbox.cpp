@@ -53,6 +53,7 @@ void inbox::deliver(session& s, const Message& said) {
     if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, said);
     if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, said);
     if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, said);
+    if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, said);
     // clang-format on
     // An unknown message of a newer peer is passed over.
 }

@@ -16,6 +16,7 @@ struct incoming_state {
     std::string peer;               // its name
     std::optional<session_id> from; // the link that it comes over, or came over last
     bool of_earlier_life = false;   // some bytes came to an earlier process, and may be damaged
+    bool replaces = false;          // it is not joined with ours: state_transfer::fetch_instead
     std::uint64_t staged = 0;       // bytes that came
     std::uint64_t asked = 0;        // the peer was asked for the bytes before this one
     instant moved;                  // when bytes last came

@@ -21,6 +21,7 @@ void interests::forget(session_id id) {
 }
 
 bool interests::below_floor(const session& s) const {
+    if (s.stands_still()) return true;
     bool whole = s.greeting.gives_whole && !history_.base();
     return !history_.applied().covers(whole ? s.greeting.their_start : s.greeting.their_floor);
 }
@@ -105,11 +106,8 @@ bool interests::look_for_repair(session& s) {
     for (const auto& e : s.asking.lacked.entries()) {
         std::uint64_t have = history_.applied().at(e.replica);
         bool stands_still = have < e.counter && have == s.asking.lacked_at.at(e.replica);
-        auto origin_here = history_.origins().find(e.replica);
-        bool refused = origin_here != history_.origins().end() && origin_here->second.refused;
         bool unreadable = s.asking.unreadable.contains(e.replica);
-        if (!stands_still || refused || unreadable || s.state.below_floor || s.asked_for(e.replica))
-            continue;
+        if (!stands_still || unreadable || s.state.below_floor || s.asked_for(e.replica)) continue;
         source_of_[e.replica] = s.id;
         changed = true;
     }
@@ -132,6 +130,7 @@ bool interests::look_for_repair(session& s) {
 }
 
 bool interests::may_need_repair(const session& s) const {
+    if (s.stands_still()) return false;
     return s.asking.has_more || !s.asking.lacked.empty() || s.asking.repairing ||
            s.asking.ask_resend || s.state.below_floor || history_.held().runs() > 0;
 }

@@ -131,4 +131,11 @@ replica_sources = files(
   'state/keyspace_expiry.cpp',
   'earlier_writes.cpp',
   'areas/area_messages.cpp',
+  'afresh/comparison.cpp',
+  'afresh/fork_notes.cpp',
+  'afresh/fresh_start.cpp',
+  'afresh/log_search.cpp',
+  'afresh/mender.cpp',
+  'afresh/reset_calls.cpp',
+  'afresh/void_runs.cpp',
 )

@@ -355,8 +355,6 @@ void neighbours::on_peer_command(const peer_command& command) {
     p.paused = command.pause;
     turn_.report(severity::info, command.pause ? "peer.paused" : "peer.resumed", p.shown_name());
     if (!command.pause) {
-        // Refused origins are tried again; a fork is found again.
-        history_.forget_refusals();
         p.blocked.reset();
         p.dialing.next_dial = turn_.now;
         return;

@@ -5,6 +5,8 @@
 #include "base/limits.hpp"
 #include "base/store_options.hpp"
 #include "base/tls_files.hpp"
+#include "clock/hlc.hpp"
+#include "clock/version_vector.hpp"
 #include "replica/memory_budget.hpp"
 #include "resolve/rules.hpp"
 
@@ -130,6 +132,14 @@ struct earlier_ids {
     bool operator==(const earlier_ids&) const = default;
 };
 
+// An operation, and the stamp of its change.
+struct stamped_dot {
+    dot at;
+    hlc stamp;
+
+    bool operator==(const stamped_dot&) const = default;
+};
+
 // Who a replica is in this life of its process.
 struct replica_identity {
     replica_id id{};
@@ -151,6 +161,9 @@ struct replica_identity {
     bool awaits_state = false;
     // This machine's clock was behind those of most others, so stamps followed theirs.
     bool clock_behind = false;
+    // For own ids: the op counter from which on no operation has left this replica.
+    version_vector unsent = {};
+    std::vector<stamped_dot> newest = {}; // as history::newest_stamps
 };
 
 } // namespace weft

@@ -12,6 +12,16 @@ constexpr const char* claim_remedy =
 
 } // namespace
 
+version_vector unsent_at_start(const version_vector& before, replica_id id,
+                               const version_vector& applied) {
+    version_vector out;
+    for (const auto& e : before.entries()) {
+        if (applied.covers({e.replica, e.counter})) out.set(e.replica, e.counter);
+    }
+    if (out.at(id) == 0) out.set(id, applied.at(id) + 1);
+    return out;
+}
+
 own_ids::own_ids(turn& turn, read_gate& readers) : turn_(turn), readers_(readers) {}
 
 void own_ids::start(const replica_identity& who, std::vector<replica_id> wrote) {
@@ -23,6 +33,8 @@ void own_ids::start(const replica_identity& who, std::vector<replica_id> wrote) 
     bool is_there = std::find(past_.begin(), past_.end(), forked_) != past_.end();
     if (forked_ != replica_id{} && !is_there) past_.insert(past_.begin(), forked_);
     rights_.start(id_, who.earlier, past_);
+    unsent_.clear();
+    for (const auto& e : who.unsent.entries()) unsent_[e.replica] = {e.counter, e.counter};
 }
 
 void own_ids::renew(const keyspace& state, renewal how, const std::string& why) {
@@ -32,6 +44,8 @@ void own_ids::renew(const keyspace& state, renewal how, const std::string& why) 
     if (how.forked && forked_ == replica_id{}) forked_ = before;
     predecessor_ = past_.empty() ? replica_id{} : past_.back();
     rights_.renew(id_);
+    if (doubted_from(before) > how.last) unsent_.erase(before);
+    unsent_[id_] = {1, 1};
     turn_.store_identity_before_runs();
     turn_.report(severity::warning, "identity.changed",
                  "replica id " + to_string(before) + " becomes " + to_string(id_) + ": " + why);
@@ -49,12 +63,53 @@ void own_ids::note_fork(const keyspace& state, replica_id which) {
     report_fork();
 }
 
+void own_ids::end_withholding() {
+    if (std::exchange(forked_, {}) != replica_id{}) turn_.store_identity();
+}
+
 void own_ids::report_fork() {
-    turn_.report(severity::error, "identity.forked",
+    turn_.report(severity::warning, "identity.forked",
                  "replica id " + to_string(forked_) +
-                     ", of this replica's past, has two histories: nothing that it wrote since is "
-                     "sent, for it builds on one that the others do not have. Remedy: export what "
-                     "matters, stop it, remove its directory, start it again empty");
+                     ", of this replica's past, has two histories: its directory was put back or "
+                     "copied, and written to. If none of these changes has left it, it takes a "
+                     "peer's state and writes them again. Until then nothing of it is sent");
+}
+
+// ---- what has left
+
+// The stored identity says only whether anything has left, so it changes once.
+void own_ids::give(unsent_part& of, std::uint64_t last, std::string_view to) {
+    if (last < of.at_start) return;
+    if (of.now == of.at_start) {
+        of.given_to = to;
+        turn_.store_identity();
+    } else if (of.given_to != to) {
+        of.given_to.clear();
+    }
+    of.now = std::max(of.now, last + 1);
+}
+
+bool own_ids::may_have_left(dot operation, std::string_view but) const {
+    auto found = unsent_.find(operation.replica);
+    if (found == unsent_.end() || operation.counter < found->second.at_start) return true;
+    return operation.counter < found->second.now && found->second.given_to != but;
+}
+
+std::optional<std::uint64_t> own_ids::doubted_from(replica_id which) const {
+    auto found = unsent_.find(which);
+    return found == unsent_.end() ? std::nullopt : std::optional(found->second.at_start);
+}
+
+void own_ids::end_doubt(replica_id which) {
+    if (which != id_ && unsent_.erase(which) > 0) turn_.store_identity();
+}
+
+version_vector own_ids::unsent() const {
+    version_vector out;
+    for (const auto& [which, part] : unsent_) {
+        if (part.now == part.at_start) out.set(which, part.now);
+    }
+    return out;
 }
 
 bool own_ids::withholds(replica_id which, const version_vector& peer_has,
@@ -64,6 +119,7 @@ bool own_ids::withholds(replica_id which, const version_vector& peer_has,
     };
     auto first = std::find_if(past_.begin(), past_.end(), holds);
     if (first == past_.end()) return false;
+    if (which == forked_) return true;
     return which == id_ || std::find(std::next(first), past_.end(), which) != past_.end();
 }
 

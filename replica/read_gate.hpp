@@ -82,7 +82,12 @@ public:
             if (each.readers.load() != 0) wait_for(each);
         }
     }
-    void open() { closed_.store(false, std::memory_order_release); }
+    void open() { closed_.store(stays_closed_, std::memory_order_release); }
+    // Closes it across several changes, each of which would open it at its end.
+    void keep_closed(bool keeps) {
+        stays_closed_ = keeps;
+        keeps ? close() : open();
+    }
     // From now on nobody enters. From any thread.
     void shut() { shut_.store(true); }
 
@@ -143,6 +148,7 @@ private:
     std::atomic<std::uint32_t> used_{0}; // a bit for each counter that a reader ever used
     // Since the pending changes were applied last. A key is pending if its place holds the current round.
     std::atomic<std::uint16_t> round_{1};
+    bool stays_closed_ = false;
     unsigned unused_bits_; // of a key's hash
     std::vector<std::atomic<std::uint16_t>> pending_;
 };

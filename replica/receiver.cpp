@@ -17,7 +17,8 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         s.flow.taken_bytes += run.view.size();
         // Events for subscribers carry whole paths, which a run does not repeat. So a small frame may need
         // much memory.
-        if (durability_.disk_full() || history_.much_to_tell()) {
+        if (durability_.disk_full() || history_.much_to_tell() || s.stands_still() ||
+            forks_.mends()) {
             s.asking.ask_resend = true;
             continue;
         }
@@ -35,14 +36,15 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         if (s.asking.unreadable.contains(header->origin)) continue;
         auto taken = history_.take(*header, run);
         if (!taken) {
-            on_refused_run(s, header->origin, taken.error()); // other origins go on
-            if (header->origin == ids_.id()) return forks_.take_new_id(taken.error().detail, true);
+            if (!on_refused_run(s, header->origin, taken.error())) return;
             continue;
         }
         if (taken->ahead) tell_clock_ahead(header->origin);
         if (taken->what == run_outcome::applied) {
             if (entry != nullptr) entry->traffic.changes_in += header->changes;
+            session_id link = s.id;
             if (history_.held().runs() > 0) retry_held_back();
+            if (sessions_.find(link) == nullptr) return;
         } else if (taken->what == run_outcome::duplicate) {
             if (entry != nullptr) ++entry->traffic.duplicate_runs;
         } else {
@@ -64,16 +66,18 @@ void receiver::on_runs(session& s, const runs_message& runs) {
     }
 }
 
-void receiver::on_refused_run(session& s, replica_id origin_id, const error& why) {
+// False if all sessions were closed.
+bool receiver::on_refused_run(session& s, replica_id origin_id, const error& why) {
+    if (why.code == errc::dot_reused) return forks_.found(s, origin_id, why);
     // A run that does not decode may have been damaged by this peer: others may have it whole.
-    bool forked = why.code == errc::dot_reused;
-    if (!forked) s.asking.unreadable.insert(origin_id);
-    bool newer = !forked && s.greeting.reads > format_level;
+    s.asking.unreadable.insert(origin_id);
+    bool newer = s.greeting.reads > format_level;
     sessions_.block(
         s, newer ? error{errc::incompatible, "it is of a newer release, and sends what this one "
                                              "cannot read: upgrade weft here (" +
                                                  why.detail + ")"}
                  : why);
+    return true;
 }
 
 void receiver::retry_held_back() {
@@ -82,7 +86,7 @@ void receiver::retry_held_back() {
             if (taken && taken->ahead) tell_clock_ahead(header.origin);
             session* s = sessions_.find(from);
             if (s == nullptr) return;
-            if (!taken) return on_refused_run(*s, header.origin, taken.error());
+            if (!taken) return (void)on_refused_run(*s, header.origin, taken.error());
             peer_entry* entry = sessions_.entry_of(*s);
             if (entry != nullptr && taken->what == run_outcome::applied)
                 entry->traffic.changes_in += header.changes;
@@ -125,6 +129,8 @@ void receiver::on_brought(const brought_runs& brought) {
         return refuse(errc::wrong_cluster, removal_of_member(from.member).detail);
     if (durability_.disk_full())
         return refuse(errc::disk_full, "no space for the log; free some, then try again");
+    if (forks_.mends())
+        return refuse(errc::outdated, "this replica is starting afresh; try again afterwards");
     if (std::uint64_t theirs = from.has.at(ids_.id()); theirs >= history_.own().next_counter()) {
         forks_.take_new_id("a bundle of '" + from.member + "' knows operation " +
                                std::to_string(theirs) + " of it, here are only " +

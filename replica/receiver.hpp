@@ -36,7 +36,7 @@ public:
     [[nodiscard]] instant due() const { return history_.retries() ? turn_.now : instant::never(); }
 
 private:
-    void on_refused_run(session& s, replica_id origin_id, const error& why);
+    [[nodiscard]] bool on_refused_run(session& s, replica_id origin_id, const error& why);
     void tell_clock_ahead(replica_id whose);
 
     const replica_options& options_;

@@ -594,6 +594,11 @@ result<replica_status> replica::status() const {
         out->writers_waiting = driver_->writers_waiting();
         if (driver_->area().empty() && driver::entered_area() == nullptr)
             out->areas = driver_->ties().all->totals();
+        out->areas.void_changes += driver_
+                                       ->with_open_core([](core& c) -> result<std::uint64_t> {
+                                           return c.links.forks.void_changes();
+                                       })
+                                       .value_or(0);
         out->audit_bytes = driver_->audit_bytes();
         out->backup = driver_->backup();
         out->arriving_bytes = driver_->arriving_bytes();

@@ -9,6 +9,7 @@
 #include "replica/primary_status.hpp"
 #include "replica/primary_task.hpp"
 #include "replica/region_exposure.hpp"
+#include "replica/reset.hpp"
 #include "replica/scoped_subscription.hpp"
 #include "replica/status.hpp"
 #include "replica/subscription.hpp"
@@ -342,6 +343,25 @@ public:
     result<void> claim_rights(const std::vector<std::string>& gone = {});
     // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
     void claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done);
+
+    // Replaces this replica's state of this area by that of a linked member, while reads and writes go on:
+    // the remedy for a fork, and for states that differ. Changes that only this replica has are kept. Those
+    // on this side of a fork are void: this member's are written again, and other members that have them
+    // follow by themselves. The replica takes a new id, and inherits no rights on bounded counters.
+    //
+    //   unreachable    that member is not linked. incompatible: its release is too old
+    //   outdated       something would be lost (reset_options::accept_loss), or a reset is under way
+    //   link_lost, disk_full   nothing was changed; call again
+    result<reset_summary> reset(const reset_options& asked);
+    void reset(reset_options asked, std::function<void(result<reset_summary>)> done);
+    // The void changes that were not written again, oldest first. They stay listed, also across restarts.
+    result<std::vector<void_change>> void_changes();
+    void void_changes(std::function<void(result<std::vector<void_change>>)> done);
+    // Writes listed changes again, or drops them: those with these first dots, or else all. Gives how many.
+    // A change that is refused again stays listed. not_found if one is not listed.
+    result<std::uint64_t> settle_void(void_action what, const std::vector<dot>& which = {});
+    void settle_void(void_action what, std::vector<dot> which,
+                     std::function<void(result<std::uint64_t>)> done);
 
     // The members of the cluster, and the plan that links them. All members have the same list. The list
     // begins when the first member joins (replica_options::join), or when a plan is set. Then every member

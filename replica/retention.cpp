@@ -10,6 +10,7 @@ namespace weft {
 void retention::start(log_index log_first, std::vector<snapshot_info> there) {
     log_first_ = log_first;
     snapshots_ = std::move(there);
+    found_ = {};
     verify_older_ = true;
 }
 

@@ -170,8 +170,8 @@ std::string rights_claims::claim_waits_for() {
 // held: it once claimed rights that look free now, and forgot its claim with its disk.
 result<void> rights_claims::check_spent() const {
     for (replica_id id : claim_->ids) {
-        auto known = history_.origins().find(id);
-        if (id != ids_.forked() && (known == history_.origins().end() || !known->second.refused))
+        auto forked = [id](const auto& e) { return e.second.fork.origins.contains(id); };
+        if (id != ids_.forked() && std::none_of(sessions_.begin(), sessions_.end(), forked))
             continue;
         return fail(errc::dot_reused, "replica id " + to_string(id) +
                                           " has two histories, so what was spent is not known: see "

@@ -1,16 +1,15 @@
 #include "replica/second_writing.hpp"
 
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/object_name.hpp"
+#include "replica/afresh/fork_notes.hpp"
 #include "replica/object_content.hpp"
-#include "replica/state/vector_codec.hpp"
+#include "replica/state/object_path.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace weft {
 namespace {
-
-constexpr std::string_view rewritten_field = "rewritten"; // below archive_key, by member
 
 // The dots of what the operation changes: of one element of a set, or of the whole object.
 std::vector<dot> dots_at(const object& there, const operation& op) {
@@ -25,105 +24,254 @@ std::vector<dot> dots_at(const object& there, const operation& op) {
     return out;
 }
 
-edits_again& edits_of(const operation& op, replica_id writer, made_again& so_far) {
-    std::string where = to_string(op.type) + '\0' + to_string(writer);
-    for (std::string_view part : op.path) (where += '\0') += part;
-    return so_far.texts.try_emplace(std::move(where), author_of(writer)).first->second;
+bool takes_away(action what) {
+    return what == action::remove || what == action::remove_element || what == action::reset ||
+           what == action::retract || what == action::erase;
+}
+
+// Behind the operations from `at` on by which weft removed an expired object; `at` if they are others. The
+// object may live on in the history that stays, and else it is removed there, too.
+std::size_t behind_expired(std::span<const operation> all, std::size_t at) {
+    if (all[at].type.kind != type_kind::expiry || all[at].what != action::remove) return at;
+    std::size_t end = at + 1;
+    while (end < all.size() && all[end].path.front() == all[at].path.front() &&
+           takes_away(all[end].what))
+        ++end;
+    return end == at + 1 ? at : end;
+}
+
+// An object in a list is named after its first item. The history that stays may have another object of that
+// name, so a void one gets a name that no author gives.
+std::string name_again(const set_aside& all, const std::string& list, std::string_view name) {
+    item_id item = item_in_object_name(name);
+    auto first = all.first_clocks.find({list, item.author});
+    if (first == all.first_clocks.end() || item.clock < first->second) return std::string(name);
+    for (const void_branch& one : all.branches) {
+        if (author_of(one.origin) != item.author) continue;
+        auto hash = static_cast<std::uint64_t>(hash_of(as_bytes(one.name())));
+        return object_name(type_in_object_name(name), {author_of(replica_id{hash}), item.clock});
+    }
+    return std::string(name);
+}
+
+std::vector<object_change> described(std::span<const operation> all, bool of_removed_member) {
+    std::vector<object_change> out;
+    for (const operation& op : all) {
+        if (!matters(op, of_removed_member) || op.path.front() == forks_key) continue;
+        if (!is_reserved(op.path.front())) {
+            out.push_back(describe(op));
+        } else if (out.empty()) { // its content may be secret
+            out.push_back({std::string(op.path.front().substr(1)), {}, op.type, "setting", {}});
+        }
+    }
+    return out;
 }
 
 } // namespace
 
 second_writing::second_writing(const replica_options& options, const own_ids& ids, history& history,
-                               local_changes& changes, enlisting& enlisting)
-    : options_(options), ids_(ids), history_(history), changes_(changes), enlisting_(enlisting) {}
+                               local_changes& changes)
+    : options_(options), ids_(ids), history_(history), changes_(changes) {}
 
-result<std::optional<std::size_t>> second_writing::write_again(dot last, const change_view& old,
-                                                               const version_vector& seen,
-                                                               made_again& so_far,
-                                                               std::uint64_t wall_ms) {
-    if (history_.applied().covers(last)) return std::nullopt;
-    if (so_far.upto.covers(last)) {
-        for (const operation& op : old.operations) {
-            if (op.what == action::insert)
-                edits_of(op, last.replica, so_far).pass_over(*op.argument.as_binary());
+second_writing::outcome second_writing::write_own(set_aside& all, std::uint64_t wall_ms) {
+    return write_some(all, nullptr, wall_ms);
+}
+
+second_writing::outcome second_writing::retry(set_aside& all, const std::set<dot>& which,
+                                              std::uint64_t wall_ms) {
+    return write_some(all, &which, wall_ms);
+}
+
+second_writing::outcome second_writing::write_some(set_aside& all, const std::set<dot>* which,
+                                                   std::uint64_t wall_ms) {
+    outcome out;
+    std::optional<dot> retries_after;
+    if (which != nullptr) retries_after = history_.last_operation();
+    last_moments moments;
+    for_each_void_change(all, [&](const old_change& old) {
+        for (const operation& op : old.change.operations) {
+            bool sets = op.type.kind == type_kind::expiry && op.what == action::write;
+            if (old.branch.own && (sets || op.moment > 0))
+                moments[std::string(op.path.front())] = sets ? moment_in(op) : op.moment;
         }
-        return std::nullopt;
-    }
-    std::size_t left_out = 0;
-    auto written = changes_.make(wall_ms, [&] {
-        for (const operation& op : old.operations) {
-            if (!is_reserved(op.path.front()) &&
-                !apply_again(op, old.stamp, seen, last.replica, so_far))
-                ++left_out;
-        }
-        so_far.upto.advance(last.replica, last.counter);
-        if (!options_.area.empty()) { // an area has no list of members
-            byte_writer upto;
-            encode_vector(upto, so_far.upto);
-            return changes_.write_reserved(
-                archive_key,
-                {{std::string(rewritten_field), options_.name}, value::of_bytes(upto.view())});
-        }
-        return enlisting_.write_catalogue(
-            std::vector{write_of_rewritten(options_.name, so_far.upto)});
     });
-    if (!written) return fail(written.error());
-    return left_out;
+    for_each_void_change(all, [&](const old_change& old) {
+        if (written_changes(history_.state(), old.branch.name()).has(old.change.stamp)) return;
+        bool wanted = which != nullptr ? which->contains(old.id())
+                                       : old.branch.own && old.change.first >= old.branch.proved &&
+                                             !all.refused.contains(old.id());
+        if (wanted && !all.dropped.contains(old.id())) {
+            auto done = changes_.make(
+                wall_ms, [&] { return write_again({all, old, moments, retries_after}); });
+            if (done) return (void)++out.written;
+            bool oversold = done.error().code == errc::bound_exceeded;
+            all.refused[old.id()] = (oversold ? "oversold: " : "refused: ") + done.error().detail;
+        }
+        out.left_own = out.left_own || old.branch.own;
+    });
+    return out;
 }
 
-version_vector second_writing::done_in_area() const {
-    std::array<std::string_view, 3> path{archive_key, rewritten_field, options_.name};
-    auto content = newest_bytes_in(history_.state().find(path, {type_kind::lww_register}));
-    if (!content) return {};
-    byte_reader in(*content);
-    return decode_vector(in);
-}
-
-// False if it is left out.
-bool second_writing::apply_again(const operation& op, hlc stamp, const version_vector& seen,
-                                 replica_id writer, made_again& so_far) {
-    // It would bring back a part of what has expired, or go into another document than its own.
-    if (history_.state().is_hidden(op.path.front())) return false;
-    const creation_store* document = history_.state().creations_of(op.path.front());
-    if (op.in_document && document != nullptr &&
-        std::ranges::none_of(document->all(), [&](const auto& one) {
-            return seen.covers(one.at) || one.at.replica == writer || one.at.replica == ids_.id();
-        }))
-        return false;
-    const object* there = history_.state().find_record(op.path, op.type);
-    bool newer = false;
-    if (there != nullptr) {
-        std::vector<dot> dots = dots_at(*there, op);
-        newer = std::any_of(dots.begin(), dots.end(),
-                            [&](dot at) { return at.replica != ids_.id() && !seen.covers(at); });
+std::vector<void_change> second_writing::listed(const set_aside& all) {
+    std::vector<void_change> out;
+    for (const shared_bytes& run : all.valid) {
+        auto decoded = decode_run(run.view);
+        const run_header& header = (*decoded)->header;
+        if (history_.applied().covers({header.origin, header.end - 1})) continue;
+        out.push_back({{header.origin, header.first},
+                       header.oldest,
+                       history_.name_of(header.origin),
+                       "it is valid, and waits for changes that were lost here",
+                       described((*decoded)->operations, false)});
     }
+    for_each_void_change(all, [&](const old_change& old) {
+        if (all.dropped.contains(old.id()) ||
+            written_changes(history_.state(), old.branch.name()).has(old.change.stamp))
+            return;
+        auto refused = all.refused.find(old.id());
+        std::string why = "another member made it, and writes it again if it still has it";
+        if (old.change.first < old.branch.proved)
+            why = "no log reaches back to the fork: the history that stays may have it";
+        if (refused != all.refused.end()) why = refused->second;
+        out.push_back({old.id(), old.change.stamp, old.branch.member, std::move(why),
+                       described(old.change.operations, all.of_removed_member)});
+    });
+    return out;
+}
+
+// ---- one change
+
+result<void> second_writing::write_again(const attempt& at) {
+    const old_change& old = at.old;
+    for (std::size_t i = 0; i < old.change.operations.size(); ++i) {
+        if (std::size_t end = behind_expired(old.change.operations, i); end > i) {
+            i = end - 1;
+            continue;
+        }
+        const operation& op = old.change.operations[i];
+        if (!matters(op, at.all.of_removed_member)) continue;
+        auto done = is_reserved(op.path.front())        ? apply_reserved(at, op)
+                    : op.type.kind == type_kind::expiry ? expire_again(at, op)
+                                                        : apply_again(at, i);
+        if (!done) return done;
+    }
+    written_changes own(history_.state(), old.branch.name(), options_.name);
+    own.add(old.before, old.change.stamp);
+    return changes_.write_reserved(forks_key, own.write_of(old.branch.name(), options_.name));
+}
+
+// What this replica wrote since it started afresh stands for the earlier void changes.
+bool second_writing::was_seen(const attempt& at, dot operation) const {
+    if (at.old.seen.covers(operation)) return true;
+    if (at.retries_after)
+        return operation.replica == ids_.id() && operation.counter > at.retries_after->counter;
+    return operation.replica == ids_.id() ||
+           (at.all.had.at(operation.replica) == 0 &&
+            std::ranges::find(ids_.past(), operation.replica) != ids_.past().end());
+}
+
+// An object must not expire between two changes that are written again, if a later one renews it.
+std::int64_t second_writing::moment_again(const attempt& at, std::string_view key,
+                                          std::int64_t moment_ms) const {
+    auto last = at.moments.find(key);
+    bool has_come = moment_ms <= history_.now_ms();
+    return has_come && last != at.moments.end() ? std::max(moment_ms, last->second) : moment_ms;
+}
+
+// Of two expiries the later one stays.
+result<void> second_writing::expire_again(const attempt& at, const operation& op) {
+    const keyspace& state = history_.state();
+    std::string_view key = op.path.front();
+    expiry_store moments = state.moments_of(key);
+    bool newer = std::ranges::any_of(
+        moments, [&](const auto& one) { return !was_seen(at, one.at) && one.payload > 0; });
+    if (op.what != action::write) {
+        if (newer || state.is_hidden(key)) return {};
+        return changes_.apply(operation_at(op.path, type_kind::expiry, action::remove));
+    }
+    std::int64_t moment_ms = moment_again(at, key, moment_in(op));
+    if (newer && moment_ms < moments.moment_ms()) return {};
+    if (!state.shows_expirable(key)) {
+        // Its writer ended an expired object, to begin a new one.
+        if (moment_in(op) == never_ms)
+            return changes_.apply(operation_at(op.path, type_kind::expiry, action::reset));
+        if (moment_ms <= history_.now_ms() || !state.is_hidden(key)) return {};
+    }
+    return changes_.apply(
+        operation_at(op.path, type_kind::expiry, action::write, value::of_time_ms(moment_ms)));
+}
+
+// Weft's own keys hold only registers.
+result<void> second_writing::apply_reserved(const attempt& at, const operation& op) {
+    const object* there = history_.state().find(op.path, op.type);
+    const auto* writes = there == nullptr ? nullptr : there->writes();
+    const auto* newest = writes == nullptr ? nullptr : latest(*writes);
+    bool is_write = op.what == action::write;
+    if (newest == nullptr ? !is_write
+                          : !was_seen(at, newest->at) && newest->payload.at > at.old.change.stamp)
+        return {};
+    catalogue_write again{{op.path.begin() + 1, op.path.end()}, {}};
+    if (is_write) again.content = op.argument;
+    return changes_.write_reserved(op.path.front(), again);
+}
+
+result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
+    const operation& op = at.old.change.operations[index];
+    auto refuse = [&](const std::string& why) {
+        return fail(errc::outdated, shown(op.path.first(1)) + ": " + why);
+    };
+    std::vector<std::string> names(op.path.begin(), op.path.end());
+    for (std::size_t i = 1; i < names.size(); ++i) {
+        if (!is_object_name(names[i])) continue;
+        std::string list = place_of(op.path.first(i), {type_kind::list});
+        if (!edits_at(at.all, list).renamed(item_in_object_name(names[i])))
+            return refuse("it writes into an element that was not inserted again");
+        names[i] = name_again(at.all, list, names[i]);
+    }
+    std::vector<std::string_view> path = path_views(names);
+
+    const keyspace& state = history_.state();
+    std::int64_t moment_ms = op.moment > 0 ? moment_again(at, path.front(), op.moment) : 0;
+    if (op.moment < 0 && !state.shows_expirable(path.front())) { // it keeps the expiry that it saw
+        moment_ms = moment_again(at, path.front(), -op.moment);
+        if (moment_ms <= history_.now_ms()) return {};
+    }
+    if (state.is_hidden(path.front())) {
+        if (takes_away(op.what)) return {};
+        bool is_whole = op.what == action::write && path.size() == 1;
+        if (!is_whole && !at.retries_after) return refuse("it has expired meanwhile");
+    }
+    const creation_store* document = state.creations_of(path.front());
+    if (op.in_document && document != nullptr && !at.retries_after &&
+        std::ranges::none_of(document->all(),
+                             [&](const auto& one) { return was_seen(at, one.at); }))
+        return refuse("the document was deleted and made anew meanwhile");
+    const object* there =
+        state.is_hidden(path.front()) ? nullptr : state.find_record(path, op.type);
+    std::vector<dot> dots = there == nullptr ? std::vector<dot>() : dots_at(*there, op);
+    auto seen = std::ranges::count_if(dots, [&](dot one) { return was_seen(at, one); });
+    bool newer = std::cmp_less(seen, dots.size());
+
     operation again;
-    again.path = op.path;
+    again.path = path;
     again.type = op.type;
     again.what = op.what;
     again.argument = op.argument;
     again.amount = op.amount;
     again.in_document = op.in_document;
-    again.moment = op.moment;
+    again.moment = moment_ms == never_ms ? 0 : moment_ms;
     if (op.what == action::reset && is_register(op.type.kind))
-        return true; // the write behind it counts
+        return {}; // the write behind it counts
     switch (op.what) {
-        case action::forget: return true;
+        case action::forget: return {};
         case action::write:
         case action::resolve: {
-            if (op.type.kind == type_kind::expiry) {
-                expiry_store moments = history_.state().moments_of(op.path.front());
-                auto is_newer = [&](const auto& one) {
-                    return one.at.replica != ids_.id() && !seen.covers(one.at) && one.payload > 0;
-                };
-                if (std::ranges::any_of(moments, is_newer) && moment_in(op) < moments.moment_ms())
-                    return false;
-                break;
-            }
-            if (!is_register(op.type.kind) || op.argument.is_absent()) return false;
-            const auto* newest =
-                there == nullptr ? nullptr : latest(there->as<register_store<value>>());
-            if (newer && newest != nullptr && newest->payload.at > stamp) return false;
+            if (!is_register(op.type.kind) || op.argument.is_absent())
+                return refuse("it settles a conflict that may be another one now");
+            const auto* newest = there == nullptr ? nullptr : latest(*there->writes());
+            bool is_later = newest != nullptr && !was_seen(at, newest->at) &&
+                            newest->payload.at > at.old.change.stamp;
+            if (is_later) return {};
             again.what = action::write;
             break;
         }
@@ -137,32 +285,71 @@ bool second_writing::apply_again(const operation& op, hlc stamp, const version_v
             again.extra = std::make_unique<operation_extra>();
             again.extra->spec = op.extra->spec;
             break;
-        case action::remove:
         case action::remove_element:
+            if (op.type.kind == type_kind::remove_wins_set) break;
+            if (newer || there == nullptr) return {};
+            break;
+        case action::remove:
         case action::reset:
-        case action::retract:
-            if (newer || there == nullptr) return there == nullptr;
+        case action::retract: {
             if (op.what == action::retract) again.what = action::remove;
-            break;
-        case action::insert:
-        case action::erase: {
-            history_.apply_pending();
-            const sequence& items =
-                sequence_items_in(history_.objects().find_record(op.path, op.type));
-            edits_again& edits = edits_of(op, writer, so_far);
-            byte_view edit = *op.argument.as_binary();
-            auto made = op.what == action::insert ? edits.insert(edit, items, author_of(ids_.id()))
-                                                  : edits.erase(edit, items, author_of(ids_.id()));
-            if (!made) return false;
-            again.argument = value::of_bytes(*made);
-            break;
+            if (there == nullptr) return {};
+            if (!newer || at.retries_after) break;
+            // The erase before it has taken what was seen of a text or list.
+            bool has_parts = is_container(op.type.kind) || is_set(op.type.kind);
+            if (op.what != action::reset && !(has_parts && seen > 0)) return {};
+            return refuse("it removes what others have changed meanwhile");
         }
+        case action::insert:
+        case action::erase:
+            if (auto made = edit_again(at, index, again); !made) return refuse(made.error().detail);
+            break;
         case action::create:
             if (op.type.kind == type_kind::remove_wins_map) break;
-            return false;
-        case action::transfer: return false;
+            return refuse("it creates a bounded counter, whose rights must not exist twice");
+        case action::transfer: return refuse("it moves rights of an earlier replica id");
     }
-    return changes_.apply(std::move(again)).has_value();
+    return changes_.apply(std::move(again));
+}
+
+// ---- texts and lists
+
+edits_again second_writing::edits_at(const set_aside& all, const std::string& where) {
+    edits_again out;
+    for (const void_branch& one : all.branches) {
+        auto first = all.first_clocks.find({where, author_of(one.origin)});
+        if (first == all.first_clocks.end()) continue;
+        out.set(author_of(one.origin),
+                {first->second, items_made(history_.state(), one.name(), where)});
+    }
+    return out;
+}
+
+// Gives `again` the edit that names the items as they are now.
+result<void> second_writing::edit_again(const attempt& at, std::size_t index, operation& again) {
+    const operation& op = at.old.change.operations[index];
+    std::string where = place_of(op.path, op.type);
+    edits_again edits = edits_at(at.all, where);
+    const object* there = history_.state().find_record(again.path, op.type);
+    const sequence& items = sequence_items_in(there == nullptr ? nullptr : &there->unhidden());
+    author_id old = author_of(at.old.branch.origin);
+    std::optional<bytes> made;
+    if (op.what == action::erase) {
+        made = edits.erase(*op.argument.as_binary(), old, items, author_of(ids_.id()));
+    } else {
+        byte_reader in(*op.argument.as_binary());
+        insertion what = decode_insertion(in, old);
+        for (value& element : what.values) {
+            if (auto name = element.as_object())
+                element = value::of_object(name_again(at.all, where, *name));
+        }
+        made = edits.insert(what, {old, at.old.clocks[index]}, items, author_of(ids_.id()));
+    }
+    if (!made) return fail(errc::outdated, "it edits beside items that are not here");
+    again.argument = value::of_bytes(*made);
+    if (op.what == action::erase) return {};
+    return changes_.write_reserved(forks_key,
+                                   write_of_items(at.old.branch.name(), where, edits.of(old).made));
 }
 
 } // namespace weft

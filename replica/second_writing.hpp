@@ -1,45 +1,65 @@
 #pragma once
 #include "crdt/sequence/edits_again.hpp"
-#include "replica/enlisting.hpp"
+#include "replica/afresh/void_runs.hpp"
 #include "replica/history.hpp"
 #include "replica/local_changes.hpp"
 #include "replica/options.hpp"
 #include "replica/own_ids.hpp"
+#include "replica/reset.hpp"
 
-#include <optional>
+#include <map>
+#include <set>
+#include <vector>
 
 namespace weft {
 
-// Owns nothing. Makes the changes of an old log again, for a member that was removed for good and came back
-// under a new id.
+// Owns nothing. Writes void changes again, as new changes: each whole or not at all, and each once, because
+// the new change notes the old one (afresh/fork_notes.hpp).
+//
+// Later work of others stays, as in a merge: a register keeps the later of two writes, and a remove takes
+// nothing that its writer had not seen. A change is refused if it cannot be written so, or if it breaks a
+// limit now, as one does that spends rights on a bounded counter.
 class second_writing {
 public:
     second_writing(const replica_options& options, const own_ids& ids, history& history,
-                   local_changes& changes, enlisting& enlisting);
+                   local_changes& changes);
 
-    // Writes one old change again. `last` is its last operation, and `seen` is what the member had seen when
-    // it made the change. Later work of others stays: a register keeps the later of two writes, and a remove
-    // takes nothing newer.
-    // Returns how many operations were left out, such as those that spend rights on bounded counters that are
-    // not here. Returns nothing if the cluster has the change, or if `so_far` says that it was written again
-    // already. Updates `so_far`.
-    [[nodiscard]] result<std::optional<std::size_t>> write_again(dot last, const change_view& old,
-                                                                 const version_vector& seen,
-                                                                 made_again& so_far,
-                                                                 std::uint64_t wall_ms);
-
-    // What `so_far.upto` was when it was last written down in an area.
-    [[nodiscard]] version_vector done_in_area() const;
+    struct outcome {
+        std::uint64_t written = 0;
+        bool left_own = false; // some change of this member was not written
+    };
+    // Writes the changes of this member that are proved to be void. Notes in `all` which were refused.
+    outcome write_own(set_aside& all, std::uint64_t wall_ms);
+    // Writes these changes, of any member. Their removes take what is there now.
+    outcome retry(set_aside& all, const std::set<dot>& which, std::uint64_t wall_ms);
+    // The changes that nobody has written again or dropped.
+    [[nodiscard]] std::vector<void_change> listed(const set_aside& all);
 
 private:
-    [[nodiscard]] bool apply_again(const operation& op, hlc stamp, const version_vector& seen,
-                                   replica_id writer, made_again& so_far);
+    // By key: the expiry that the void changes gave it last.
+    using last_moments = std::map<std::string, std::int64_t, std::less<>>;
+    struct attempt { // at one change
+        const set_aside& all;
+        const old_change& old;
+        const last_moments& moments;
+        // Of a retry: this replica's newest operation before it. Later ones are of the retry itself.
+        std::optional<dot> retries_after;
+    };
+    outcome write_some(set_aside& all, const std::set<dot>* which, std::uint64_t wall_ms);
+    [[nodiscard]] result<void> write_again(const attempt& at);
+    [[nodiscard]] bool was_seen(const attempt& at, dot operation) const;
+    [[nodiscard]] result<void> apply_again(const attempt& at, std::size_t index);
+    [[nodiscard]] result<void> expire_again(const attempt& at, const operation& op);
+    [[nodiscard]] std::int64_t moment_again(const attempt& at, std::string_view key,
+                                            std::int64_t moment_ms) const;
+    [[nodiscard]] result<void> apply_reserved(const attempt& at, const operation& op);
+    [[nodiscard]] result<void> edit_again(const attempt& at, std::size_t index, operation& again);
+    [[nodiscard]] edits_again edits_at(const set_aside& all, const std::string& where);
 
     const replica_options& options_;
     const own_ids& ids_;
     history& history_;
     local_changes& changes_;
-    enlisting& enlisting_;
 };
 
 } // namespace weft

@@ -8,9 +8,9 @@
 namespace weft {
 
 sender::sender(const replica_options& options, turn& turn, const member_formats& formats,
-               const own_ids& ids, durability& durability, history& history,
-               const snapshots& snapshots, membership& membership, sessions& sessions,
-               const forks& forks, old_members& old_members, heartbeats& heartbeats)
+               own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
+               membership& membership, sessions& sessions, const forks& forks,
+               old_members& old_members, heartbeats& heartbeats)
     : options_(options), turn_(turn), formats_(formats), ids_(ids), durability_(durability),
       history_(history), snapshots_(snapshots), membership_(membership), sessions_(sessions),
       forks_(forks), old_members_(old_members), heartbeats_(heartbeats) {}
@@ -48,7 +48,8 @@ log_index sender::first_lacked(const session& s) const {
 
 void sender::pump(session& s) {
     if (!s.open || !s.sending.wanted || s.sending.reading || s.too_old) return;
-    if (s.withheld.holds && !forks_.is_withheld(s, ids_.id())) s.withheld.holds = false;
+    if (s.stands_still() || forks_.mends()) return;
+    if (s.fork.holds && !forks_.is_withheld(s, ids_.id())) s.fork.holds = false;
     if (s.sending.passed_over && !forks_.is_withheld(s, *s.sending.passed_over)) {
         s.sending.passed_over.reset();
         s.sending.cursor = std::min(s.sending.cursor, first_lacked(s));
@@ -107,6 +108,7 @@ void sender::on_log_read(const log_read& read) {
     session* s = sessions_.find(read.session);
     if (s == nullptr) return;
     s->sending.reading = false;
+    if (s->stands_still() || forks_.mends()) return;
     // The cursor was rewound meanwhile: this answer would lead it past the runs it was rewound for.
     if (s->sending.cursor != s->sending.read_from) return;
     // Runs that the cursor has passed are no longer withheld: `pump` rewinds it first.
@@ -149,6 +151,7 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
     batch.runs.push_back(run.bytes);
     batch_bytes += run.bytes.view.size();
     s.known.advance(run.origin, run.end - 1);
+    ids_.note_given({run.origin, run.end - 1}, s.name);
     s.flow.saved_bytes += run.saved_bytes;
     return true;
 }

@@ -22,8 +22,8 @@ namespace weft {
 // that under every policy.
 class sender {
 public:
-    sender(const replica_options& options, turn& turn, const member_formats& formats,
-           const own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
+    sender(const replica_options& options, turn& turn, const member_formats& formats, own_ids& ids,
+           durability& durability, history& history, const snapshots& snapshots,
            membership& membership, sessions& sessions, const forks& forks, old_members& old_members,
            heartbeats& heartbeats);
 
@@ -46,7 +46,7 @@ private:
     const replica_options& options_;
     turn& turn_;
     const member_formats& formats_;
-    const own_ids& ids_;
+    own_ids& ids_;
     durability& durability_;
     history& history_;
     const snapshots& snapshots_;

@@ -27,7 +27,7 @@ std::size_t session::vector_bytes() const {
          {&greeting.told_floor, &greeting.their_start, &greeting.our_start, &greeting.their_floor,
           &sending.interest.applied, &known, &asking.asked.applied, &acks.reported_applied,
           &acks.reported_durable, &their_applied, &their_durable, &asking.lacked, &asking.lacked_at,
-          &withheld.lacked_past, &lag.probe}) {
+          &fork.lacked_past, &lag.probe}) {
         entries += each->size();
     }
     return entries * sizeof(version_vector::entry) +

@@ -67,10 +67,18 @@ struct session_sending {
     log_index read_from{};                 // the cursor when that read began
 };
 
-// Of `forks`.
-struct session_withheld {
+// Whether the two sides have one history. Of `forks`.
+struct session_fork {
     bool holds = false;         // some of our runs may be withheld from the peer
     version_vector lacked_past; // what the peer had of our earlier ids, where we have less
+
+    std::set<replica_id> origins;  // that have two histories
+    version_vector their_verdicts; // as in fork_message
+    unsigned compares = 0;         // searches in the log on the disk, for what the peer said
+    // The peer has more of an own id than is here, and nobody is known to have our newest run of that id.
+    bool doubted = false;
+    bool judged = false;      // this replica cannot mend that by itself
+    bool gives_state = false; // the peer replaces its state by ours
 };
 
 // State transfer, in both directions. Of `state_exchange`.
@@ -161,7 +169,7 @@ struct session {
     replica_id their_id{};
     bool caught_up = false;       // each side has what the other had at its Hello
     bool too_old = false;         // its release cannot read what our data holds: it gets none
-    bool forked = false;          // it has another history of an origin: no state goes either way
+    bool forked = false;          // it has another history of an origin
     std::optional<error> blocked; // one of its runs cannot be applied
     version_vector their_applied;
     version_vector their_durable;
@@ -170,7 +178,7 @@ struct session {
     session_greeting greeting;
     session_flow flow;
     session_sending sending;
-    session_withheld withheld;
+    session_fork fork;
     session_state state;
     session_asking asking;
     session_acks acks;
@@ -187,6 +195,8 @@ struct session {
         return knows_areas() && (greeting.features & feature_full) != 0;
     }
     [[nodiscard]] bool is_partial() const { return knows_areas() && !is_full(); }
+    // While the two may have different histories, no run and no state passes, and no Ack counts.
+    [[nodiscard]] bool stands_still() const { return forked || fork.compares > 0 || fork.doubted; }
     // What the vectors of this session take.
     [[nodiscard]] std::size_t vector_bytes() const;
     // Whether runs of `origin` are wanted on this link.

@@ -50,7 +50,7 @@ void sessions::block(session& s, const error& why) {
 
 void sessions::note_durable(const session& s) {
     peer_entry* entry = entry_of(s);
-    if (entry == nullptr) return;
+    if (entry == nullptr || s.stands_still()) return;
     entry->durable.join(s.their_durable);
     entry->has.join(s.their_durable);
     if (!entry->counted_as.empty())

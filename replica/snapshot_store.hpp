@@ -22,6 +22,8 @@ public:
     [[nodiscard]] virtual std::uint64_t under_way_bytes() const = 0;
 
     [[nodiscard]] virtual const std::vector<snapshot_info>& kept() const = 0; // oldest first
+    // Somebody else has replaced the files: lists them again.
+    [[nodiscard]] virtual result<void> look_again() = 0;
     [[nodiscard]] virtual result<void> remove(log_index at) = 0;
     // Renames a damaged one so that nothing reads it any more; gives the file's new name.
     [[nodiscard]] virtual result<std::string> put_aside(log_index at) = 0;

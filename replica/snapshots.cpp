@@ -150,6 +150,13 @@ void snapshots::write_joined(const state_image& joined) {
 
 void snapshots::end_join() { under_way_ = writes_joined_ = false; }
 
+void snapshots::start_afresh(const snapshot_info& only) {
+    end_join();
+    start(only.at, {only});
+    logged_at_newest_ = history_.logged_bytes();
+    replace_lost(); // one to fall back on
+}
+
 // ---- what may go
 
 // The identity is stored first, without the dropped snapshots. So a file that the identity lists, and that is

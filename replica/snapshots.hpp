@@ -48,6 +48,8 @@ public:
     void begin_join();
     void write_joined(const state_image& joined);
     void end_join();
+    // The log begins anew, behind that snapshot. All others are gone.
+    void start_afresh(const snapshot_info& only);
 
     void on_written(const snapshot_written& written, const retention::fetchers& fetchers_of);
     void on_verified(const snapshot_verified& verified);

@@ -13,7 +13,7 @@ constexpr std::int64_t others_first_ms = 3'000;
 
 } // namespace
 
-state_exchange::state_exchange(const replica_options& options, turn& turn, const own_ids& ids,
+state_exchange::state_exchange(const replica_options& options, turn& turn, own_ids& ids,
                                const durability& durability, const history& history,
                                snapshots& snapshots, state_transfer& transfer, sessions& sessions,
                                interests& interests, digests& digests, acks& acks,
@@ -26,6 +26,7 @@ state_exchange::state_exchange(const replica_options& options, turn& turn, const
 // ---- fetching
 
 void state_exchange::want_state() {
+    if (forks_.mends()) return;
     transfer_.drop_needless([this](replica_id from) { return state_is_needless(from); });
     if (!transfer_.may_fetch()) return;
     const auto& incoming = transfer_.incoming();
@@ -47,7 +48,7 @@ session* state_exchange::state_source() {
     session* best = nullptr;
     for (auto& [id, s] : sessions_) {
         if (!s.open || turn_.now < s.state.bad_state_until) continue;
-        if (s.forked) continue;
+        if (s.stands_still()) continue;
         if (!s.state.below_floor) {
             // This peer's log still reaches us, and may bring all that we lack.
             bool brings = !s.blocked && !history_.applied().covers(s.their_applied);
@@ -84,6 +85,14 @@ void state_exchange::blame(const std::optional<state_transfer::blame>& fault) {
 
 void state_exchange::tend() {
     if (!transfer_.incoming()) return;
+    // Its state may hold another history.
+    const incoming_state& comes = *transfer_.incoming();
+    const session* from = comes.from ? sessions_.find(*comes.from) : nullptr;
+    if (from != nullptr && !comes.replaces && comes.at <= transfer_phase::waiting &&
+        from->stands_still()) {
+        if (from->fork.compares == 0) transfer_.discard();
+        return;
+    }
     transfer_.join_when_ready();
     blame(transfer_.catch_up());
     if (!transfer_.stand_on_joined()) return;
@@ -101,13 +110,16 @@ void state_exchange::tend() {
 // ---- serving
 
 bool state_exchange::left_behind(const session& s) const {
-    return s.open && !s.known.covers(history_.floor()) && s.known.covers(s.greeting.told_floor);
+    return s.open && !s.stands_still() && !s.known.covers(history_.floor()) &&
+           s.known.covers(s.greeting.told_floor);
 }
 
 // Why this peer gets no state of ours, for now or for good. A state holds the same operations as runs, so
 // what is withheld as runs is withheld here, too. But the lost end of our log may come back only after the
 // peer has got our state. So we wait for that end only as long as the peer still sends something.
 std::optional<error> state_exchange::no_state_for(const session& s) const {
+    if (forks_.mends()) return error{errc::outdated, "it is starting afresh itself"};
+    if (s.fork.gives_state) return std::nullopt;
     if (ids_.forked() != replica_id{}) {
         return error{errc::dot_reused, "replica id " + to_string(ids_.forked()) +
                                            ", of its past, has two histories: it gives nobody its "
@@ -117,6 +129,7 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
         return error{errc::dot_reused, "the two have two histories of a replica id: no state goes "
                                        "from one to the other"};
     }
+    if (s.fork.doubted) return error{errc::outdated, "it compares its history with yours first"};
     bool comes =
         durability_.disk_full() ||
         turn_.now.ms_since(std::max(s.opened, s.flow.last_run_at)) < limits::lost_end_wait_ms;
@@ -127,18 +140,17 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
 }
 
 void state_exchange::on_request(session& s, const state_request& asked) {
+    s.state.asked.reset();
     if (auto why = no_state_for(s)) {
         turn_.report_seldom(severity::warning, "transfer.refused", s.name, why->detail);
         return sessions_.send(s, notice_message{why->code, why->detail, false});
     }
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
-    // A peer that fetches an area must get all that was here at its Hello. So the request waits for a
-    // snapshot that has it.
-    s.state.asked.reset();
-    if (!options_.area.empty() && !has_snapshot_for(s)) {
+    if (!has_snapshot_for(s) || s.fork.compares > 0) {
         s.state.asked = asked;
-        return snapshots_.take_for_peer(false);
+        if (!has_snapshot_for(s)) snapshots_.take_for_peer(false);
+        return;
     }
     bool reads_old_only = s.greeting.reads < level_of(newest_image_format);
     bool readable = !kept.empty() && (!reads_old_only || snapshots_.has_old_format(kept.back().at));
@@ -159,20 +171,28 @@ void state_exchange::on_request(session& s, const state_request& asked) {
                      "the state at log run " + std::to_string(static_cast<std::uint64_t>(ref.at)) +
                          ", " + std::to_string(ref.size) + " bytes, to '" + s.name + "'");
     }
+    if (s.state.serving != ref) {
+        for (const auto& e : history_.applied().entries())
+            ids_.note_given({e.replica, e.counter}, s.name);
+    }
     s.state.serving = ref;
     s.state.last_served_at = turn_.now;
     if (!extends) s.state.serve_next = from;
     s.state.serve_until = std::min(until, ref.size);
 }
 
+// A peer that fetches an area, or replaces its state, must get all that was here when it began. So its
+// request waits for a snapshot that has it.
 bool state_exchange::has_snapshot_for(const session& s) const {
+    if (options_.area.empty() && !s.fork.gives_state) return true;
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     return !kept.empty() && kept.back().at >= s.greeting.our_end;
 }
 
 void state_exchange::serve(session& s) {
-    if (s.state.asked && has_snapshot_for(s)) on_request(s, state_request(*s.state.asked));
-    if (ids_.forked() != replica_id{})
+    if (s.state.asked && s.fork.compares == 0 && has_snapshot_for(s))
+        on_request(s, state_request(*s.state.asked));
+    if (!s.fork.gives_state && (ids_.forked() != replica_id{} || s.forked))
         s.state.serving.reset(); // a state holds the ids after the fork, too
     if (!s.open || !s.state.serving || s.state.serve_reading ||
         s.state.serve_next >= s.state.serve_until || sessions_.room(s) == 0)

@@ -21,7 +21,7 @@ namespace weft {
 // fetched, and which peer gets a snapshot of ours.
 class state_exchange {
 public:
-    state_exchange(const replica_options& options, turn& turn, const own_ids& ids,
+    state_exchange(const replica_options& options, turn& turn, own_ids& ids,
                    const durability& durability, const history& history, snapshots& snapshots,
                    state_transfer& transfer, sessions& sessions, interests& interests,
                    digests& digests, acks& acks, const forks& forks, old_members& old_members,
@@ -52,7 +52,7 @@ private:
 
     const replica_options& options_;
     turn& turn_;
-    const own_ids& ids_;
+    own_ids& ids_;
     const durability& durability_;
     const history& history_;
     snapshots& snapshots_;

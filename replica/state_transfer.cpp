@@ -72,6 +72,25 @@ void state_transfer::fetch(session_id link, replica_id from, const std::string& 
     turn_.ask(send_message{link, state_request{t.what.snapshot, t.staged, t.asked}});
 }
 
+void state_transfer::fetch_instead(session_id link, replica_id from, const std::string& member) {
+    if (!incoming_ || !incoming_->replaces) {
+        incoming_ = incoming_state{};
+        incoming_->what.from = from;
+        incoming_->replaces = true;
+        staged_.reset();
+    }
+    fetch(link, from, member);
+}
+
+bool state_transfer::end_replacing() {
+    if (!incoming_ || !incoming_->replaces) return true;
+    if (incoming_->at == transfer_phase::joining) return false;
+    if (incoming_->at == transfer_phase::writing) snapshots_.end_join();
+    turn_.ask(release_state{std::move(incoming_->joined.image.objects)});
+    discard();
+    return true;
+}
+
 void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
     if (!incoming_ || incoming_->from != link || incoming_->at != transfer_phase::receiving) return;
     incoming_state& t = *incoming_;
@@ -108,6 +127,11 @@ void state_transfer::on_refused(session_id link) {
         incoming_->from.reset();
 }
 
+void state_transfer::discard() {
+    incoming_.reset();
+    turn_.ask(discard_staged{});
+}
+
 void state_transfer::on_staging_failed(const staging_failed& failed) {
     // The join may have been asked for already, right behind the last piece.
     if (incoming_ && incoming_->at <= transfer_phase::joining) give_up(failed.why);
@@ -141,7 +165,7 @@ void state_transfer::join_when_ready() {
     if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.under_way()) return;
     incoming_->at = transfer_phase::joining;
     snapshots_.begin_join();
-    turn_.ask(join_state{history_.image()});
+    turn_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
 }
 
 std::optional<state_transfer::blame> state_transfer::on_joined(const state_joined& joined) {
@@ -152,6 +176,11 @@ std::optional<state_transfer::blame> state_transfer::on_joined(const state_joine
         give_up(why);
         return std::nullopt;
     }
+    if (incoming_->replaces) {
+        incoming_->at = transfer_phase::writing;
+        incoming_->joined = *joined.outcome;
+        return std::nullopt;
+    }
     for (const image_origin& o : joined.outcome->image.header.origins) {
         if (o.id == ids_.id() && o.counter >= history_.own().next_counter()) {
             // The peer's next heartbeat says so, too, and then the id changes.
@@ -159,9 +188,6 @@ std::optional<state_transfer::blame> state_transfer::on_joined(const state_joine
                 {errc::dot_reused, "it holds operations of this replica's id that are not here"});
             return std::nullopt;
         }
-        if (o.counter <= history_.applied().at(o.id)) continue;
-        if (auto why = history_.refusal_of(o.id)) return refuse(*why);
-        if (auto why = history_.builds_on_refused(o.id, o.who)) return refuse(*why);
     }
     incoming_state& t = *incoming_;
     t.at = transfer_phase::writing;

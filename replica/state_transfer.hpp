@@ -48,9 +48,16 @@ public:
     [[nodiscard]] bool may_fetch() const;
     // Asks the peer on that link for its state. Bytes that came from the same replica before are kept.
     void fetch(session_id link, replica_id from, const std::string& member);
+    // The same for a state that is to replace ours. Once it has come it waits in the phase `writing`, and no
+    // snapshot is taken, until `end_replacing`. No other state may be beyond `receiving`.
+    void fetch_instead(session_id link, replica_id from, const std::string& member);
+    // False while the state is being read: call again.
+    [[nodiscard]] bool end_replacing();
     void on_chunk(session_id link, const state_chunk& chunk);
     // The peer on that link refused its state, or cannot give it now.
     void on_refused(session_id link);
+    // Throws away a state that is not being joined yet.
+    void discard();
     void on_staging_failed(const staging_failed& failed);
 
     void join_when_ready();

@@ -12,6 +12,11 @@ constexpr std::int64_t reported_again_ms = 600'000;
 
 } // namespace
 
+void turn::drop_appends() {
+    std::erase_if(effects_, [](const effect& e) { return std::holds_alternative<append_log>(e); });
+    unlogged_bytes_ = 0;
+}
+
 void turn::append(shared_bytes run) {
     unlogged_bytes_ += run.view.size();
     if (effects_.empty() || !std::holds_alternative<append_log>(effects_.back()))

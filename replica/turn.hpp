@@ -24,6 +24,8 @@ public:
     void ask(effect what) { effects_.push_back(std::move(what)); }
     // Asks for the log's next run. Runs that follow each other are one append.
     void append(shared_bytes run);
+    // The log begins anew: runs that were not handed to it yet never are.
+    void drop_appends();
     // A call from outside of a step left work that shows nowhere else: another step is wanted.
     void again() { again_ = true; }
     [[nodiscard]] bool asks() const { return again_ || !effects_.empty(); }

@@ -71,6 +71,9 @@ public:
     // Keeps back runs that are not in the log yet, and what is behind them. False if nothing is left to send.
     [[nodiscard]] bool may_send(send_message& what);
 
+    [[nodiscard]] bool is_idle() const {
+        return unlogged_.empty() && !unpersisted_ && !storing_ && !disk_full_;
+    }
     // Whether runs wait for an identity; not for space.
     [[nodiscard]] bool runs_wait() const { return !unlogged_.empty() && !disk_full_; }
     // The bytes of the runs that are not in the log yet. From any thread.

@@ -37,6 +37,7 @@ inline constexpr std::uint64_t feature_address = 16;   // bit 4: Address
 inline constexpr std::uint64_t feature_areas = 32;     // bit 5: frames of areas
 inline constexpr std::uint64_t feature_full = 64;      // bit 6: it holds all areas
 inline constexpr std::uint64_t feature_presence = 128; // bit 7: Presence
+inline constexpr std::uint64_t feature_forks = 256;    // bit 8: Fork
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -223,6 +224,26 @@ struct presence_message {
     std::uint64_t taken = 0; // `sent` of the reader's newest frame that the sender took
 };
 
+// Whether a replica's history has a run with that end and hash.
+enum class finding : std::uint8_t {
+    same,
+    differs,
+    dropped, // its log does not reach back so far
+    beyond,  // it has less of that origin
+};
+
+// About two histories under one replica id. wire.capnp says which step uses which field.
+struct fork_message {
+    enum class step : std::uint8_t { found, ask, answer, wants_state, takes_state, void_runs };
+    step what{};
+    version_vector verdicts = {};
+    std::vector<origin_state> points = {};
+    std::vector<finding> findings = {};
+    version_vector stamps = {};
+
+    bool operator==(const fork_message&) const = default;
+};
+
 inline constexpr std::size_t notice_bytes_max = 1024;
 
 struct notice_message { // what the sender holds against the receiver
@@ -246,7 +267,7 @@ using message =
     std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
                  notice_message, digests_message, check_message, state_request, state_chunk,
                  relay_message, removals_message, raft_message, address_message, area_message,
-                 presence_message, unknown_message>;
+                 presence_message, fork_message, unknown_message>;
 
 // Encodes `what` as one frame body. `what` must be within base/limits.hpp. An unknown_message is only ever
 // sent as an answer. One run costs at most 39 bytes around it, and 1 byte if it is bare.

@@ -55,6 +55,7 @@ struct Message {
     raft @14 :Raft;
     address @15 :Address;
     presence @16 :Presence;
+    fork @17 :Fork;
   }
 }
 
@@ -117,6 +118,7 @@ struct Hello {
   # consents to who founds a group of voters, in the replicated data.  Bit 4: it knows Address.
   # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas (docs/protocol.md) and no
   # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
+  # Bit 8: it knows Fork.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.
@@ -474,6 +476,39 @@ struct Presence {
 
   taken @2 :UInt64;
   # `sent` of the reader's newest frame that the sender took.  This returns credit.
+}
+
+struct Fork {
+  # About two histories under one replica id: docs/protocol.md, "Forks".  Only a peer whose Hello has bit 8
+  # of `features` gets this.
+
+  what @0 :UInt8;
+  # 0 found: the two sides have two histories, and no run passes between them.
+  # 1 ask: which of these `points` are in the reader's history?
+  # 2 answer.
+  # 3 wantsState: the sender will replace its state by the reader's.  Its next StateRequest is answered with a
+  #   snapshot that holds all that the reader has now.
+  # 4 takesState: the same, by an operator's word or a verdict.  A reader that doubts its own history gives
+  #   its state, too.
+  # 5 voidRuns: verdicts name the runs that end at these `points`, and the sender cannot tell whether the
+  #   reader has them.  A reader that has one says `found`.
+  # A reader passes another one over.
+
+  verdicts @1 :List(Entry);
+  # Of found: the ids that have two histories.  `counter` is 1 more than the number of the sender's newest
+  # verdict on that id, and 1 if it has none.
+
+  points @2 :List(OriginState);
+  # Of ask and voidRuns: ends of runs, in any order.  Of answer: how far the sender has got with each origin,
+  # as in Hello.  At most vector_entries_max.
+
+  findings @3 :Data;
+  # Of answer: a byte for each point that was asked for.  0: the same run ends there.  1: it does not.  2: the
+  # log does not reach back so far.  3: the sender has less of that origin.
+
+  stamps @4 :List(Entry);
+  # Of answer, for origins with a finding 2: `counter` is a stamp.  No change of that origin that the sender's
+  # log has dropped is stamped later.
 }
 
 struct Notice {

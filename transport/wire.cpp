@@ -316,6 +316,28 @@ message read(wire::Presence::Reader from, const shared_bytes& body, reading_rule
     return m;
 }
 
+message read(wire::Fork::Reader from, reading_rules& rules) {
+    if (from.getWhat() > static_cast<std::uint8_t>(fork_message::step::void_runs))
+        return unknown_message{static_cast<std::uint16_t>(wire::Message::FORK), false};
+    fork_message m{fork_message::step{from.getWhat()},
+                   rules.vector(from.getVerdicts(), "fork: verdicts")};
+    m.points.resize(
+        rules.bounded(from.getPoints().size(), limits::vector_entries_max, "fork: points"));
+    for (std::size_t i = 0; i < m.points.size(); ++i) {
+        wire::OriginState::Reader o = from.getPoints()[static_cast<capnp::uint>(i)];
+        m.points[i] = {replica_id{o.getOrigin()}, o.getCounter(), run_hash{o.getLast()}};
+        if (o.getCounter() == 0) rules.broken("fork: points has a counter of 0");
+    }
+    capnp::Data::Reader findings = from.getFindings();
+    m.findings.resize(rules.bounded(findings.size(), limits::vector_entries_max, "fork: findings"));
+    for (std::size_t i = 0; i < m.findings.size(); ++i) {
+        m.findings[i] = finding{findings[i]};
+        if (m.findings[i] > finding::beyond) rules.broken("fork: an unknown finding");
+    }
+    m.stamps = rules.vector(from.getStamps(), "fork: stamps");
+    return m;
+}
+
 message read(wire::Raft::Reader from, reading_rules& rules) {
     if (from.getWhat() > static_cast<std::uint8_t>(raft_step::take_over))
         return unknown_message{static_cast<std::uint16_t>(wire::Message::RAFT), false};
@@ -359,6 +381,7 @@ message read(wire::Message::Reader from, const shared_bytes& body, reading_rules
         case wire::Message::REMOVALS: return read(from.getRemovals(), rules);
         case wire::Message::ADDRESS: return read(from.getAddress(), rules);
         case wire::Message::PRESENCE: return read(from.getPresence(), body, rules);
+        case wire::Message::FORK: return read(from.getFork(), rules);
         case wire::Message::RAFT: return read(from.getRaft(), rules);
         case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), rules);
         case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, rules);

@@ -69,6 +69,10 @@ std::size_t variable_words(const check_message& m) {
 std::size_t variable_words(const state_request&) { return 0; }
 std::size_t variable_words(const state_chunk& m) { return words_for(m.data.view.size()); }
 std::size_t variable_words(const presence_message& m) { return words_for(m.records.view.size()); }
+std::size_t variable_words(const fork_message& m) {
+    return 3 + 2 * (m.verdicts.size() + m.stamps.size()) + 3 * m.points.size() +
+           words_for(m.findings.size());
+}
 std::size_t variable_words(const relay_message& m) {
     std::size_t words = 1 + m.awaited.size();
     for (const auto& one : m.confirmed) words += 3 + words_for(one.member.size() + 1);
@@ -326,6 +330,22 @@ void write(wire::Message::Builder out, const presence_message& m) {
     if (!m.records.view.empty()) to.setRecords(data_of(m.records));
     to.setSent(m.sent);
     to.setTaken(m.taken);
+}
+
+void write(wire::Message::Builder out, const fork_message& m) {
+    auto to = out.initFork();
+    to.setWhat(static_cast<std::uint8_t>(m.what));
+    write_entries(to.initVerdicts(count(m.verdicts.size())), m.verdicts.entries());
+    write_entries(to.initStamps(count(m.stamps.size())), m.stamps.entries());
+    auto points = to.initPoints(count(m.points.size()));
+    for (capnp::uint i = 0; i < points.size(); ++i) {
+        points[i].setOrigin(raw(m.points[i].origin));
+        points[i].setCounter(m.points[i].counter);
+        points[i].setLast(static_cast<std::uint64_t>(m.points[i].last));
+    }
+    auto findings = to.initFindings(count(m.findings.size()));
+    for (std::size_t i = 0; i < m.findings.size(); ++i)
+        findings[i] = static_cast<capnp::byte>(m.findings[i]);
 }
 
 void write(wire::Message::Builder out, const raft_message& m) {

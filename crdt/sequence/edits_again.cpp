@@ -1,83 +1,74 @@
 #include "crdt/sequence/edits_again.hpp"
 
-#include "crdt/sequence/sequence_edit.hpp"
-
 #include <algorithm>
 
 namespace weft {
+namespace {
 
-// The first part that was made again and does not end before that unseen item.
-edits_again::names::const_iterator edits_again::made_from(std::uint64_t clock) const {
-    return std::upper_bound(
-        made_.begin(), made_.end(), clock,
-        [](std::uint64_t wanted, const auto& part) { return wanted < part.first.end; });
+// The first part that was made again and does not end before that clock.
+auto made_from(const void_items& items, std::uint64_t clock) {
+    return std::ranges::upper_bound(items.made, clock, {}, &void_items::part::end);
 }
 
-// `in` has only those items of the old author that others saw. The clocks in `made_` count from their end.
-std::optional<item_id> edits_again::renamed(item_id item, const sequence& in) const {
-    std::uint64_t seen = in.next_clock(old_);
-    if (item == no_item || item.author != old_ || item.clock < seen) return item;
-    std::uint64_t clock = item.clock - seen;
-    auto part = made_from(clock);
-    if (part == made_.end() || clock < part->first.first) return std::nullopt;
-    return item_id{part->second.author, part->second.first + clock - part->first.first};
+} // namespace
+
+std::optional<item_id> edits_again::renamed(item_id item) const {
+    auto items = void_.find(item.author);
+    if (item == no_item || items == void_.end() || item.clock < items->second.first) return item;
+    auto part = made_from(items->second, item.clock);
+    if (part == items->second.made.end() || item.clock < part->first) return std::nullopt;
+    return item_id{part->now.author, part->now.clock + item.clock - part->first};
 }
 
-std::optional<bytes> edits_again::insert(byte_view edit, const sequence& in, author_id by) {
-    byte_reader from(edit);
-    insertion what = decode_insertion(from, old_);
-    std::uint64_t seen = in.next_clock(old_);
-    std::uint64_t first = passed_;
-    passed_ += what.run.items();
+std::optional<bytes> edits_again::insert(const insertion& what, item_id first, const sequence& in,
+                                         author_id by) {
     item_run run = what.run;
-    if (what.goes_on && seen + first > 0) run.after = {old_, seen + first - 1};
-    auto after = renamed(run.after, in);
-    auto before = renamed(run.before, in);
+    if (what.goes_on && first.clock > 0) run.after = {first.author, first.clock - 1};
+    auto after = renamed(run.after);
+    auto before = renamed(run.before);
     if (!after || !before) return std::nullopt;
     run.first = {by, in.next_clock(by)};
     run.after = *after;
-    run.before = what.goes_on ? in.before_of(*after) : *before;
+    run.before = what.goes_on ? no_item : *before;
     if (in.lacks(run)) return std::nullopt;
-    made_.push_back(
-        {{old_, first, passed_}, {by, run.first.clock, run.first.clock + what.run.items()}});
+    if (what.goes_on) run.before = in.before_of(*after);
+
+    void_items& items = void_.at(first.author);
+    auto at = items.made.begin() + (made_from(items, first.clock) - items.made.cbegin());
+    void_items::part* last = at == items.made.begin() ? nullptr : &*std::prev(at);
+    if (last != nullptr && last->end == first.clock &&
+        item_id{last->now.author, last->now.clock + last->end - last->first} == run.first) {
+        last->end += run.items();
+    } else {
+        items.made.insert(at, {first.clock, first.clock + run.items(), run.first});
+    }
     byte_writer out;
     encode_insertion(out, run, goes_on(in, run));
     return out.take();
 }
 
-std::optional<bytes> edits_again::erase(byte_view edit, const sequence& in, author_id by) const {
+std::optional<bytes> edits_again::erase(byte_view edit, author_id old, const sequence& in,
+                                        author_id by) const {
     byte_reader from(edit);
     std::vector<item_range> out;
-    bool all_known = true;
-    for (const item_range& each : decode_ranges(from, old_)) {
-        std::uint64_t seen = in.next_clock(old_);
-        if (each.author != old_ || each.end <= seen) {
-            out.push_back(each);
-            continue;
+    for (const item_range& each : decode_ranges(from, old)) {
+        auto items = void_.find(each.author);
+        std::uint64_t next = each.end; // the first clock that is not in `out` yet
+        if (items != void_.end()) next = std::clamp(items->second.first, each.first, each.end);
+        if (next > each.first && next > in.next_clock(each.author)) return std::nullopt;
+        if (next > each.first) out.push_back({each.author, each.first, next});
+        while (next < each.end) {
+            auto part = made_from(items->second, next);
+            if (part == items->second.made.end() || next < part->first) return std::nullopt;
+            std::uint64_t end = std::min(each.end, part->end);
+            out.push_back({part->now.author, part->now.clock + next - part->first,
+                           part->now.clock + end - part->first});
+            next = end;
         }
-        if (each.first < seen) out.push_back({old_, each.first, seen});
-        std::uint64_t known = 0;
-        std::uint64_t first = std::max(each.first, seen) - seen;
-        std::uint64_t end = each.end - seen;
-        for (auto part = made_from(first); part != made_.end() && part->first.first < end; ++part) {
-            const auto& [old, fresh] = *part;
-            std::uint64_t from_here = std::max(first, old.first);
-            std::uint64_t to_here = std::min(end, old.end);
-            known += to_here - from_here;
-            out.push_back({fresh.author, fresh.first + from_here - old.first,
-                           fresh.first + to_here - old.first});
-        }
-        all_known = all_known && known == end - first;
     }
-    if (out.empty() && !all_known) return std::nullopt;
     byte_writer again;
     encode_ranges(again, out, by);
     return again.take();
-}
-
-void edits_again::pass_over(byte_view insertion_bytes) {
-    byte_reader from(insertion_bytes);
-    passed_ += decode_insertion(from, old_).run.items();
 }
 
 } // namespace weft

@@ -1,45 +1,44 @@
 #pragma once
-#include "clock/version_vector.hpp"
-#include "crdt/sequence/sequence.hpp"
+#include "crdt/sequence/sequence_edit.hpp"
 
 #include <map>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
 namespace weft {
 
-// Repeats edits under a new author. The old author made them in a text or list, and nobody else saw them.
-// Each result is the same edit, with bytes that name the new items. The edits must come in their order. The
-// new author may make other edits in between.
-class edits_again {
-public:
-    explicit edits_again(author_id old) : old_(old) {}
-
-    // Nothing if an item that the edit names is unknown. `in` is the text or list as it is.
-    [[nodiscard]] std::optional<bytes> insert(byte_view edit, const sequence& in, author_id by);
-    [[nodiscard]] std::optional<bytes> erase(byte_view edit, const sequence& in,
-                                             author_id by) const;
-    // Skips an insertion that was repeated before a restart. Which new items it became is no longer known.
-    void pass_over(byte_view insertion);
-
-private:
-    using names = std::vector<std::pair<item_range, item_range>>;
-    [[nodiscard]] names::const_iterator made_from(std::uint64_t clock) const;
-    [[nodiscard]] std::optional<item_id> renamed(item_id item, const sequence& in) const;
-
-    author_id old_;
-    std::uint64_t passed_ = 0; // how many of the old author's unseen items were handled
-    // The repeated items, each range with its new name. Old clocks count from the old author's first unseen
-    // item.
-    names made_;
+// The items of one author in a text or list that nobody else has: those from the clock `first` on. Others may
+// have other items under the same clocks.
+struct void_items {
+    std::uint64_t first = 0;
+    // Those that were made again: each range of old clocks with its new first item. Sorted.
+    struct part {
+        std::uint64_t first = 0;
+        std::uint64_t end = 0;
+        item_id now;
+    };
+    std::vector<part> made = {};
 };
 
-// How far the changes of a member are made again: second_writing::write_again.
-struct made_again {
-    version_vector upto;
-    std::map<std::string, edits_again> texts = {}; // by path, type and old author
+// Repeats edits of one text or list under a new author. Each result is the same edit, with bytes that name
+// the new items in place of void ones. The new author may make other edits in between.
+class edits_again {
+public:
+    void set(author_id old, void_items items) { void_[old] = std::move(items); }
+    [[nodiscard]] const void_items& of(author_id old) const { return void_.at(old); }
+
+    // Nothing if the edit names an item that is unknown, or void and not made again. `in` is the text or list
+    // as it is. `first` is the item that the insertion began with; its author must have been `set`.
+    [[nodiscard]] std::optional<bytes> insert(const insertion& what, item_id first,
+                                              const sequence& in, author_id by);
+    [[nodiscard]] std::optional<bytes> erase(byte_view edit, author_id old, const sequence& in,
+                                             author_id by) const;
+    // What an item is called now. Nothing if it is void and not made again.
+    [[nodiscard]] std::optional<item_id> renamed(item_id item) const;
+
+private:
+    std::map<author_id, void_items> void_;
 };
 
 } // namespace weft

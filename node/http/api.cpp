@@ -8,6 +8,7 @@
 #include "node/http/conflict_json.hpp"
 #include "node/http/object_pages.hpp"
 #include "node/http/presence_api.hpp"
+#include "node/http/reset_api.hpp"
 #include "node/http/routes.hpp"
 #include "node/http/sql_api.hpp"
 #include "node/http/status_json.hpp"
@@ -203,7 +204,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
             refusal(404, {errc::not_found,
                           "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
                           "watch, sql, tables, indexes, import, snapshot, backup, revert, verify, "
-                          "claim, conflicts, "
+                          "claim, reset, void, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
                           "presence, presence/NAME, messages, bundle, apply, reload, stop and "
@@ -243,6 +244,8 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "revert") return revert(request, reply);
     if (path[1] == "verify") return verify(request, reply);
     if (path[1] == "claim") return claim(request, reply);
+    if (path[1] == "reset") return answer_reset(area_of(request), request, reply);
+    if (path[1] == "void") return answer_void(area_of(request), request, reply);
     if (path[1] == "members" && path.size() == 2) return reply(members());
     if (path[1] == "members") return change_member(request, reply);
     if (path[1] == "topology") return set_topology(request, reply);

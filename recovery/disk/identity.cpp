@@ -5,6 +5,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
 
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::string_view fresh_name = "identity.weft.new";
 constexpr std::string_view identity_magic = "weft-id\n";
-constexpr std::uint32_t identity_version = 6;
+constexpr std::uint32_t identity_version = 7;
 constexpr std::size_t text_bytes_max = 1024;
 constexpr std::uint32_t first_with_durable_spending = 6;
 
@@ -62,6 +63,13 @@ bytes encode(const identity& who, const file_facts& self) {
     }
     out.u8(who.awaits_state ? 1 : 0);
     out.u8(who.clock_behind ? 1 : 0);
+    encode_vector(out, who.unsent);
+    out.varint(who.newest.size());
+    for (const stamped_dot& one : who.newest) {
+        out.u64(static_cast<std::uint64_t>(one.at.replica));
+        out.varint(one.at.counter);
+        out.u64(one.stamp.raw);
+    }
     out.u64(static_cast<std::uint64_t>(self.written_ns));
     return wrap(identity_magic, identity_version, out.view());
 }
@@ -120,6 +128,11 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_facts&
             out.met.emplace_back(as_text(in.raw(in.varint())));
         out.awaits_state = in.u8() != 0;
         out.clock_behind = in.u8() != 0;
+        if (version > 6) {
+            out.unsent = decode_vector(in);
+            for (std::size_t left = in.count(17); left > 0 && in.good(); --left)
+                out.newest.push_back({{replica_id{in.u64()}, in.varint()}, hlc{in.u64()}});
+        }
         written.written_ns = static_cast<std::int64_t>(in.u64());
     }
     if (!in.at_end()) in.reject("bytes left over");
@@ -228,6 +241,8 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
         now.met = stored->met;
         now.awaits_state = stored->awaits_state;
         now.clock_behind = stored->clock_behind;
+        now.unsent = stored->unsent;
+        now.newest = stored->newest;
     }
     if (decision.keep) {
         WEFT_CHECK(stored.has_value());

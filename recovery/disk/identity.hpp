@@ -42,6 +42,8 @@ struct identity {
     std::vector<std::string> met = {};       // the same
     bool awaits_state = false;
     bool clock_behind = false;
+    version_vector unsent = {};
+    std::vector<stamped_dot> newest = {};
 
     bool operator==(const identity&) const = default;
 };

@@ -338,6 +338,14 @@ public:
     std::uint64_t under_way_bytes() const override { return under_way_bytes_; }
     const std::vector<snapshot_info>& kept() const override { return kept_; }
 
+    result<void> look_again() override {
+        auto there = list_snapshots(files_);
+        if (!there) return fail(there.error());
+        kept_ = std::move(*there);
+        readers_.clear();
+        return {};
+    }
+
     result<void> remove(log_index at) override {
         if (auto removed = files_.remove(snapshot_name(at)); !removed) return removed;
         std::erase_if(kept_, [at](const snapshot_info& s) { return s.at == at; });

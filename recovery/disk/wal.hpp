@@ -86,6 +86,12 @@ public:
     // until they are gone. False if there are none.
     [[nodiscard]] result<bool> make_room(log_index before);
 
+    // Whether no sync and no removal is under way.
+    [[nodiscard]] bool is_idle() const { return !sync_.running && !dropping_; }
+    // For an idle log whose segments were all replaced by one durable segment without records, which has
+    // that header: afresh_files.cpp.
+    [[nodiscard]] result<void> begin_anew(const segment_header& only);
+
     result<void> append(std::span<const shared_bytes> runs) override;
     void sync_later(std::function<void(result<log_index>)> done) override;
     result<std::vector<shared_bytes>> read(log_index first, std::size_t bytes_max) override;

@@ -107,6 +107,12 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));
     std::shared_ptr<driver> engine = engine_of(name);
+    if (engine->with_core([](core& c) { return c.links.forks.void_changes() > 0; })) {
+        return done(fail(errc::outdated, "area '" + name +
+                                             "' has void changes that only this member has: retry "
+                                             "or drop them first, with 'weft void --area " +
+                                             name + "'"));
+    }
     // Under the lock, so that no transaction is under way.
     if (engine->with_core([&](core&) { return engine->ties().releasing.exchange(true); }))
         return done(fail(errc::outdated, "area '" + name + "' is being released already"));

@@ -314,6 +314,7 @@ std::vector<area_status> area_set::status(bool with_holders) {
             engine->with_core([&](core& c) {
                 summary = summary_of(c, each.confirmed, archive_);
                 if (auto why = why_stopped(c)) shown.error = to_string(*why);
+                shown.void_changes = c.links.forks.void_changes();
                 for (const snapshot_info& one : c.data.snapshots.kept().snapshots())
                     shown.disk_bytes += one.size_bytes;
             });
@@ -359,6 +360,7 @@ area_totals area_set::totals() {
         out.objects += one.objects;
         out.only_here += one.only_here;
         out.conflicts_waiting += one.conflicts_waiting;
+        out.void_changes += one.void_changes;
         out.expired_objects += one.expired_objects;
         if (out.expiry_waits.empty() && !one.expiry_waits.empty())
             out.expiry_waits = "area '" + one.name + "': " + one.expiry_waits;
@@ -617,7 +619,8 @@ void area_set::before_close(driver& engine) {
         return summary_of(c, area->open->confirmed, archive_);
     });
     summary.doubted = area->summary.doubted;
-    summary.closed = !engine.ties().opens_at_start;
+    bool lists_void = engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
+    summary.closed = !engine.ties().opens_at_start && !lists_void;
     std::lock_guard hold(mutex_);
     area->open->closing = true;
     area->summary = std::move(summary);

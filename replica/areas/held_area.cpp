@@ -99,7 +99,8 @@ bool is_in_use(const core& decisions) {
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||
            links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
-           links.leftovers.due() != instant::never() || links.expiry.is_removing();
+           links.leftovers.due() != instant::never() || links.expiry.is_removing() ||
+           links.forks.mends() || links.forks.void_changes() > 0;
 }
 
 } // namespace weft

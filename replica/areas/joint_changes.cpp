@@ -172,6 +172,15 @@ void joint_changes::confirm(const version_vector& common_durable) {
     store_.confirm(common_durable);
 }
 
+// A start judges a record's dependency only if no later record says that it was durable.
+result<void> joint_changes::end_dependencies(const version_vector& common_durable) {
+    before_record();
+    confirm(common_durable);
+    if (auto synced = store_.sync_now(); !synced) return synced;
+    write_all();
+    return store_.sync_now();
+}
+
 // ---- changes of others
 
 void joint_changes::on_told(const change_parts& said, instant now) {

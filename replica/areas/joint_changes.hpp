@@ -48,6 +48,10 @@ public:
     // Whether the store waits for the common area's log.
     [[nodiscard]] bool depends() const { return !depends_on_.empty(); }
     void confirm(const version_vector& common_durable);
+    // The common area is about to start afresh, and may lose operations that records depend on. After this
+    // call those records stay without them, unless `has_new` or `depends` is true.
+    [[nodiscard]] result<void> end_dependencies(const version_vector& common_durable);
+    [[nodiscard]] bool has_new() const { return has_made_; }
 
     // The parts of that change that are known here.
     [[nodiscard]] std::vector<part_place> parts_of(std::uint64_t number) const;

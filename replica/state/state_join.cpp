@@ -202,8 +202,8 @@ result<image_header> join_headers(const image_header& mine, const image_header& 
             return fail(errc::dot_reused,
                         "operation " + to_string(dot{other.id, other.counter}) +
                             " has another content in the state that came: two histories under one "
-                            "replica id. Remedy: stop the copy, remove its directory, start it "
-                            "again empty");
+                            "replica id. Remedy: 'weft reset --from MEMBER' on the side that is to "
+                            "give way");
         }
         if (known && at->counter >= other.counter) continue;
         out.floor.advance(other.id, other.counter);

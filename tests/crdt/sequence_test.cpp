@@ -445,7 +445,8 @@ BOOST_AUTO_TEST_CASE(edits_are_made_again_beside_what_the_new_author_writes) {
         for (int i = 0; i < 5; ++i) (void)write(here, others, 'a');
         (void)write(here, old, 'a');
         there.join(here);
-        edits_again again(old);
+        edits_again again;
+        again.set(old, {here.next_clock(old)});
         for (int i = 0; i < 20; ++i) {
             if (random.chance(0.4)) (void)write(there, fresh, 'A');
             std::optional<bytes> made;
@@ -456,12 +457,15 @@ BOOST_AUTO_TEST_CASE(edits_are_made_again_beside_what_the_new_author_writes) {
                 byte_writer edit;
                 encode_ranges(edit, gone, old);
                 here.erase(gone[0]);
-                made = again.erase(edit.view(), there, fresh);
+                made = again.erase(edit.view(), old, there, fresh);
                 BOOST_REQUIRE(made.has_value());
                 byte_reader in(*made);
                 for (const item_range& each : decode_ranges(in, fresh)) there.erase(each);
             } else {
-                made = again.insert(write(here, old, 'a'), there, fresh);
+                item_id first{old, here.next_clock(old)};
+                bytes edit = write(here, old, 'a');
+                byte_reader old_edit(edit);
+                made = again.insert(decode_insertion(old_edit, old), first, there, fresh);
                 BOOST_REQUIRE(made.has_value());
                 byte_reader in(*made);
                 insertion what = decode_insertion(in, fresh);

@@ -258,7 +258,7 @@ class Identity(Case):
         self.assertEqual(b.value("s"), [1, 2, 3, 4])
         self.assertEqual(b.status()["version_vector"][before], 3)
 
-    def test_a_forked_origin_is_stopped_at_the_fork(self):
+    def test_a_fork_heals_by_itself(self):
         a, b = self.pair()
         before = self.id_of(a)
         a.stop()
@@ -274,23 +274,10 @@ class Identity(Case):
         self.assertEqual(self.id_of(a), before)
         a.do("add", "t", "not seen by b")  # the same dot
         b.start()
-        eventually("said", lambda: "dot_reused" in a.events() and "dot_reused" in b.events())
-        self.assertIn("Remedy", b.events())
-        # Both keep what they have, and neither takes the other's. What the one with the fork in its past writes,
-        # under its new id, stays there: it would take what b has under the dots of what a has.
+        eventually("healed", lambda: "reset.done" in a.events())
         self.assertNotEqual(self.id_of(a), before)
-        a.do("add", "later", "1")
-        a.do("delete", "t")
-        b.do("add", "at b", "1")
-        eventually("what is new at b", lambda: a.weft("get", "at b").out == "1\n")
-        self.assertEqual(b.value("t"), ["seen by b"])
-        self.assertEqual(b.weft("get", "later").returncode, DATA)
-        # The remedy.
-        a.stop()
-        shutil.rmtree(a.dir)
-        a.start()
         self.converged(a, b)
-        self.assertEqual(a.value("t"), ["seen by b"])
+        self.assertEqual(b.value("t"), ["not seen by b", "seen by b"])
         eventually("active", lambda: a.peer("b")["state"] == b.peer("a")["state"] == "active")
 
     def cloned(self, node, name):
@@ -350,27 +337,49 @@ class Identity(Case):
         a.do("add", "t", "of the original")  # the same dot
         self.converged(a, hub)
         clone.words[clone.words.index("--peer") + 1] = url
-        self.assertEqual(self.id_of(clone.start()), before)
-        eventually("the fork is told", lambda: "session.blocked" in hub.events() and "dot_reused" in hub.events())
-        self.assertIn("Remedy: stop the copy, remove its directory, start it again empty", hub.events())
-        eventually("and shown", lambda: (hub.peer("a") or {}).get("error"))
-        eventually("and at the copy", lambda: "dot_reused" in str((clone.peer("b") or {}).get("error")))
-        # Both go on, and nobody takes what they write under that id.
-        a.do("add", "t", "more of the original", "--ack", "memory")
-        clone.do("add", "t", "more of the clone", "--ack", "memory")
-        self.assertEqual(hub.value("t"), ["of the original"])
-        self.assertNotIn("of the original", clone.value("t"))
-        self.assertNotIn("of the clone", a.value("t"))
-        # The remedy.
-        clone.stop()
-        shutil.rmtree(clone.dir)
-        clone.words[clone.words.index("--name") + 1] = "clone"
         clone.start()
-        hub.do("link pause", "a")
-        hub.do("link resume", "a")
+        eventually("the fork is told", lambda: "session.blocked" in hub.events() and "dot_reused" in hub.events())
+        # The copy gives way, and writes its changes again.
+        a.do("add", "t", "more of the original", "--ack", "memory")
+        everything = ["more of the original", "of the clone", "of the clone, too", "of the original"]
+        eventually("all is at the hub", lambda: hub.value("t") == everything)
         self.converged(a, hub, clone)
-        self.assertEqual(clone.value("t"), ["more of the original", "of the original"])
         eventually("active", lambda: a.peer("b")["state"] == hub.peer("a")["state"] == "active")
+
+    def test_a_fork_that_cannot_heal_by_itself_is_reset(self):
+        a, hub = self.pair()
+        a.do("incr", "seats", "1", "--at-least", "0")
+        self.converged(a, hub)
+        a.stop()
+        clone = self.cloned(a, "clone")
+        url = clone.words[clone.words.index("--peer") + 1]
+        clone.words[clone.words.index("--peer") + 1] = "tcp://127.0.0.1:1"  # nobody is there
+        clone.start()
+        clone.do("incr", "visits", "10")
+        clone.do("incr", "seats", "-1")
+        clone.stop()
+        a.start().do("incr", "seats", "-1")
+        self.converged(a, hub)
+        (clone.dir / IDENTITY).unlink()  # so it does not know whether its changes have left
+        a.stop()
+        clone.words[clone.words.index("--name") + 1] = "a"
+        clone.words[clone.words.index("--peer") + 1] = url
+        clone.start()
+        eventually("the remedy is shown", lambda: "weft reset --from" in clone.do("status"))
+        plan = json.loads(clone.do("reset", "--from", "b", "--dry-run", "--json"))
+        self.assertEqual((plan["listed"], plan["lost_operations"], plan["void_ids"][0]["member"]), (0, 0, "a"))
+        self.assertIn("is linked", clone.weft("reset", "--from", "nobody").err)
+        done = clone.weft("reset", "--from", "b")
+        self.assertEqual(done.returncode, DATA, done.err)
+        self.assertRegex(done.out, "(?s)void changes would be written again.*1 void change listed")
+        self.converged(hub, clone)
+        self.assertEqual((hub.value("visits"), hub.value("seats")), (10, 0))
+        self.assertIn("oversold", clone.do("void"))
+        listed = json.loads(clone.do("void", "--json"))
+        self.assertEqual(listed["keys"][0]["changes"][0]["amount"], -1)
+        self.assertEqual(clone.weft("void", "--retry", listed["change"]).returncode, DATA)
+        self.assertIn("1 change dropped", clone.do("void", "--drop", "all"))
+        self.assertEqual(clone.do("void", "--json").strip(), "")
 
     def test_a_third_keeps_both_off(self):
         a, b = self.pair()

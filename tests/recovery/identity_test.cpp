@@ -360,7 +360,7 @@ BOOST_AUTO_TEST_CASE(
     bytes body(content.begin() + 20, content.end());
     identity expected = someone();
     body.resize(body.size() - (8 + 1 + expected.where.boot.size() + 1 + 2 * 8 + 1 + 1 +
-                               (9 + 1 + 1) + (5 + 1 + 2) + 1 + 16 + 12 + 1 + 1 + 8));
+                               (9 + 1 + 1) + (5 + 1 + 2) + 1 + 16 + 12 + 1 + 1 + 2 + 8));
     expected.where.filesystem = 0;
     expected.where.boot.clear();
     expected.earlier = {};

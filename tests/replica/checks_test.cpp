@@ -411,15 +411,11 @@ BOOST_AUTO_TEST_CASE(a_point_inside_a_run_is_none) {
     BOOST_TEST((std::get<error>(checks_in(a.asked).at(0).step).code == errc::outdated));
 }
 
-BOOST_AUTO_TEST_CASE(a_refused_origin_is_why_no_common_point_is_reached) {
+BOOST_AUTO_TEST_CASE(a_fork_is_why_no_common_point_is_reached) {
     with_peer a;
     a.receives(run_of(writer, 1, {}, {}, 7)); // another history
     BOOST_REQUIRE(a.reported("session.blocked"));
     a.verify();
-    std::uint64_t number = checks_in(a.asked).at(0).number;
-    version_vector theirs = a.decisions.applied();
-    theirs.advance(writer, 5);
-    a.says(number, check_answer{theirs});
     BOOST_TEST((a.failure() == errc::dot_reused));
 }
 

@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(the_bound_of_ids_holds_for_ones_own_fresh_id_too) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(what_depends_on_a_refused_origin_is_refused_and_not_held_back) {
+BOOST_AUTO_TEST_CASE(nothing_is_taken_from_a_peer_that_has_another_history) {
     engine a;
     a.meets("b", replica_id{20});
     shared_bytes x1 = run_of(replica_id{30});
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(what_depends_on_a_refused_origin_is_refused_and_not_held_ba
     BOOST_TEST(a.decisions.status(a.now).held_back_runs == 0U);
     BOOST_TEST((a.decisions.status(a.now).peers.at(0).state == peer_state::blocked));
 
-    // The operator stopped the copy and says so.
+    // The peer has started afresh, and links again.
     a.happens(peer_command{peer_id{0}, true});
     a.happens(peer_command{peer_id{0}, false});
     a.meets("b", replica_id{20});
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(what_depends_on_a_refused_origin_is_refused_and_not_held_ba
     a.decisions.data.history.check_invariants();
 }
 
-BOOST_AUTO_TEST_CASE(what_waits_for_an_origin_goes_when_that_is_refused) {
+BOOST_AUTO_TEST_CASE(what_a_peer_brought_is_not_held_back_once_it_has_another_history) {
     engine a;
     a.meets("b", replica_id{20});
     a.receives(run_of(replica_id{30}));

@@ -1,10 +1,10 @@
-#include "tests/sim/story.hpp"
+#include "tests/sim/fork_story.hpp"
 
 #include <set>
 
 // Two histories of one replica id: a directory was put back without a trace, and written to before it met who
-// knows what was lost. Everybody stops at the fork, and what the replica writes afterwards, under other ids,
-// takes nothing of the other history, though it names operations that are others there.
+// knows what was lost. Nothing of one history is applied to the other. The replica takes a peer's state and
+// writes its changes again: by itself if they have not left it, else after a reset.
 using namespace weft;
 using namespace weft::sim;
 
@@ -33,17 +33,6 @@ void start_in(host& where, const std::string& region) {
     BOOST_REQUIRE(where.stop());
     where.options().region = region;
     story::start(where);
-}
-
-// It does that, and then its directory is put back to before, which nothing shows. It is stopped.
-template <class F>
-void lose(host& where, const F& something) {
-    BOOST_REQUIRE(where.stop());
-    auto old = where.directory().copy(fresh_facts(7));
-    story::start(where);
-    something();
-    BOOST_REQUIRE(where.stop());
-    where.directory().restore_in_place(*old);
 }
 
 // What b has, and a wrote before its directory was put back to where it had only the seed.
@@ -80,7 +69,7 @@ struct put_back : story {
         add_word(*a, "seed");
         expect_equal();
         if (how.c_is_away) BOOST_REQUIRE(c->stop());
-        lose(*a, [&] {
+        forking::lose(*a, [&] {
             for (const std::string& one : kept) {
                 if (one != "seed") add_word(*a, one);
             }
@@ -93,6 +82,13 @@ struct put_back : story {
         for (int i = 0; i < own; ++i) add_word(*a, "mine " + std::to_string(i));
         run_ms(100);
     }
+    // All have what was lost, and these words beside it.
+    void expect_healed(words more, bool has_seed = true) {
+        more.insert(kept.begin(), kept.end());
+        if (!has_seed) more.erase("seed");
+        wait_until([&] { return equal() && members(*b) == more; }, 120'000);
+        a->check_invariants();
+    }
     void expect_kept() {
         BOOST_TEST((members(*b) == kept));
         BOOST_TEST((members(*c) == kept));
@@ -103,37 +99,219 @@ struct put_back : story {
     host* c = nullptr;
 };
 
+forking::rolled_back::writing counts_and_types(std::int64_t by, const std::string& text) {
+    return [=](replica& at) {
+        BOOST_REQUIRE(at.counter("n").increment(by));
+        for (char letter : text) BOOST_REQUIRE(at.text("t").append(std::string(1, letter)));
+    };
+}
+
+// After "ab", "xyz" that was lost, and "123" over it.
+bool has_each_once(replica& at) {
+    std::string text = at.text("t").str().value_or("");
+    return at.counter("n").read() == 111 && (text == "abxyz123" || text == "ab123xyz");
+}
+
 } // namespace
 
 BOOST_AUTO_TEST_SUITE(simulated_forks)
+using namespace weft::sim::forking;
 
-BOOST_AUTO_TEST_CASE(what_follows_a_fork_takes_nothing_of_the_other_history) {
-    for (int own : {2, 3}) { // fewer than were lost, and as many
+BOOST_AUTO_TEST_CASE(a_fork_that_has_not_left_heals_by_itself) {
+    for (int own : {2, 3, 5}) { // fewer than were lost, as many, and more
         put_back s(own);
         host& a = *s.a;
         start_in(a, ""); // under the same id
+        std::optional<result<void>> acknowledged;
+        auto last = a->transact([](transaction& t) { (void)t.set<std::string>("s").add("last"); });
+        last->when(ack_level::majority(), 600'000, [&](result<void> how) {
+            acknowledged = std::move(how);
+            BOOST_TEST((members(*s.b).contains("last") || members(*s.c).contains("last")));
+        });
+        words mine{"last"};
+        for (int i = 0; i < own; ++i) mine.insert("mine " + std::to_string(i));
         s.network().heal_all();
-        s.wait_until([&] { return reported(a, "session.blocked", "two histories"); }, 60'000);
-        remove_all(a);
-        s.run_ms(30'000);
-        s.expect_kept();
-        BOOST_TEST(members(a).empty());
-        // Also after starts that know of no fork yet, and take other ids, and another name.
-        for (const char* region : {"", "north", "south"}) start_in(a, region);
-        add_word(a, "more");
-        a.options().name = "renamed";
-        start_in(a, "south");
-        remove_all(a);
-        s.run_ms(30'000);
-        s.expect_kept();
-        BOOST_TEST(a.count("identity.forked") > 0U);
-        // The others go on, and give their state to who is new.
-        auto& d = s.open("d", {"b", "c"});
-        add_word(*s.b, "later");
-        words now = kept;
-        now.insert("later");
-        s.wait_until([&] { return members(d) == now; });
+        s.expect_healed(mine);
+        s.wait_until([&] { return acknowledged.has_value(); });
+        BOOST_TEST(acknowledged->has_value());
+        BOOST_TEST(a.count("reset.done") == 1U);
+        start_in(a, "");
+        add_word(a, "later");
+        mine.insert("later");
+        s.expect_healed(mine);
+        BOOST_TEST(void_at(s, *a).empty());
+        BOOST_TEST(std::ranges::none_of(a.directory().names(), [](const std::string& name) {
+            return name.starts_with("void-") || name.starts_with("afresh-");
+        }));
     }
+}
+
+BOOST_AUTO_TEST_CASE(counters_and_texts_are_written_again_once_in_each_area) {
+    for (bool is_partial : {true, false}) {
+        rolled_back s({"", "site:1", "site:2"}, is_partial);
+        s.fork(counts_and_types(1, "ab"), counts_and_types(10, "xyz"), counts_and_types(60, "12"));
+        start_in(*s.gateway, "north"); // another id builds on the fork
+        s.write(counts_and_types(40, "3"));
+        s.network().heal_all();
+        s.expect_everywhere(has_each_once);
+        start_in(*s.gateway, "north");
+        s.expect_everywhere(has_each_once);
+    }
+}
+
+// The process ends, or the power is cut, at each change of the directory in turn.
+BOOST_AUTO_TEST_CASE(a_crash_while_healing_writes_nothing_twice) {
+    for (const char* area : {"", "site:1"}) {
+        for (std::uint64_t at = 0;; at += *area == 0 ? 2 : 1) {
+            rolled_back s({area}, true);
+            s.fork(counts_and_types(1, "ab"), counts_and_types(10, "xyz"),
+                   counts_and_types(100, "123"));
+            host& gateway = *s.gateway;
+            std::unique_ptr<sim_directory> image;
+            std::uint64_t changes = 0;
+            gateway.directory().on_change = [&] {
+                if (changes++ == at) image = gateway.directory().copy(gateway.directory().facts());
+            };
+            auto old_office = s.office->directory().copy(fresh_facts(9));
+            s.network().heal_all();
+            s.wait_until([&] { return image || has_each_once(*s.area_at(*s.office, area)); });
+            gateway.directory().on_change = {};
+            if (!image) break;
+            gateway.kill(false);
+            gateway.replace_directory(std::move(image));
+            s.start(gateway);
+            s.expect_everywhere(has_each_once);
+        }
+    }
+}
+
+// The office has only a state, in which the gateway's forked dots look like those of removed writes.
+BOOST_AUTO_TEST_CASE(a_fork_point_beyond_the_log_is_proved_by_stamps) {
+    rolled_back s({""}, false, true);
+    auto much = [&](replica& at) {
+        counts_and_types(10, "xyz")(at);
+        fill(s, *s.gateway);
+    };
+    s.fork(counts_and_types(1, "ab"), much, counts_and_types(100, "123"));
+    fill(s, *s.office);
+    start_in(*s.office, "");
+    start_in(*s.gateway, "");
+    BOOST_TEST((*s.office)->status()->floor.at((*s.gateway)->id()) > 100U);
+    s.network().heal_all();
+    s.expect_everywhere(has_each_once);
+}
+
+// The machine's clock went back with it, so stamps prove nothing.
+BOOST_AUTO_TEST_CASE(what_cannot_be_proved_stays_listed_until_it_is_retried) {
+    rolled_back s({""}, false, true);
+    auto much = [&](replica& at) {
+        s.run_ms(30'000);
+        for (int i = 0; i < 600; ++i, s.run_ms(5)) BOOST_REQUIRE(at.counter("other").increment());
+        counts_and_types(10, "xyz")(at);
+    };
+    s.fork(counts_and_types(1, "ab"), much, [&](replica& at) {
+        s.gateway->set_skew_ms(-30'000);
+        BOOST_REQUIRE(at.counter("n").increment(100));
+    });
+    fill(s, *s.office);
+    start_in(*s.office, "");
+    s.network().heal_all();
+    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 11; });
+    BOOST_TEST(reported(*s.gateway, "changes.void"));
+    start_in(*s.gateway, "");
+    std::vector<void_change> listed = void_at(s, **s.gateway);
+    BOOST_REQUIRE(listed.size() == 1U);
+    BOOST_TEST(listed[0].objects.at(0).amount == 100);
+    BOOST_TEST(settle(s, **s.gateway, void_action::retry) == 1U);
+    BOOST_TEST(settle(s, **s.gateway, void_action::retry) == 0U);
+    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 111; });
+}
+
+BOOST_AUTO_TEST_CASE(a_spending_on_the_wrong_side_is_listed_whole_as_oversold) {
+    rolled_back s({"site:1"}, true);
+    auto sell = [](replica& at) {
+        BOOST_REQUIRE(at.transact([](transaction& t) {
+            (void)t.counter("sold").increment();
+            return t.bounded_counter("seats").decrement();
+        }));
+    };
+    s.fork([](replica& at) { BOOST_REQUIRE(at.bounded_counter("seats").create_at_least(0, 1)); },
+           sell, sell);
+    s.network().heal_all();
+    s.wait_until([&] { return reported(*s.gateway, "changes.void"); });
+    s.expect_everywhere([](replica& at) { return at.counter("sold").read() == 1; });
+    start_in(*s.gateway, "");
+    auto area = s.area_at(*s.gateway, "site:1");
+    BOOST_TEST(void_at(s, *area).at(0).why.starts_with("oversold"));
+    BOOST_TEST(settle(s, *area, void_action::retry) == 0U);
+    BOOST_TEST(settle(s, *area, void_action::drop) == 1U);
+    BOOST_TEST(void_at(s, *area).empty());
+}
+
+BOOST_AUTO_TEST_CASE(what_was_kept_alive_on_either_side_does_not_expire) {
+    using namespace std::chrono_literals;
+    rolled_back s({"site:1"}, true);
+    auto set = [](replica& at, const char* key, std::chrono::seconds lifetime) {
+        BOOST_REQUIRE(at.transact([&](transaction& t) {
+            (void)t.lww_register<int>(key).set(1);
+            return t.lww_register<int>(key).expire_after(lifetime);
+        }));
+    };
+    s.fork(
+        [&](replica& at) { set(at, "renewed there", 20s); },
+        [](replica& at) { BOOST_REQUIRE(at.lww_register<int>("renewed there").expire_after(1h)); },
+        [&](replica& at) {
+            set(at, "renewed here", 5s);
+            set(at, "expired", 5s);
+            BOOST_REQUIRE(at.lww_register<int>("renewed here").expire_after(1h));
+            s.run_ms(200'000);
+        });
+    s.network().heal_all();
+    s.expect_everywhere([](replica& at) {
+        auto has = [&](const char* key) { return at.lww_register<int>(key).get()->has_value(); };
+        return has("renewed there") && has("renewed here") && !has("expired");
+    });
+    BOOST_TEST(!reported(*s.gateway, "changes.void"));
+}
+
+// On both sides the element has the same name.
+BOOST_AUTO_TEST_CASE(an_object_in_a_list_stays_apart_from_that_of_the_other_history) {
+    rolled_back s({""}, false);
+    auto todo = [](const std::string& what) {
+        return [=](replica& at) {
+            auto element = at.list<value>("todo").insert_object(0, type_kind::map);
+            BOOST_REQUIRE(element->map().lww_register<std::string>("what").set(what));
+        };
+    };
+    s.fork(todo("first"), todo("lost"), todo("forked"));
+    s.network().heal_all();
+    s.expect_everywhere([](replica& at) {
+        words all;
+        for (std::uint64_t i = 0; i < at.list<value>("todo").size().value(); ++i) {
+            auto what =
+                at.list<value>("todo").object_at(i)->map().lww_register<std::string>("what");
+            all.insert(what.get()->value_or(""));
+        }
+        return all == words{"first", "lost", "forked"};
+    });
+}
+
+BOOST_AUTO_TEST_CASE(a_machine_that_is_rolled_back_again_writes_only_what_is_new) {
+    rolled_back s({""}, false);
+    s.fork(counts_and_types(1, "ab"), counts_and_types(10, "xyz"), counts_and_types(100, "123"));
+    auto count_is = [](std::int64_t n) {
+        return [n](replica& at) { return at.counter("n").read() == n; };
+    };
+    lose(*s.gateway, [&] {
+        s.write(counts_and_types(1'000, ""));
+        s.network().heal_all();
+        s.expect_everywhere(count_is(1'111));
+    });
+    s.cut("gateway", "office");
+    s.start(*s.gateway);
+    s.write(counts_and_types(10'000, "")); // under the dot that the thousand had
+    s.network().heal_all();
+    s.expect_everywhere(count_is(11'111));
 }
 
 // Nobody is met before the id changes, once or more, for a reason that has nothing to do with the loss.
@@ -149,9 +327,12 @@ BOOST_AUTO_TEST_CASE(an_id_that_changes_before_a_fork_is_found_hides_nothing) {
             start_in(a, "west");
             add_word(a, "more");
             s.network().heal_all();
-            s.run_ms(60'000);
-            s.expect_kept();
-            BOOST_TEST((members(a) == words{"more"}), own);
+            s.wait_until([&] { return a.count("reset.done") > 0; }, 60'000);
+            // The remove took nothing of the other history: it is listed, for others have changed the set.
+            words mine{"more"};
+            for (int i = 0; i < own; ++i) mine.insert("mine " + std::to_string(i));
+            s.expect_healed(mine);
+            BOOST_TEST(void_at(s, *a).size() == 1U);
         }
     }
 }
@@ -211,23 +392,82 @@ BOOST_AUTO_TEST_CASE(what_was_passed_over_on_the_disk_goes_out_when_the_lost_end
     s.expect_sound();
 }
 
-// It has less than both histories, takes a's, and passes on what a wrote after it.
-BOOST_AUTO_TEST_CASE(a_third_that_was_away_passes_nothing_on_that_takes_the_other_history) {
-    for (int own : {1, 2, 3, 4}) {
-        for (bool first : {false, true}) {
+// c has less than both histories, takes a's, and builds on it. Then an operator decides.
+BOOST_AUTO_TEST_CASE(where_both_sides_have_spread_one_reset_mends_all_of_one_side) {
+    for (int own : {2, 3, 4}) {
+        for (const char* at : {"a", "b", "c"}) {
             put_back s(own, {.c_is_away = true});
             BOOST_REQUIRE(s.b->stop());
             s.network().heal_all();
-            start_in(*s.a, "north");
-            remove_all(*s.a);
             s.start(*s.c);
-            if (first) s.run_ms(20'000);
+            s.wait_until([&] { return members(*s.c).contains("mine 1"); });
+            BOOST_REQUIRE((*s.c)->set<std::string>("s").remove_element("mine 1"));
+            add_to(*s.c, "n", 5);
+            s.run_ms(1'000);
             s.start(*s.b);
-            s.run_ms(60'000);
+            s.run_ms(30'000);
             BOOST_TEST((members(*s.b) == kept));
-            BOOST_TEST(reported(*s.b, "session.blocked", "two histories"));
+            BOOST_TEST(reported(*s.b, "session.blocked", "weft reset --from"));
+            BOOST_TEST(reported(*s.a, "reset.needed", "weft reset --from b"));
+            add_word(*s.a, "meanwhile"); // each side goes on by itself
+            s.wait_until([&] { return members(*s.c).contains("meanwhile"); });
+
+            host& gives_way = s.at(at);
+            std::string from = &gives_way == s.b ? "a" : "b";
+            auto plan = reset(s, *gives_way, {from, true});
+            BOOST_TEST((plan.value().written_again > 0U) == (&gives_way != s.b));
+            BOOST_TEST(gives_way.count("reset.done") == 0U);
+            BOOST_TEST(reset(s, *gives_way, {from}).value().written_again == plan->written_again);
+            if (&gives_way == s.b) // their origin has lost them
+                BOOST_TEST(settle(s, *gives_way, void_action::retry) == 3U);
+            s.wait_until(
+                [&] {
+                    return s.equal() && members(*s.b).contains("meanwhile") &&
+                           members(*s.c).contains("lost 3");
+                },
+                120'000);
+            s.run_ms(15'000);
+            for (host* one : {s.a, s.b, s.c}) {
+                BOOST_TEST(members(*one).contains("mine 0"));
+                BOOST_TEST(count_of(*one, "n") == 5);
+                BOOST_TEST(void_at(s, **one).empty());
+            }
         }
     }
+}
+
+// Without a fork, all that only this replica has stays under its dots.
+BOOST_AUTO_TEST_CASE(a_reset_keeps_valid_changes_and_names_what_it_would_lose) {
+    story s;
+    auto& a = open_forgetful(s, "a", {"b"});
+    auto& b = s.open("b", {});
+    add_word(a, "seed");
+    s.expect_equal();
+    BOOST_TEST((reset(s, *a, {"nobody"}).error().code == errc::unreachable));
+    std::optional<result<reset_summary>> done;
+    a->reset({"b"}, [&](result<reset_summary> how) { done = std::move(how); });
+    std::int64_t count = 0;
+    for (; !done; s.run_ms(1), ++count) add_to(a, "n");
+    BOOST_TEST(done->value().kept > 0U);
+    BOOST_TEST(done->value().void_ids.empty());
+    s.expect_equal();
+    BOOST_TEST(count_of(b, "n") == count);
+
+    lose(a, [&] {
+        add_word(a, "lost");
+        s.expect_equal();
+    });
+    s.cut("a", "b");
+    s.start(a);
+    fill(s, a); // its log drops the forked changes
+    start_in(a, "");
+    s.network().heal_all();
+    s.wait_until([&] { return reported(a, "reset.needed", "only as state"); }, 60'000);
+    BOOST_TEST(reset(s, *a, {"b", true}).value().lost_operations > 0U);
+    BOOST_TEST((reset(s, *a, {"b"}).error().code == errc::outdated));
+    BOOST_REQUIRE(reset(s, *a, {"b", false, true}));
+    s.expect_equal();
+    BOOST_TEST((members(a) == words{"seed", "lost"}));
 }
 
 // Each has an end that the other lost, and one of the two comes only after the other's state.
@@ -292,9 +532,9 @@ BOOST_AUTO_TEST_CASE(a_state_is_fetched_from_who_gives_it) {
         s.cut("good", name);
         s.start(bad);
         add_word(bad, "mine");
+        fill(s, bad); // so that it cannot heal
         s.network().heal_all();
         s.wait_until([&] { return bad.count("identity.forked") > 0; });
-        fill(s, bad);
         BOOST_TEST(!bad->status().value().floor.empty());
         s.cut("good", name);
     }
@@ -319,7 +559,7 @@ BOOST_AUTO_TEST_CASE(a_state_takes_nothing_of_the_other_history) {
             s.run_ms(60'000);
             s.expect_kept();
             BOOST_TEST(!reported(*s.b, "transfer.done"), own);
-            BOOST_TEST(reported(a, "transfer.refused") == (own == 4), own);
+            BOOST_TEST(reported(a, "reset.needed"), own);
             continue;
         }
         s.expect_equal();
@@ -352,7 +592,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_heard_while_its_original_writes) {
 }
 
 // A whole disk was copied, and the copy had written before anybody met it: at the same dots.
-BOOST_AUTO_TEST_CASE(where_both_live_replicas_of_one_id_wrote_everybody_stops_at_the_fork) {
+BOOST_AUTO_TEST_CASE(where_both_live_replicas_of_one_id_wrote_the_copy_gives_way) {
     story s;
     auto facts = fresh_facts(7);
     auto& hub = s.open("hub", {});
@@ -374,29 +614,12 @@ BOOST_AUTO_TEST_CASE(where_both_live_replicas_of_one_id_wrote_everybody_stops_at
     BOOST_TEST(copy->id() == id);
     BOOST_TEST((of_a == of_copy), "one dot, two contents");
 
-    s.wait_until([&] { return reported(hub, "session.blocked", "Remedy: stop the copy"); });
-    // Both go on, and nobody takes any of it.
-    if (a->id() == id) add_to(a, "visits", 1'000);
-    if (copy->id() == id) add_to(copy, "visits", 10'000);
-    s.run_ms(60'000);
-    for (host* one : {&hub, &late}) {
-        BOOST_TEST(one->applied().at(id) == of_a.counter, one->name());
-        BOOST_TEST(count_of(*one, "visits") == 11, one->name());
-    }
-    BOOST_TEST(count_of(a, "visits") % 1'000 == 11);
-    BOOST_TEST(count_of(copy, "visits") % 1'000 == 101);
-
-    // The remedy, as situations.md has it.
-    BOOST_REQUIRE(copy.stop());
+    s.wait_until([&] { return reported(hub, "session.blocked", "two histories"); });
+    BOOST_REQUIRE(copy.stop()); // each member needs a name of its own
     copy.options().name = "copy";
-    copy.replace_directory(std::make_unique<sim_directory>(fresh_facts(8), "copy"));
     s.start(copy);
-    BOOST_REQUIRE(hub->pause_peer("a").has_value());
-    s.run_ms(100);
-    BOOST_REQUIRE(hub->resume_peer("a").has_value());
-    s.expect_equal(120'000);
-    BOOST_TEST(count_of(copy, "visits") == count_of(a, "visits"));
-    BOOST_TEST(count_of(hub, "visits") % 1'000 == 11);
+    add_to(a, "visits", 1'000);
+    s.wait_until([&] { return s.equal() && count_of(late, "visits") == 1'111; }, 120'000);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

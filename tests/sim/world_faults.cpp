@@ -371,7 +371,7 @@ bool world::check_fork() {
     bool told = false;
     for (const auto& one : cluster_.all()) {
         for (const log_event& e : one->events()) {
-            told = told || e.text.find("dot_reused") != std::string::npos;
+            told = told || e.text.find("dot_reused") != std::string::npos || e.what == "reset.done";
             // Where the logs do not reach back to it, states that differ are all that shows.
             told = told || (wrote_unaware_ && e.what == "digest.mismatch");
         }

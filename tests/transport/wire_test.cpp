@@ -216,7 +216,13 @@ std::vector<bytes> samples() {
           message(state_request{{log_index{9}, 100}, 10, 20}),
           message(state_chunk{{log_index{9}, 100}, 10, shared_bytes(bytes(7, std::byte{3}))}),
           message(presence_message{shared_bytes(bytes(11, std::byte{2})), 1'035, 7}),
-          message(presence_message{{}, 0, 9}), message(unknown_message{9, true})}) {
+          message(presence_message{{}, 0, 9}),
+          message(fork_message{fork_message::step::answer,
+                               {{replica_id{3}, 2}},
+                               {{replica_id{4}, 9, run_hash{7}}, {replica_id{4}, 5, run_hash{8}}},
+                               {finding::beyond, finding::same, finding::dropped},
+                               {{replica_id{4}, 77}}}),
+          message(unknown_message{9, true})}) {
         out.push_back(encode_message(m));
     }
     return out;

@@ -1,0 +1,127 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/terminal.hpp"
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+std::uint64_t count_at(const json::value& answer, std::string_view name) {
+    return answer.at(name).to_number<std::uint64_t>();
+}
+
+std::string said_at(const json::value& answer, std::string_view name) {
+    return std::string(string_in(answer.at(name)).value_or(""));
+}
+
+void print_reset(const json::value& summary, const reset_command& given, bool is_plan) {
+    std::string what = given.area.empty() ? "the common area" : "area '" + given.area + "'";
+    std::string be = is_plan ? " would be " : " ";
+    say((is_plan ? "would replace " : "replaced ") + what + " here by that of '" + given.from +
+        "'");
+    for (const json::value& one : summary.at("void_ids").as_array()) {
+        say("  void: what '" + said_at(one, "member") + "' wrote after " +
+            said_at(one, "replica_id") + ":" + std::to_string(count_at(one, "last_valid")));
+    }
+    say("  " + counted(count_at(summary, "kept"), "valid change") + be + "kept");
+    say("  " + counted(count_at(summary, "written_again"), "void change") + be + "written again");
+    if (std::uint64_t listed = count_at(summary, "listed"); listed > 0) {
+        say("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
+            (given.area.empty() ? "" : " --area " + given.area) + "'");
+    }
+    if (std::uint64_t lost = count_at(summary, "lost_operations"); lost > 0) {
+        say("  at least " + counted(lost, "operation") + be +
+            "LOST: no log here has them any more" +
+            (is_plan ? ". Save what matters with 'weft export', then give --accept-loss" : ""));
+    }
+}
+
+result<json::value> ask_reset(client& node, const reset_command& given, bool dry_run) {
+    return node.ask("POST",
+                    target_of({"reset"}, {{"from", given.from},
+                                          {"dry_run", dry_run ? "true" : ""},
+                                          {"accept_loss", given.accept_loss ? "true" : ""}}));
+}
+
+// Gives how many there are.
+result<std::uint64_t> print_void(client& node, bool as_json) {
+    std::vector<std::vector<std::string>> rows{{"CHANGE", "MEMBER", "KEYS", "WHY"}};
+    std::uint64_t shown = 0;
+    for (bool more = true; more;) {
+        auto page = node.ask("GET", target_of({"void"}, {{"skip", std::to_string(shown)}}));
+        if (!page) return fail(page.error());
+        const json::array& changes = page->at("changes").as_array();
+        for (const json::value& one : changes) {
+            std::vector<std::string> keys;
+            for (const json::value& key : one.at("keys").as_array())
+                keys.push_back(said_at(key, "key"));
+            if (as_json) say_content(to_text(one));
+            rows.push_back({said_at(one, "change"), said_at(one, "origin"), comma_list(keys, 3),
+                            said_at(one, "why")});
+        }
+        shown += changes.size();
+        more = !changes.empty() && shown < count_at(*page, "count");
+    }
+    if (!as_json && shown > 0) print_table(rows, 4);
+    return shown;
+}
+
+} // namespace
+
+int run(const reset_command& given) {
+    auto node = client::connect(given.dir, given.area);
+    if (!node) return complain(node.error());
+    if (!given.dry_run && !given.json && !given.yes) {
+        auto plan = ask_reset(*node, given, true);
+        if (!plan) return complain(plan.error());
+        print_reset(*plan, given, true);
+        bool loses = count_at(*plan, "lost_operations") > 0 && !given.accept_loss;
+        if (loses || !confirm("Go on?")) {
+            say_error("weft: nothing was changed");
+            return data_problem;
+        }
+    }
+    auto summary = ask_reset(*node, given, given.dry_run);
+    if (!summary) return complain(summary.error());
+    if (given.json) {
+        say_content(to_text(*summary));
+    } else {
+        print_reset(*summary, given, given.dry_run);
+    }
+    return !given.dry_run && count_at(*summary, "listed") > 0 ? data_problem : done;
+}
+
+int run(const void_command& given) {
+    auto node = client::connect(given.dir, given.area);
+    if (!node) return complain(node.error());
+    bool drops = !given.drop.empty();
+    if (!drops && given.retry.empty()) {
+        auto count = print_void(*node, given.json);
+        if (!count) return complain(count.error());
+        if (*count == 0 && !given.json) say("no void changes are listed");
+        return done;
+    }
+    if (drops && !given.yes && !given.json &&
+        !confirm("Dropped changes are lost for good. Go on?")) {
+        say_error("weft: nothing was changed");
+        return data_problem;
+    }
+    auto answer =
+        node->ask(drops ? "DELETE" : "POST", target_of({"void", drops ? given.drop : given.retry}));
+    if (!answer) return complain(answer.error());
+    std::uint64_t count = count_at(*answer, drops ? "dropped" : "written_again");
+    if (given.json) {
+        say_content(to_text(*answer));
+    } else {
+        say(counted(count, "change") + (drops ? " dropped" : " written again"));
+    }
+    if (drops || (given.retry != "all" && count > 0)) return done;
+    auto left = node->ask("GET", target_of({"void"}, {{"limit", "1"}}));
+    if (!left) return complain(left.error());
+    if (count_at(*left, "count") == 0) return done;
+    say_error("weft: refused again, and still listed: 'weft void' says why");
+    return data_problem;
+}
+
+} // namespace weft

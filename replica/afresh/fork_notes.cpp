@@ -1,0 +1,138 @@
+#include "replica/afresh/fork_notes.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/object_content.hpp"
+#include "replica/state/change_codec.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view verdicts_field = "verdicts";
+constexpr std::string_view written_field = "written";
+constexpr std::string_view items_field = "items";
+
+// Calls `visit` with the name and the content of each note in that map.
+template <class Visit>
+void for_each_note(const keyspace& state, std::string_view field, std::string_view name,
+                   Visit visit) {
+    std::array path{forks_key, field, name};
+    const object* all = state.find(path, {type_kind::map});
+    if (all == nullptr) return;
+    for (const auto& one : all->as<map_store>().children()) {
+        const auto* writes = one.value.writes();
+        const auto* newest = writes == nullptr ? nullptr : latest(*writes);
+        if (newest != nullptr) visit(one.key.name(), newest->payload.content);
+    }
+}
+
+std::string name_of_place(std::string_view where) {
+    return to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(where))));
+}
+
+} // namespace
+
+std::uint64_t verdict_on(const keyspace& state, replica_id origin) {
+    std::int64_t out = 0;
+    for_each_note(state, verdicts_field, to_string(origin),
+                  [&](std::string_view, const value& number) {
+                      out = std::max(out, number.as_int().value_or(0));
+                  });
+    return static_cast<std::uint64_t>(out);
+}
+
+std::vector<origin_state> void_runs_of(const keyspace& state, replica_id origin) {
+    std::vector<origin_state> out;
+    if (state.find_record({&forks_key, 1}, {type_kind::map}) == nullptr) return out;
+    for_each_note(
+        state, verdicts_field, to_string(origin), [&](std::string_view name, const value&) {
+            auto counter = parse_replica_id(name.substr(0, name.size() / 2)); // the same digits
+            auto hash = parse_replica_id(name.substr(name.size() / 2));
+            if (counter && hash && *counter != replica_id{})
+                out.push_back({origin, static_cast<std::uint64_t>(*counter),
+                               run_hash{static_cast<std::uint64_t>(*hash)}});
+        });
+    return out;
+}
+
+bool is_void(const keyspace& state, replica_id origin, byte_view run) {
+    std::vector<origin_state> all = void_runs_of(state, origin);
+    return !all.empty() && std::ranges::find(all, hash_of(run), &origin_state::last) != all.end();
+}
+
+catalogue_write write_of_verdict(const origin_state& first_void, std::uint64_t number) {
+    return {{std::string(verdicts_field), to_string(first_void.origin),
+             to_hex(first_void.counter) + to_hex(static_cast<std::uint64_t>(first_void.last))},
+            value(static_cast<std::int64_t>(number))};
+}
+
+// ---- what was written again
+
+written_changes::written_changes(const keyspace& state, const std::string& branch,
+                                 std::string_view member) {
+    for_each_note(state, written_field, branch, [&](std::string_view by, const value& content) {
+        if (!member.empty() && by != member) return;
+        for (byte_reader in(content.as_binary().value_or(byte_view())); in.left() >= 16;) {
+            hlc first{in.u64()};
+            ranges_.emplace_back(first, hlc{in.u64()});
+        }
+    });
+}
+
+bool written_changes::has(hlc stamp) const {
+    return std::ranges::any_of(
+        ranges_, [&](const auto& one) { return one.first <= stamp && stamp <= one.second; });
+}
+
+void written_changes::add(hlc before, hlc stamp) {
+    auto goes_on = std::ranges::find(ranges_, before, &std::pair<hlc, hlc>::second);
+    if (goes_on == ranges_.end()) {
+        ranges_.emplace_back(stamp, stamp);
+    } else {
+        goes_on->second = stamp;
+    }
+}
+
+catalogue_write written_changes::write_of(const std::string& branch,
+                                          const std::string& member) const {
+    byte_writer out;
+    for (const auto& [first, last] : ranges_) {
+        out.u64(first.raw);
+        out.u64(last.raw);
+    }
+    return {{std::string(written_field), branch, member}, value::of_bytes(out.view())};
+}
+
+bool written_changes::is_at(std::span<const std::string_view> path) {
+    return path.size() > 1 && path[0] == forks_key && path[1] == written_field;
+}
+
+std::vector<void_items::part> items_made(const keyspace& state, const std::string& branch,
+                                         std::string_view where) {
+    std::string name = name_of_place(where);
+    std::array<std::string_view, 4> path{forks_key, items_field, branch, name};
+    byte_reader in(
+        newest_bytes_in(state.find(path, {type_kind::lww_register})).value_or(byte_view()));
+    std::vector<void_items::part> out;
+    while (in.good() && !in.at_end()) {
+        void_items::part one{in.varint(), in.varint(), {author_id{in.u64()}, in.varint()}};
+        if (in.good()) out.push_back(one);
+    }
+    return out;
+}
+
+catalogue_write write_of_items(const std::string& branch, std::string_view where,
+                               const std::vector<void_items::part>& made) {
+    byte_writer out;
+    for (const void_items::part& one : made) {
+        out.varint(one.first);
+        out.varint(one.end);
+        out.u64(static_cast<std::uint64_t>(one.now.author));
+        out.varint(one.now.clock);
+    }
+    return {{std::string(items_field), branch, name_of_place(where)}, value::of_bytes(out.view())};
+}
+
+} // namespace weft

@@ -1,0 +1,49 @@
+#pragma once
+#include "crdt/sequence/edits_again.hpp"
+#include "replica/catalogue.hpp"
+#include "replica/state/keyspace.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+// What all holders of an area know of its forks. It is replicated like any other data, below `forks_key`:
+// docs/formats.md, "Notes on forks". A *branch* names the void runs of one replica id.
+namespace weft {
+
+// A verdict says that a run is void, and so all later ones of that side. It is written on top of the side
+// that stays, so whoever has it is on that side. Of two sides that both have one, the higher number stays.
+// 0 if there is none on that id.
+[[nodiscard]] std::uint64_t verdict_on(const keyspace& state, replica_id origin);
+// The ends of the runs that verdicts name.
+[[nodiscard]] std::vector<origin_state> void_runs_of(const keyspace& state, replica_id origin);
+[[nodiscard]] bool is_void(const keyspace& state, replica_id origin, byte_view run);
+[[nodiscard]] catalogue_write write_of_verdict(const origin_state& first_void,
+                                               std::uint64_t number);
+
+// Which changes of a branch were written again, by their stamps. A counter would not do: a machine that is
+// rolled back a second time gives it to yet another change.
+class written_changes {
+public:
+    // With `member`, those that it wrote; else those that anybody wrote.
+    written_changes(const keyspace& state, const std::string& branch, std::string_view member = {});
+
+    [[nodiscard]] bool has(hlc stamp) const;
+    // `before` is the stamp of the branch's previous change.
+    void add(hlc before, hlc stamp);
+    [[nodiscard]] catalogue_write write_of(const std::string& branch,
+                                           const std::string& member) const;
+    // Whether an operation at that path is such a write.
+    [[nodiscard]] static bool is_at(std::span<const std::string_view> path);
+
+private:
+    std::vector<std::pair<hlc, hlc>> ranges_; // first and last
+};
+
+// Which new items the void items of a branch have become, in the text or list `where`.
+[[nodiscard]] std::vector<void_items::part>
+items_made(const keyspace& state, const std::string& branch, std::string_view where);
+[[nodiscard]] catalogue_write write_of_items(const std::string& branch, std::string_view where,
+                                             const std::vector<void_items::part>& made);
+
+} // namespace weft

@@ -1,0 +1,14 @@
+#pragma once
+#include "replica/effect.hpp"
+
+namespace weft {
+
+class driver;
+
+// Looks in the log on the disk whether runs with these ends and hashes are there, a slice in each turn of the
+// loop. Then calls forks::on_compared. On the loop.
+//
+//   cost    one segment of the log for each origin, or the segments between its first and its last point
+void search_log(driver& engine, compare_log asked);
+
+} // namespace weft
