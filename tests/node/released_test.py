@@ -60,11 +60,18 @@ class Released(Case):
 
     def test_format_level_4(self):
         """Areas, run format 3, and the types that need it, each in a snapshot and in the log behind it."""
+        self.opens_level(4)
+
+    def test_format_level_5(self):
+        """Moments that writes set or carry, each in a snapshot and in the log behind it."""
+        self.opens_level(5)
+
+    def opens_level(self, level):
         formats = RELEASED.parent / "formats"
-        with tarfile.open(formats / "level_4.tar.gz") as packed:
+        with tarfile.open(formats / f"level_{level}.tar.gz") as packed:
             packed.extractall(self.place / "a")
         node = Node(self, "a")
-        for area, objects in json.loads((formats / "level_4.json").read_text()).items():
+        for area, objects in json.loads((formats / f"level_{level}.json").read_text()).items():
             self.assertEqual([json.loads(line) for line in node.do("export", "--area", area).splitlines()], objects)
 
     def test_703d77f(self):
