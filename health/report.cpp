@@ -101,7 +101,7 @@ health_finding state_of(const replica_status& status) {
             "objects"};
 }
 
-health_finding peer_of(const peer_status& peer) {
+health_finding peer_of(const peer_status& peer, const area_totals& areas) {
     health_finding out{"peer:" + (peer.name.empty() ? peer.url : peer.name),
                        health_level::pass,
                        false,
@@ -115,8 +115,12 @@ health_finding peer_of(const peer_status& peer) {
     if (peer.lag != lag_level::normal && peer.lag_ops > 0) {
         out.text += "; it is " + lag + " behind";
     } else if (peer.lag != lag_level::normal) {
-        out.text += "; it has all that is here, and was last heard " + lag + " ago";
+        out.text +=
+            areas.held > 0 ? "; it has all of the common area" : "; it has all that is here";
+        out.text += ", and was last heard " + lag + " ago";
     }
+    if (peer.lag != lag_level::normal && areas.only_here > 0)
+        out.text += "; " + std::to_string(areas.only_here) + " operations in areas are only here";
     if (peer.digest_mismatch)
         out.text += "; it differs though it saw the same changes: 'weft verify'";
     if (away || peer.lag != lag_level::normal || peer.digest_mismatch)
@@ -245,7 +249,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {
-        if (peer.state != peer_state::paused) out.push_back(peer_of(peer));
+        if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status.areas));
     }
     if (status.archive) out.push_back(archive_of(*status.archive));
     if (status.backup) out.push_back(copies_of("backup", *status.backup));

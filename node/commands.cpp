@@ -8,6 +8,7 @@
 #include "node/client.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/restore.hpp"
+#include "replica/first_state.hpp"
 
 #include <algorithm>
 #include <array>
@@ -190,6 +191,19 @@ result<void> each_area(client& node, std::string_view prefix,
         if (page->at("next").is_null()) return {};
         after = page->at("next").as_string();
     }
+}
+
+result<void> check_state_is_here(client& node, const std::string& area) {
+    if (!area.empty()) return {};
+    auto status = node.ask("GET", target_of({"status"}));
+    const json::value* awaits = status ? status->as_object().if_contains("awaits_state") : nullptr;
+    if (awaits == nullptr || *awaits != true) return {};
+    return fail(errc::not_here_yet, "objects may be missing: " + why_awaited({}));
+}
+
+void warn_if_state_is_awaited(client& node, const std::string& area) {
+    if (auto here = check_state_is_here(node, area); !here)
+        say_error("weft: warning: " + here.error().detail);
 }
 
 std::string area_option(const std::string& area) {

@@ -93,6 +93,11 @@ int complain(const error& why);
 [[nodiscard]] boost::json::array members_given(const std::vector<std::string>& texts,
                                                bool as_string);
 
+// not_here_yet while the node lacks the first state of its common area. Other areas refuse by themselves.
+[[nodiscard]] result<void> check_state_is_here(client& node, const std::string& area);
+// For commands that read all objects: prints that error as a warning.
+void warn_if_state_is_awaited(client& node, const std::string& area);
+
 // A sibling for people: its value, who wrote it, when, and its dot.
 [[nodiscard]] std::string sibling_line(const boost::json::object& one);
 

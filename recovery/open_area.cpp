@@ -91,6 +91,7 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
 result<void> settle_hold(area_store& store, replica_options& options, const std::string& place) {
     auto own = store.directory("");
     bool was_partial = own->open(partial_name).has_value();
+    if (options.new_cluster) (void)own->remove(promoted_name); // if it is there
     if (options.hold == std::vector<std::string>{std::string(all_areas)}) {
         options.hold.clear();
         if (!was_partial) return {};

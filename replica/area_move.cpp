@@ -149,10 +149,41 @@ private:
     std::vector<std::string> new_path_;
 };
 
+bool has_objects_in_list(const object& here, type_id type) {
+    if (type.kind == type_kind::list_objects) return here.live();
+    const auto* map = std::get_if<map_store>(&here.data());
+    return map != nullptr && std::ranges::any_of(map->children(), [](const auto& child) {
+               return has_objects_in_list(child.value, child.key.type());
+           });
+}
+
+// A move would undo a renewal of such a key, or hide a write into such an object, that is not here yet.
+bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
+    const auto& all = state.root().children();
+    for (auto at = all.lower_bound(child_ref{key, before_all_types});
+         at != all.end() && at->key.name() == key; ++at) {
+        if (has_objects_in_list(at->value, at->key.type())) return true;
+    }
+    return state.moment_of(key) != never_ms;
+}
+
+// The holders of both areas whose newest edits may not be here.
+struct unheard_holders {
+    std::vector<std::string> of_old;
+    std::vector<std::string> of_new;
+};
+
+error waits_for(const std::vector<std::string>& holders, const std::string& what) {
+    return {errc::unreachable, what + ", and '" + holders.front() +
+                                   "' may have edited it: move it when all holders are linked with "
+                                   "this member"};
+}
+
 // One try at a batch, inside its transaction.
 class batch_mover {
 public:
-    batch_mover(const area_move& what, std::size_t keys_max) : what_(what), keys_max_(keys_max) {}
+    batch_mover(const area_move& what, const unheard_holders& unheard, std::size_t keys_max)
+        : what_(what), unheard_(unheard), keys_max_(keys_max) {}
 
     result<void> move(transaction& from, transaction& to) {
         for (std::string last = what_.after;;) {
@@ -216,6 +247,8 @@ private:
                     state.conflicts.all().at(place).waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
             }
+            if (!unheard_.of_old.empty() && may_lose_unseen_edits(state.objects, key))
+                out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
                 out = {errc::wrong_type, "a bounded counter is never removed"};
         });
@@ -224,6 +257,9 @@ private:
             return error{errc::invalid_argument, "nothing is left of the key without the prefix"};
         look(to, [&](const state_view& state) {
             std::string_view path[] = {new_key(key)};
+            if (!unheard_.of_new.empty() && state.objects.is_hidden(path[0]))
+                out = waits_for(unheard_.of_new,
+                                "the other area hides an expired or moved object of that name");
             if (state.objects.types_at(path).empty()) return;
             out = {errc::outdated, "the other area has the key '" + std::string(path[0]) +
                                        "' already: delete one of the two"};
@@ -257,6 +293,7 @@ private:
     }
 
     const area_move& what_;
+    const unheard_holders& unheard_;
     std::size_t keys_max_;
     std::size_t parts_ = 0; // that were written
 };
@@ -271,8 +308,12 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
     for (const replica* area : {&from, target->get()}) {
         if (auto here = area->check_whole(); !here) return fail(here.error());
     }
+    auto of_old = from.holders_without_link();
+    auto of_new = (*target)->holders_without_link();
+    if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
+    const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
-        batch_mover mover(what, keys_max);
+        batch_mover mover(what, unheard, keys_max);
         bool rolled_back = false;
         auto done = from.transact(std::vector{what.to}, [&](transaction& t) -> result<void> {
             if (auto moved = mover.move(t, t.area(what.to)); !moved) return moved;

@@ -61,10 +61,7 @@ public:
     // Whether most others say that this machine's clock is wrong, or that it may be.
     [[nodiscard]] bool is_doubted() const { return !fault_.event.empty(); }
     // By how much stamps are ahead of this machine's clock, because most others say that it is behind.
-    [[nodiscard]] std::uint64_t behind_ms() const {
-        // Between two clocks that differ, neither counts as wrong.
-        return members_.differing().empty() ? members_.time_ms(turn_.wall_ms) - turn_.wall_ms : 0;
-    }
+    [[nodiscard]] std::uint64_t behind_ms() const { return members_.behind_ms(); }
     [[nodiscard]] bool is_behind() const { return behind_; }
     // Fills in the fields of a status that are about clocks.
     void describe(replica_status& out, instant now) const;

@@ -52,7 +52,8 @@ void expiry::start() {
 
 void expiry::look_at_skew(std::int64_t median_ms, instant now) {
     std::int64_t skew_ms = median_ms - now.ms_since({});
-    if (std::abs(skew_ms - clock_.skew_ms) > jump_ms_min) clock_ = {false, now, skew_ms};
+    if (std::abs(skew_ms - clock_.skew_ms) > jump_ms_min)
+        clock_ = {.since = now, .skew_ms = skew_ms, .has_jumped = clock_.skew_ms != 0};
     clock_.is_steady = now.ms_since(clock_.since) >= limits::expired_kept_ms;
 }
 
@@ -99,6 +100,7 @@ void expiry::follow(const clock_standing& clock, std::vector<std::string> full,
                     const std::vector<std::string>& partial) {
     clock_ = clock;
     holders_ = std::move(full);
+    full_holders_ = holders_.size();
     std::ranges::copy_if(partial, std::back_inserter(holders_), [this](const std::string& name) {
         return std::ranges::count(holders_, name) == 0;
     });
@@ -116,7 +118,11 @@ void expiry::find_holders() {
     }
     for (std::string& name : distant_members()) all.emplace(false, std::move(name));
     holders_.clear();
-    for (const auto& [is_partial, name] : all) holders_.push_back(name);
+    full_holders_ = 0;
+    for (const auto& [is_partial, name] : all) {
+        holders_.push_back(name);
+        full_holders_ += is_partial ? 0 : 1;
+    }
 }
 
 bool expiry::has_what_peers_have() const {
@@ -174,22 +180,30 @@ expiry::permit expiry::find_permit(std::vector<std::string>& awaited) const {
         if (name == options_.name) continue;
         holder_report its = report_of(state, name);
         auto peer = std::ranges::count(older, name) > 0 ? peers_.named(name) : std::nullopt;
-        if (peer && peers_[*peer].session && clock_.is_confirmed)
-            its = {trusted_ms_ - limits::expired_kept_ms, out.hidden};
+        bool agrees_later = peer && peers_[*peer].session && clock_.is_confirmed;
+        if (agrees_later) its = {trusted_ms_ - limits::expired_kept_ms, out.hidden};
         auto has_hidden = [&](dot one) { return its.hidden.covers(one); };
-        if (its.upto_ms < first.moment_ms || !std::ranges::all_of(first_dots, has_hidden))
-            awaited.push_back(name);
+        bool has_reported =
+            its.upto_ms >= first.moment_ms && std::ranges::all_of(first_dots, has_hidden);
+        if (!has_reported && !agrees_later) awaited.push_back(name);
         out.upto_ms = std::min(out.upto_ms, its.upto_ms);
         out.hidden.meet(its.hidden);
     }
-    // A member that is cut off from most others must not decide for them.
-    if (!options_.is_partial() && 2 * awaited.size() <= holders_.size()) {
+    if (may_decide_without(awaited)) {
         auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
         std::int64_t overdue_ms = trusted_ms_ - static_cast<std::int64_t>(wait_ms);
         if (overdue_ms >= first.moment_ms) out.overdue_ms = overdue_ms;
     }
     if (holders_.size() == 1 && jump_) out.since_jump_ms = state.expiries().last_hidden_ms();
     return out;
+}
+
+// A member that is cut off from most full members must not decide for them.
+bool expiry::may_decide_without(const std::vector<std::string>& awaited) const {
+    auto full = std::span(holders_).first(full_holders_);
+    auto away = std::ranges::count_if(
+        full, [&](const std::string& name) { return std::ranges::count(awaited, name) > 0; });
+    return !options_.is_partial() && 2 * static_cast<std::size_t>(away) <= full.size();
 }
 
 void expiry::plan_removal(permit allowed) {
@@ -262,12 +276,15 @@ void expiry::remove_some() {
 bool expiry::free_one() {
     const expiry_index& all = history_.objects().expiries();
     auto first = all.first_hidden();
-    if (first && first->moment_ms > trusted_ms_) {
+    bool is_doubted = first && first->moment_ms > trusted_ms_;
+    // A cache that was stopped for a while would else refuse writes for an hour, with no key in it.
+    if (is_doubted && (clock_.has_jumped || holders_.size() != 1)) {
+        is_doubted = false;
         first = jump_ ? all.first_hidden(expiry_index::due_key{jump_->to_ms}) : std::nullopt;
         if (first && !is_set_since_jump(first->key.name())) return false;
     }
     if (!first || !changes_.remove_expired(std::string(first->key.name()))) return false;
-    unconsented_ += holders_.size() > 1 ? 1 : 0;
+    unconsented_ += is_doubted || holders_.size() > 1 ? 1 : 0;
     return true;
 }
 
@@ -279,12 +296,17 @@ void expiry::tell_outlook(const std::vector<std::string>& awaited) {
     auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
     std::int64_t overdue_ms = first_ms + static_cast<std::int64_t>(wait_ms);
     outlook_.look_at_ms = overdue_ms > now_ms ? overdue_ms : now_ms + limits::expired_kept_ms;
+    if (awaited.empty()) // perhaps a member of an older release agrees in an hour
+        outlook_.look_at_ms = std::min(outlook_.look_at_ms, now_ms + limits::expired_kept_ms);
     if (now_ms - first_ms < notable_wait_ms) {
         outlook_.look_at_ms = first_ms + notable_wait_ms;
     } else if (!awaited.empty()) {
         outlook_.why = first_names(awaited) +
                        " may have renewed them, and must first be linked, with a clock that is "
                        "right. 'weft member remove' takes out a member that is gone for good";
+        if (!may_decide_without(awaited))
+            outlook_.why +=
+                ". --expired-wait counts only at a full member that hears half of the full members";
     } else if (first_ms > trusted_ms_) {
         std::int64_t left_ms = limits::expired_kept_ms - turn_.now.ms_since(clock_.since);
         outlook_.why = "the clock is " + std::to_string((now_ms - known_ms_) / 60'000) +
@@ -330,11 +352,12 @@ void expiry::tend() {
     }
     if (unconsented_ == 0 || turn_.now < next_event_) return;
     next_event_ = turn_.now.after_ms(unconsented_event_ms);
-    turn_.report(severity::warning, "expiry.removed_without_holder",
-                 std::to_string(std::exchange(unconsented_, 0)) +
-                     " expired objects were removed before every holder had confirmed their "
-                     "expiry, because writes needed their memory or the wait was over. A holder "
-                     "that renewed one while it was away loses it");
+    turn_.report(
+        severity::warning, "expiry.removed_without_holder",
+        std::to_string(std::exchange(unconsented_, 0)) +
+            " expired objects were removed before every holder and clock had confirmed their "
+            "expiry, because writes needed their memory or the wait was over. A holder "
+            "that renewed one while it was away loses it");
 }
 
 instant expiry::due() const {

@@ -19,7 +19,7 @@ namespace weft {
 //   absence  without a holder's report a key stays hidden: for replica_options::expired_wait_ms_max, or until
 //            a write needs its memory. Such a removal is an event
 //   clocks   where nobody confirms the clock, a jump of it counts only after an hour of the monotonic clock.
-//            A start is a jump from the newest stamp in the log
+//            A start is a jump from the newest stamp in the log, but a lone holder frees memory despite it
 class expiry {
 public:
     expiry(const replica_options& options, turn& turn, clocks& clocks,
@@ -36,6 +36,12 @@ public:
     // In an area: what the member's core says. `full` and `partial` are the holders.
     void follow(const clock_standing& clock, std::vector<std::string> full,
                 const std::vector<std::string>& partial);
+
+    // The names of the members that hold the area, with this one.
+    [[nodiscard]] const std::vector<std::string>& holders() {
+        find_holders();
+        return holders_;
+    }
 
     void tend();
     [[nodiscard]] instant due() const;
@@ -68,6 +74,7 @@ private:
     void look();
     void report();
     [[nodiscard]] permit find_permit(std::vector<std::string>& awaited) const;
+    [[nodiscard]] bool may_decide_without(const std::vector<std::string>& awaited) const;
     void plan_removal(permit allowed);
     void remove_some();
     [[nodiscard]] bool free_one();
@@ -92,13 +99,14 @@ private:
     std::optional<jump> jump_;    // while `trusted_ms_` is behind the clock
 
     std::vector<std::string> holders_; // in the order in which they remove
+    std::size_t full_holders_ = 0;     // they come first
     instant next_look_;
     instant next_report_;
     permit last_permit_;
     std::optional<std::pair<instant, permit>> next_permit_; // waits for this member's turn
     std::optional<pass> pass_;
-    std::uint64_t unconsented_ =
-        0; // keys that went without all holders' consent, and were not reported
+    // Keys that went without all holders' consent, and were not reported.
+    std::uint64_t unconsented_ = 0;
     instant next_event_;
     expiry_outlook outlook_;
 };

@@ -30,7 +30,8 @@ struct clock_standing {
     // The clock has run evenly since then, this far from the monotonic one; see `is_steady`.
     instant since;
     std::int64_t skew_ms = 0;
-    bool is_steady = false; // for limits::expired_kept_ms
+    bool is_steady = false;  // for limits::expired_kept_ms
+    bool has_jumped = false; // while this process ran, and not only at its start
 
     bool operator==(const clock_standing&) const = default;
 };

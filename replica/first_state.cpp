@@ -35,11 +35,13 @@ bool first_state::look(const version_vector& applied, dialed_peers dialed) {
                                          [&](const auto& e) { return !applied.covers(e.second); });
     if (awaits_ && !lacks) {
         bool alone = of_peers_.empty();
-        turn_.report(severity::info, alone ? "state.none" : "state.here",
-                     alone
-                         ? "this replica started empty, and no peer that was reached has anything: "
-                           "it goes on as the first"
-                         : "this replica started empty, and has the state of its peers");
+        bool is_unsure = alone && !dialed.all_linked;
+        std::string text = alone ? "no peer that was reached has anything: it goes on as the first"
+                                 : "has the state of its peers";
+        if (is_unsure) text += ". A peer that has not answered may have data that is missing here";
+        turn_.report(is_unsure ? severity::warning : severity::info,
+                     alone ? "state.none" : "state.here",
+                     "this replica started empty, and " + text);
     }
     bool changed = std::exchange(awaits_, lacks) != lacks;
     if (changed) turn_.store_identity();

@@ -164,6 +164,8 @@ public:
     // wrong_cluster, with the remedy, if this member knows that it was removed from its cluster. Its writes
     // still succeed, and no other member gets them.
     [[nodiscard]] result<void> check_member() const;
+    // The other members that hold this area, and have no link with this member that is up to date.
+    [[nodiscard]] result<std::vector<std::string>> holders_without_link() const;
     // The areas that this member holds, by name, without the common one. Opens none.
     [[nodiscard]] result<std::vector<area_status>> areas() const;
 

@@ -31,7 +31,7 @@ public:
                                      const std::function<void(const state_view&)>& look) const {
         return read(look);
     }
-    // not_here_yet if nothing is at that path, and the state that may have it has not come.
+    // not_here_yet if the answer depends on a state that has not come.
     [[nodiscard]] virtual result<void> check_known(const object_path& /*where*/) const {
         return {};
     }

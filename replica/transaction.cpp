@@ -68,9 +68,11 @@ result<void> transaction::read(const std::function<void(const state_view&)>& loo
 result<void> transaction::check_known(const object_path& where) const {
     if (!core_.data.first_state.awaits() || reads_blind_) return {};
     object_path::parts path(where);
-    if (!core_.state().types_at(path).empty()) return {};
-    error why{errc::not_here_yet, "it is not known yet whether " + shown(path) +
-                                      " exists: " + why_awaited(core_.basics.options)};
+    // A register that was written here reads the same later. All other types add what the peers have.
+    const object* there = core_.state().find(path, {type_kind::lww_register});
+    if (there != nullptr && there->summed() == nullptr) return {};
+    error why{errc::not_here_yet, "it is not known yet what " + shown(path) +
+                                      " holds: " + why_awaited(core_.basics.options)};
     if (!failure_) failure_ = why;
     return fail(why);
 }

@@ -50,7 +50,7 @@ public:
     // As replica::id_of.
     [[nodiscard]] result<replica_id> id_of(std::string_view member) const;
 
-    // While one of these lives, reads that find nothing are not refused before the first state. It is for
+    // While one of these lives, reads are not refused before the first state. It is for
     // reads that only choose how something is written, such as its type, and never whether it is.
     class blind_reads {
     public:

@@ -40,6 +40,8 @@ public:
     int perform() {
         std::optional<error> failed;
         if (given_.prefix) {
+            if (auto here = check_state_is_here(node_, given_.to.area); !here)
+                return complain(here.error());
             auto all = count();
             if (!all) return complain(all.error());
             if (*all > 0 && !given_.dry_run && !given_.yes &&

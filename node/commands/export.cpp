@@ -15,6 +15,7 @@ namespace json = boost::json;
 int run(const export_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
+    warn_if_state_is_awaited(*node, given.area);
     progress_line progress(::isatty(STDERR_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 0);
     std::uint64_t written = 0;
     std::uint64_t left_out = 0;

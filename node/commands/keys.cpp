@@ -37,6 +37,7 @@ int print_values(client& node, const keys_command& given) {
 int run(const keys_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
+    warn_if_state_is_awaited(*node, given.area);
     if (given.values || given.json) return print_values(*node, given);
     if (given.count) {
         auto answer =

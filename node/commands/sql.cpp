@@ -239,6 +239,7 @@ private:
 int run(const sql_command& given) {
     auto node = client::connect(given.dir, given.area);
     if (!node) return complain(node.error());
+    warn_if_state_is_awaited(*node, given.area);
     sql_talk talk(*node, given);
     if (!given.query) return talk.read_statements();
     if (given.watch) return talk.watch();

@@ -78,6 +78,19 @@ result<void> replica::check_member() const {
     return fail(why.code, "no other member will get this write: " + why.detail);
 }
 
+result<std::vector<std::string>> replica::holders_without_link() const {
+    using names = result<std::vector<std::string>>;
+    names all = driver_->with_open_core([](core& c) -> names { return c.links.expiry.holders(); });
+    if (!all) return all;
+    return member()->with_open_core([&](core& c) -> names {
+        std::erase(*all, c.name());
+        for (const auto& [id, s] : c.links.sessions) {
+            if (s.open && s.caught_up) std::erase(*all, s.name);
+        }
+        return all;
+    });
+}
+
 result<void> replica::check_whole() const {
     if (!driver_->ties().awaits || driver_->closed()) return {};
     return fail(not_here_yet(*driver_));

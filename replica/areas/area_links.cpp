@@ -85,6 +85,7 @@ void area_set::follow_member() {
     };
     std::map<session_id, open_link> links;
     auto circle = std::make_shared<member_circle>();
+    const bool lacked_offers = followed_.lacks_offers;
     member_->with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
             if (!s.open) continue;
@@ -98,6 +99,10 @@ void area_set::follow_member() {
         followed_.last.awaited_writes = awaited_writes;
         is_removed_ = followed_.last.is_removed;
         *circle = circle_of(c, followed_.is_full);
+        followed_.lacks_offers =
+            std::ranges::any_of(c.links.membership.listed().members, [&](const listed_member& one) {
+                return one.what.partial && !followed_.named_all.contains(one.what.name);
+            });
     });
 
     // The wall clock of an area is corrected already where this machine's is behind.
@@ -122,8 +127,10 @@ void area_set::follow_member() {
     if (member_ != nullptr && !gone.empty()) stop_expecting();
     if (member_ == nullptr) return;
     std::vector<held_area*> all;
+    bool has_new_link = false;
     for (auto& [id, one] : links) {
         if (offers_.find(id) != nullptr) continue;
+        has_new_link = true;
         if (all.empty()) {
             for (auto& [name, area] : held_) all.push_back(&area);
         }
@@ -132,8 +139,8 @@ void area_set::follow_member() {
         offers_.find(id)->since = now();
         for (const std::string& name : open_) find(name)->open->linked = false;
         offer(id, all, true);
-        if (one.full) (void)store_->directory("")->remove(promoted_name); // if it is there
     }
+    note_who_knows_areas(has_new_link, lacked_offers && circle->full.size() == 1);
 
     bool has_other_holders = circle->full != circle_->full || circle->gone != circle_->gone ||
                              circle->distant != circle_->distant;
@@ -142,12 +149,27 @@ void area_set::follow_member() {
     if (has_other_holders || has_better_clock || !all.empty())
         end_expiry_waits(!has_other_holders && !has_better_clock);
     bool awaited = std::exchange(followed_.told_awaits, followed_.last.awaits);
-    if (*circle == *circle_ && awaited == followed_.last.awaits) return;
+    if (*circle == *circle_ && awaited == followed_.last.awaits &&
+        lacked_offers == followed_.lacks_offers)
+        return;
     std::unique_lock hold(mutex_);
     circle_ = std::move(circle);
     hold.unlock();
     for (const std::string& name : std::set(open_)) {
         if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
+    }
+}
+
+// Writes and removes the file `promoted_name`. `waited_for_partial`: only partial members could name areas.
+void area_set::note_who_knows_areas(bool has_new_link, bool waited_for_partial) {
+    bool has_all_offers = waited_for_partial && !followed_.lacks_offers;
+    if (partial_ || !(has_new_link || has_all_offers)) return;
+    auto own = store_->directory("");
+    if (has_all_offers ||
+        std::ranges::any_of(offers_.links(), [](const auto& e) { return e.second.full; })) {
+        (void)own->remove(promoted_name); // if it is there
+    } else if (followed_.told_awaits || followed_.last.awaits) {
+        (void)write_whole(*own, promoted_name, {}); // the store reports a failure to its listener
     }
 }
 
@@ -262,6 +284,7 @@ void area_set::on_offer(session_id from, const area_offer& said) {
     }
     if (!said.last) return;
     peer.named_all = true;
+    if (!peer.full && followed_.named_all.insert(peer.name).second) followed_.is_stale = true;
     for (std::uint64_t number : untold_parts_[from]) tell_parts(from, number);
     untold_parts_.erase(from);
     if (!partial_) strike_holder(peer);

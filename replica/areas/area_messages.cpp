@@ -20,7 +20,7 @@ void area_set::look_at_awaited_writes() {
                    held != held_.end()) {
             name = held->first;
         }
-        if (!name) return partial_ ? UINT64_MAX : 0;
+        if (!name) return partial_ ? one.last.counter : 0;
         auto engine = open_engine(*name);
         if (!engine) return 0;
         return (*engine)->with_core([&](core& c) { return c.applied().at(one.last.replica); });

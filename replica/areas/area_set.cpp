@@ -226,10 +226,12 @@ error area_set::not_held(const std::string& name) const {
                 " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
 }
 
-// A member that was partial cannot tell which areas there are until it has met another full member.
+// A member that was partial or empty cannot tell which areas there are until it has met another full member,
+// or all partial ones.
 bool area_set::expects_state(const held_area& area) const {
     if (partial_ || area.expected || followed_.last.awaits) return true;
-    return circle_->full.size() > 1 && store_->directory("")->open(promoted_name).has_value();
+    bool may_learn = circle_->full.size() > 1 || followed_.lacks_offers;
+    return may_learn && store_->directory("")->open(promoted_name).has_value();
 }
 
 void area_set::set_expected(held_area& area, bool expected) {

@@ -150,6 +150,7 @@ private:
     // area_links.cpp
     [[nodiscard]] area_channels::listener channel_listener();
     void follow_member();
+    void note_who_knows_areas(bool has_new_link, bool waited_for_partial);
     void stop_expecting();
     void tell_circle(held_area& area);
     void offer(session_id to, const std::vector<held_area*>& areas, bool last);
@@ -207,6 +208,8 @@ private:
         std::int64_t told_offset_ms = 0;     // of the areas' clocks, when they were told last
         bool is_stale = true;                // links or members may have changed
         std::map<std::string, bool> is_full; // of peers that said Hello, by name
+        std::set<std::string> named_all; // the partial members that have offered all their areas
+        bool lacks_offers = false;       // a listed partial member has not
     } followed_;
     std::shared_ptr<area_channels> channels_;
     area_offers offers_;

@@ -38,8 +38,8 @@ struct area_summary {
     bool operator==(const area_summary&) const = default;
 };
 
-// An empty file in the member's own directory. It says that the member was partial, and has met no other full
-// member since it became full.
+// An empty file in the member's own directory. It says that this full member does not know which areas there
+// are: it was partial, or it started empty and met only partial members.
 inline constexpr std::string_view promoted_name = "promoted.weft";
 
 // Nothing if the file is not there, or is of a later release.

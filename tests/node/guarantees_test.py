@@ -74,13 +74,90 @@ class FirstStart(Case):
                               {"op": "add", "key": "s", "members": [1]},
                               {"op": "insert", "key": "l", "values": [1]}):
                 self.assertEqual(node.ops(operation, query=query)[0], 200, operation)
+            # The peers may have more of an object that was written here.
+            self.assertEqual(node.ops({"op": "expect", "key": "k", "value": 1}, query=query)[0], 200)
+            status, answer = node.ops({"op": "expect", "key": "m", "value": {"f": 1}}, query=query)
+            self.assertIn("not_here_yet", json.dumps(answer))
+        self.assertIn("not_here_yet", node.weft("delete", "--prefix", "p:", "--yes").err)
+        self.assertIn("warning: objects may be missing", node.weft("export").err)
         node.do("import", "-", "--prefix", "p:", "--key", "id", stdin=b'{"id":1,"name":"Ada"}\n')
         self.assertIn("--new-cluster", node.weft("incr", "stock", "5", "--at-least", "0").err)
         node.stop()
         node.start("--new-cluster").do("incr", "stock", "5", "--at-least", "0")
 
+    def test_a_full_member_that_met_only_one_gateway_waits_for_the_areas_of_the_other(self):
+        office = Node(self, "office")
+        north, south = (Node(self, name, "--join", office.url, "--hold", name) for name in ("north", "south"))
+        north.do("hold", "north")
+        north.do("set", "limit", "75", "--area", "north", "--ack", "replicated=2")
+        eventually("listed", lambda: "north" in south.do("members"))
+        north.stop()
+        office.stop()
+        shutil.rmtree(office.dir)
+        office.start("--join", south.url)
+        eventually("the common area", lambda: not office.status()["awaits_state"])
+        self.assertIn("not_here_yet", office.weft("get", "limit", "--area", "north").err)
+        north.start("--join", office.url)
+        eventually("the area", lambda: office.weft("get", "limit", "--area", "north").out == "75\n")
+        eventually("no more areas", lambda: "not_found" in office.weft("get", "limit", "--area", "new").err)
+
+
+class AwayHolders(Case):
+    def office_and_tablet(self, *options):
+        office = Node(self, "office", *options)
+        tablet = Node(self, "tablet", "--join", office.url, "--hold", "open")
+        tablet.do("hold", "open")
+        tablet.do("set", "hello", "1", "--area", "open", "--ack", "replicated=2")
+        return office, tablet
+
+    def test_a_move_leaves_what_a_holder_may_have_edited(self):
+        office, tablet = self.office_and_tablet()
+        status, _ = office.ops({"op": "insert", "key": "job:steps", "as": "map", "values": [{"title": "Pump"}]},
+                               {"op": "set", "key": "job:lease", "value": 1, "expire_ms": 3_600_000},
+                               {"op": "put", "key": "job:note", "type": "remove_wins_map", "value": {"n": 1}},
+                               query="?area=open")
+        self.assertEqual(status, 200)
+
+        def left(source, target):
+            told = office.weft("area move", "--prefix", "job:", "--area", source, "--to", target, "--json")
+            return [one["key"] for one in json.loads(told.out)["left"]]
+
+        tablet.stop()
+        eventually("away", lambda: not is_linked(office, "tablet"))
+        self.assertEqual(left("open", "billing"), ["job:lease", "job:steps"])
+        self.assertEqual(left("billing", "open"), ["job:note"])
+        tablet.start()
+        eventually("all move", lambda: not left("open", "billing"))
+
+    def test_the_wait_ends_though_most_holders_are_partial_and_away(self):
+        office, tablet = self.office_and_tablet("--expired-wait", "2")
+        laptop = Node(self, "laptop", "--join", office.url, "--hold", "open")
+        laptop.do("hold", "open")
+        laptop.do("set", "hello", "2", "--area", "open", "--ack", "replicated=2")
+        tablet.stop()
+        laptop.stop()
+        office.do("set", "lease", "1", "--expire", "1s", "--area", "open")
+        eventually("removed", lambda: "expiry.removed_without_holder" in office.events())
+
 
 class Messages(Case):
+    def test_order_holds_in_an_area_that_was_taken_after_a_message(self):
+        a = Door(self, "a")
+        b = Door(self, "b", "--join", a.url, "--hold", "redis:0")
+        b.do("hold", "redis:0")
+        sender, listener, reader = a.client(), b.client(), b.client()
+        listener("SUBSCRIBE", "changed")
+        eventually("linked", lambda: is_linked(a, "b") and is_linked(b, "a"))
+        sender("SELECT", 1)
+        for price in range(30):
+            sender("SET", "price", price)
+            sender("PUBLISH", "changed", "price")
+            listener.answer()
+            if price == 0:
+                b.do("hold", "redis:1")
+                reader("SELECT", 1)
+            self.assertEqual(reader("GET", "price"), str(price).encode())
+
     def test_a_redis_subscriber_reads_what_was_written_before_the_message(self):
         a = Door(self, "a")
         b = Door(self, "b", "--join", a.url)
