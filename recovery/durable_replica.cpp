@@ -84,12 +84,14 @@ private:
     // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
     // allocator keeps what a state gave back, so the states may grow to their peak again.
     void look() {
+        constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
         std::uint64_t used = budget_->used_bytes();
         peak_bytes_ = std::max(peak_bytes_, used);
         if (auto spare = spare_memory_bytes()) {
             auto held =
                 static_cast<std::int64_t>(std::max(used, std::min(peak_bytes_, resident_bytes())));
-            budget_->fit(static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, 1)));
+            budget_->fit(
+                static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, least_bytes)));
         }
         next_->set(time_.now().after_ms(used == std::exchange(last_bytes_, used) ? 2'000 : 500));
     }

@@ -20,6 +20,8 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     bool may_lack = !links.peers.empty() && !basics.options.new_cluster;
     data.first_state.start(is_area() ? who.awaits_state
                                      : (who.awaits_state || applied().empty()) && may_lack);
+    if (!is_area() && who.awaits_state && links.peers.empty() && !basics.options.new_cluster)
+        data.first_state.put_off();
     data.snapshots.start(there.log_first, std::move(there.snapshots));
     data.transfer.start(there.staged);
     links.peers.start(who.met);
@@ -246,7 +248,7 @@ replica_identity core::identity() const {
                          .forked = data.ids.forked(),
                          .earlier = data.ids.rights().earlier(),
                          .formats = basics.formats.stated(),
-                         .awaits_state = data.first_state.awaits(),
+                         .awaits_state = data.first_state.is_lacking(),
                          .clock_behind = basics.clocks.is_behind(),
                          .unsent = data.ids.unsent(),
                          .newest = data.history.newest_stamps()};

@@ -490,6 +490,12 @@ void elector::publish() {
         if (voters_removed(now)) {
             fresh.name.clear();
             fresh.why = "the members that elected were removed: 'weft primary enable' begins anew";
+        } else if (fresh.enabled && !heard && raft_.state().newest.voters.empty() &&
+                   std::ranges::count(seen_.copy.voting, of_.options().name) > 0) {
+            fresh.name.clear();
+            fresh.why =
+                "this voter's directory is new or a copy, and it hears no primary. If that is so "
+                "for most voters, run 'weft primary enable --again'";
         } else if (fresh.name == of_.options().name && !here) {
             fresh.name.clear(); // elected, and not confirmed yet by a majority
         } else if (!fresh.name.empty() && !heard && !can_be_heard(now)) {

@@ -283,9 +283,29 @@ bool expiry::free_one() {
         first = jump_ ? all.first_hidden(expiry_index::due_key{jump_->to_ms}) : std::nullopt;
         if (first && !is_set_since_jump(first->key.name())) return false;
     }
-    if (!first || !changes_.remove_expired(std::string(first->key.name()))) return false;
-    unconsented_ += is_doubted || holders_.size() > 1 ? 1 : 0;
+    if (!first) return false;
+    std::string key(first->key.name());
+    if (!changes_.remove_expired(key)) return false;
+    if (is_doubted || holders_.size() > 1) freed_.insert(std::move(key));
     return true;
+}
+
+// A write that is refused takes its own removals back, and cannot remove in other areas.
+void expiry::free_for_refused_writes() {
+    std::size_t freed = 0;
+    auto needs_one = [&] {
+        return freed < removed_at_once && history_.objects().expiries().hides_any() &&
+               changes_.needs_room();
+    };
+    is_freeing_ = needs_one() &&
+                  changes_
+                      .make(turn_.wall_ms,
+                            [&]() -> result<void> {
+                                while (needs_one() && free_one()) ++freed;
+                                return {};
+                            })
+                      .has_value() &&
+                  freed == removed_at_once;
 }
 
 // ---- steps
@@ -341,15 +361,9 @@ void expiry::tend() {
         if (history_.objects().may_hold_expiries()) look();
     }
     if (pass_) remove_some();
-    if (options_.memory && options_.memory->is_exceeded() &&
-        history_.objects().expiries().hides_any()) {
-        (void)changes_.make(turn_.wall_ms,
-                            [this]() -> result<void> { // another area needs the memory
-                                for (std::size_t freed = 0; freed < removed_at_once && free_one();)
-                                    ++freed;
-                                return {};
-                            });
-    }
+    free_for_refused_writes();
+    for (const std::string& key : std::exchange(freed_, {})) // unless their change was rolled back
+        unconsented_ += history_.objects().is_hidden(key) ? 0 : 1;
     if (unconsented_ == 0 || turn_.now < next_event_) return;
     next_event_ = turn_.now.after_ms(unconsented_event_ms);
     turn_.report(
@@ -361,7 +375,7 @@ void expiry::tend() {
 }
 
 instant expiry::due() const {
-    if (pass_) return turn_.now.after_ms(1);
+    if (pass_ || is_freeing_ || !freed_.empty()) return turn_.now.after_ms(1);
     const expiry_index& all = history_.objects().expiries();
     instant out = unconsented_ > 0 ? next_event_ : instant::never();
     if (all.hides_any() || !outlook_.why.empty() || next_permit_) out = std::min(out, next_look_);

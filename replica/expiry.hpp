@@ -4,6 +4,7 @@
 #include "replica/sessions.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,7 @@ private:
     void plan_removal(permit allowed);
     void remove_some();
     [[nodiscard]] bool free_one();
+    void free_for_refused_writes();
     [[nodiscard]] bool is_set_since_jump(std::string_view key) const;
     void tell_outlook(const std::vector<std::string>& awaited);
     [[nodiscard]] bool has_what_peers_have() const;
@@ -107,6 +109,8 @@ private:
     std::optional<pass> pass_;
     // Keys that went without all holders' consent, and were not reported.
     std::uint64_t unconsented_ = 0;
+    std::set<std::string> freed_; // such keys that `free_one` removed since the last step
+    bool is_freeing_ = false;
     instant next_event_;
     expiry_outlook outlook_;
 };

@@ -7,6 +7,7 @@ namespace weft {
 first_state::first_state(turn& turn) : turn_(turn) {}
 
 void first_state::meet(const std::string& peer, const version_vector& has) {
+    if (std::exchange(is_put_off_, false)) turn_.store_identity();
     if (!looks_) return;
     auto known = of_peers_.find(peer);
     if (known != of_peers_.end()) {

@@ -18,6 +18,8 @@ public:
     explicit first_state(turn& turn);
 
     void start(bool started_empty) { awaits_ = looks_ = started_empty; }
+    // The replica lacks a state, and was started without peers. It waits again at a start with peers.
+    void put_off() { is_put_off_ = true; }
     // A peer said Hello, and has these operations.
     void meet(const std::string& peer, const version_vector& has);
     // Of the peers that this replica dials.
@@ -33,7 +35,10 @@ public:
     // In an area, area_holders decides in place of `look`.
     void end_waiting();
 
-    [[nodiscard]] bool awaits() const { return awaits_; } // as in replica_identity
+    [[nodiscard]] bool awaits() const { return awaits_; }
+    [[nodiscard]] bool is_lacking() const {
+        return awaits_ || is_put_off_;
+    } // replica_identity::awaits_state
     // Whether the replica awaits a state that a peer is known to have.
     [[nodiscard]] bool is_on_its_way() const { return awaits_ && !of_peers_.empty(); }
 
@@ -42,6 +47,7 @@ private:
 
     bool awaits_ = false;
     bool looks_ = false;
+    bool is_put_off_ = false;
     std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
 };
 

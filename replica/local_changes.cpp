@@ -159,7 +159,7 @@ local_changes::~local_changes() {
 }
 
 void local_changes::count_memory() {
-    std::uint64_t now_bytes = history_.state_bytes();
+    std::uint64_t now_bytes = history_.state_bytes() + history_.own().pending_state_bytes();
     if (options_.memory && now_bytes != counted_bytes_)
         options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
 }
@@ -299,6 +299,12 @@ result<void> local_changes::apply(operation&& op) {
     return removes_key ? drop_unused_moment(key) : result<void>();
 }
 
+bool local_changes::needs_room() {
+    count_memory();
+    has_refused_ = has_refused_ && history_.state_bytes() > options_.state_bytes_max;
+    return has_refused_ || (options_.memory && options_.memory->needs_room());
+}
+
 // weft's own entries are small, and are written also when the state is full.
 result<void> local_changes::make_room() {
     constexpr std::size_t freed_max = 1'000; // for one write
@@ -309,16 +315,18 @@ result<void> local_changes::make_room() {
         if (freed < freed_max && free_one_ && free_one_()) continue;
         if (allowed_bytes_ < options_.state_bytes_max) {
             count_memory();
-            const memory_budget& all = *options_.memory;
+            memory_budget& all = *options_.memory;
+            all.note_refusal();
             return fail(errc::over_budget,
-                        "the states of all areas hold " + std::to_string(all.used_bytes()) +
+                        "the states of all areas hold " + std::to_string(all.shown_bytes()) +
                             " bytes, " +
                             (all.is_of_system()
                                  ? "and the system has no more memory for this process; remove "
                                    "something or give it more"
-                                 : "their limit is " + std::to_string(all.limit_bytes()) +
+                                 : "their limit is " + std::to_string(all.shown_limit_bytes()) +
                                        "; remove something or raise --memory-bytes-max"));
         }
+        has_refused_ = true;
         return fail(errc::over_budget, "the state holds " + std::to_string(history_.state_bytes()) +
                                            " bytes, its limit is " +
                                            std::to_string(options_.state_bytes_max) +

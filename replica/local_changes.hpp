@@ -54,6 +54,8 @@ public:
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
     // false if there is none to remove.
     void when_full(std::function<bool()> free_one) { free_one_ = std::move(free_one); }
+    // Whether a write was refused for lack of memory, and would still be.
+    [[nodiscard]] bool needs_room();
     // An error, with the remedy, unless all members can read `what`, which is of that format level.
     [[nodiscard]] result<void> check_readable(std::uint32_t level, const std::string& what) const;
 
@@ -104,6 +106,7 @@ private:
     std::function<bool()> free_one_;
     std::uint64_t counted_bytes_ = 0; // in the member's budget
     std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
+    bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
     bool writes_reserved_ = false;

@@ -128,8 +128,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.expired_objects = data.history.objects().expiries().hidden_objects();
     if (out.expired_objects > 0) out.expiry_waits = links.expiry.outlook().why;
     if (const memory_budget* all = basics.options.memory.get()) {
-        out.memory_bytes = all->used_bytes();
-        out.memory_bytes_max = all->limit_bytes() == UINT64_MAX ? 0 : all->limit_bytes();
+        out.memory_bytes = all->shown_bytes();
+        out.memory_bytes_max = all->shown_limit_bytes();
     }
     out.vector = data.history.applied();
     out.durable = data.durability.durable();

@@ -175,6 +175,7 @@ void area_set::erase(const std::string& name, answer done) {
     if (auto closed = engine->close(); !closed) return done(closed);
     joints_.forget(name);
     store_->remove(name);
+    count_closed(*find(name), 0);
     tell(*find(name), area_state::released);
     std::unique_lock hold(mutex_);
     held_.erase(name);

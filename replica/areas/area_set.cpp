@@ -55,6 +55,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         held_area& area = held_[name];
         area.name = name;
         area.summary = read_summary(*store_->directory(name)).value_or(area_summary{});
+        count_closed(area, area.summary.state_bytes);
         in_use_ = true;
     }
     if (!in_use_) return {};
@@ -200,6 +201,7 @@ result<void> area_set::open_area(held_area& area) {
         area.summary.doubted = doubted;
     }
     open_.insert(area.name);
+    count_closed(area, 0);
     // The store reports a failure to its listener.
     (void)write_summary(*store_->directory(area.name), area.summary);
     if (disk_.told) (*engine)->happened(disk_state{true});
@@ -232,6 +234,12 @@ bool area_set::expects_state(const held_area& area) const {
     if (partial_ || area.expected || followed_.last.awaits) return true;
     bool may_learn = circle_->full.size() > 1 || followed_.lacks_offers;
     return may_learn && store_->directory("")->open(promoted_name).has_value();
+}
+
+void area_set::count_closed(held_area& area, std::uint64_t state_bytes) {
+    if (member_ == nullptr || !member_->options().memory) return;
+    member_->options().memory->count_closed(std::exchange(area.closed_bytes, state_bytes),
+                                            state_bytes);
 }
 
 void area_set::set_expected(held_area& area, bool expected) {
@@ -650,6 +658,7 @@ void area_set::after_close(driver& engine, result<void>& outcome) {
     if (is_void && !expected) held_.erase(name);
     hold.unlock();
     if (is_void) return store_->remove(name);
+    count_closed(*area, area->summary.state_bytes);
     if (outcome) outcome = write_summary(*store_->directory(name), area->summary);
     if (area->summary.archived_at != archive_ && archive_ != 0)
         unarchived_.insert(unarchived_.begin(), name);

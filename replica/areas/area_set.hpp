@@ -140,6 +140,7 @@ private:
     void close_idle(instant now);
     void finish(std::function<void()> over);
     void tell(const held_area& area, area_state state);
+    void count_closed(held_area& area, std::uint64_t state_bytes);
     void set_expected(held_area& area, bool expected);
     void wait(waiter one);
     void tend_soon();

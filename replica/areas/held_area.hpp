@@ -22,6 +22,8 @@ struct held_area {
     std::optional<error> stopped; // why it cannot be opened
     bool expected = false;  // a peer has offered it to this full member, and nothing of it came yet
     bool asked_for = false; // by a caller, since the loop looked last
+    std::uint64_t closed_bytes =
+        0; // of its state in the member's memory_budget, while it is closed
 
     struct in_memory {
         std::shared_ptr<driver> engine;

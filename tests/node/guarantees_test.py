@@ -31,6 +31,22 @@ class Names(Case):
         north.words[north.words.index("--dir") + 1] = north.dir = self.place / "copy"
         self.assertTrue(north.start().status()["name"].endswith("-copy"))
 
+    def test_voters_that_are_all_copies_name_no_primary(self):
+        a = Node(self, "a")
+        nodes = [a, Node(self, "b", "--join", a.url), Node(self, "c", "--join", a.url)]
+        eventually("enabled", lambda: a.weft("primary enable").returncode == DONE)
+        for node in nodes:
+            eventually("three vote", lambda at=node: len(json.loads(at.weft("primary", "--json").out)["voters"]) == 3)
+        for node in nodes:
+            node.stop()
+        for node in nodes:
+            shutil.copytree(node.dir, self.place / "copy")
+            shutil.rmtree(node.dir)
+            shutil.move(self.place / "copy", node.dir)
+        told = [json.loads(node.start().weft("primary", "--json").out) for node in nodes]
+        self.assertEqual([one["primary"] for one in told], [None] * 3)
+        self.assertIn("weft primary enable --again", told[0]["why"])
+
     def test_a_removed_member_warns_at_each_write(self):
         office = Node(self, "office")
         till = Node(self, "till", "--join", office.url)
@@ -59,6 +75,18 @@ class Memory(Case):
         self.fill(door)
         eventually("refused", lambda: "--memory-bytes-max" in door.weft("set", "k", "1", "--area", "other").err)
         self.assertIn("all areas together", door.weft("health").out)
+        door.stop()
+        self.assertIn("--memory-bytes-max", door.start().weft("set", "k", "1", "--area", "other").err)
+
+    def test_refused_writes_free_more_than_one_write_may(self):
+        a = Door(self, "a", "--state-bytes-max", "100KB")
+        b = Door(self, "b", "--join", a.url)
+        eventually("it takes writes", lambda: b("SET", "first", 1) == "OK")
+        b.client().all([["SET", f"page:{i}", "x" * 100] for i in range(2_500)])
+        eventually("they arrived", lambda: a("DBSIZE") == 2_501)
+        b.stop()
+        a.client().all([["PEXPIRE", f"page:{i}", 1] for i in range(2_500)])
+        eventually("there is room", lambda: a("SET", "new", 1) == "OK")
 
 
 class FirstStart(Case):
@@ -82,6 +110,13 @@ class FirstStart(Case):
         self.assertIn("warning: objects may be missing", node.weft("export").err)
         node.do("import", "-", "--prefix", "p:", "--key", "id", stdin=b'{"id":1,"name":"Ada"}\n')
         self.assertIn("--new-cluster", node.weft("incr", "stock", "5", "--at-least", "0").err)
+        node.stop()
+        with_peer = node.words
+        node.words = [word for word in with_peer if word != "--join" and "nobody" not in str(word)]
+        self.assertFalse(node.start().status()["awaits_state"])
+        node.stop()
+        node.words = with_peer
+        self.assertTrue(node.start().status()["awaits_state"])
         node.stop()
         node.start("--new-cluster").do("incr", "stock", "5", "--at-least", "0")
 
