@@ -325,6 +325,7 @@ private:
         who_.clock_behind = next.clock_behind;
         who_.unsent = next.unsent;
         who_.newest = next.newest;
+        who_.removed = next.removed;
         who_.log_first = next.log_first;
         who_.snapshots = next.snapshots;
         who_.durable = log_.durable_position();
@@ -401,7 +402,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      who.awaits_state,
                      who.clock_behind,
                      who.unsent,
-                     who.newest},
+                     who.newest,
+                     who.removed},
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged()},
                     doors.time.now());
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();

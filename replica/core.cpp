@@ -25,6 +25,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     data.snapshots.start(there.log_first, std::move(there.snapshots));
     data.transfer.start(there.staged);
     links.peers.start(who.met);
+    links.membership.remember_removal(who.removed && !basics.options.rejoin);
     links.progress.start(applied());
     links.expiry.start();
     data.changes.count_memory();
@@ -166,6 +167,11 @@ std::vector<effect> core::end_turn(std::vector<effect> spare) {
     if (!is_area())
         data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
     data.changes.count_memory();
+    if (links.membership.remembers_removal() &&
+        std::ranges::any_of(links.sessions, [](const auto& e) { return e.second.open; })) {
+        links.membership.remember_removal(false); // a member has let this one in
+        basics.turn.store_identity();
+    }
     if (basics.turn.wants_identity()) basics.turn.give_identity(identity());
     return basics.turn.end(std::move(spare));
 }
@@ -251,7 +257,8 @@ replica_identity core::identity() const {
                          .awaits_state = data.first_state.is_lacking(),
                          .clock_behind = basics.clocks.is_behind(),
                          .unsent = data.ids.unsent(),
-                         .newest = data.history.newest_stamps()};
+                         .newest = data.history.newest_stamps(),
+                         .removed = links.membership.knows_removal()};
     for (const snapshot_info& s : kept.snapshots()) out.snapshots.push_back(s.at);
     for (const peer_entry& p : links.peers) {
         if (p.configured && p.met) out.met.push_back(p.url);

@@ -99,7 +99,7 @@ bool membership::is_removed() const {
 }
 
 void membership::learn_own_removal() {
-    told_removal_ = turn_.now;
+    if (!std::exchange(told_removal_, turn_.now)) turn_.store_identity();
     turn_.report_seldom(severity::error, "member.removed", options_.name,
                         removal_of_member(options_.name).detail +
                             (options_.rejoin ? ". It began anew once: first move the files "

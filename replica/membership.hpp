@@ -63,6 +63,10 @@ public:
                                 replica_id id, std::span<const replica_id> before) const;
     // Whether the list, or a peer, says that this replica was removed.
     [[nodiscard]] bool is_removed() const;
+    // An earlier process was told so. That only makes writes warn, until a peer answers.
+    void remember_removal(bool was_told) { remembers_removal_ = was_told; }
+    [[nodiscard]] bool remembers_removal() const { return remembers_removal_; }
+    [[nodiscard]] bool knows_removal() const { return remembers_removal_ || is_removed(); }
     void learn_own_removal();
     // When this replica last heard that it was removed.
     [[nodiscard]] const std::optional<instant>& told_removal() const { return told_removal_; }
@@ -89,6 +93,7 @@ private:
     bool begins_list_ = false;
     bool knows_holders_ = true;
     std::optional<instant> told_removal_;
+    bool remembers_removal_ = false;
     std::set<dot> reported_void_; // removals that were reported as void
     std::array<bool, 4> stale_{true, false, false, false};
     std::uint64_t news_ = 0;

@@ -13,6 +13,7 @@ replica_sources = files(
   'areas/area_links.cpp',
   'areas/area_offers.cpp',
   'areas/area_release.cpp',
+  'areas/area_report.cpp',
   'areas/area_set.cpp',
   'areas/area_summary.cpp',
   'areas/held_area.cpp',

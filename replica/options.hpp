@@ -164,6 +164,7 @@ struct replica_identity {
     // For own ids: the op counter from which on no operation has left this replica.
     version_vector unsent = {};
     std::vector<stamped_dot> newest = {}; // as history::newest_stamps
+    bool removed = false;                 // it was told that it is no member any more
 };
 
 } // namespace weft

@@ -62,7 +62,7 @@ bytes encode(const identity& who, const file_facts& self) {
         out.raw(as_bytes(url));
     }
     out.u8(who.awaits_state ? 1 : 0);
-    out.u8(who.clock_behind ? 1 : 0);
+    out.u8(static_cast<std::uint8_t>((who.clock_behind ? 1U : 0U) | (who.removed ? 2U : 0U)));
     encode_vector(out, who.unsent);
     out.varint(who.newest.size());
     for (const stamped_dot& one : who.newest) {
@@ -127,7 +127,9 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_facts&
         for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
             out.met.emplace_back(as_text(in.raw(in.varint())));
         out.awaits_state = in.u8() != 0;
-        out.clock_behind = in.u8() != 0;
+        std::uint8_t flags = in.u8();
+        out.clock_behind = (flags & 1U) != 0;
+        out.removed = (flags & 2U) != 0;
         if (version > 6) {
             out.unsent = decode_vector(in);
             for (std::size_t left = in.count(17); left > 0 && in.good(); --left)
@@ -243,6 +245,7 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
         now.clock_behind = stored->clock_behind;
         now.unsent = stored->unsent;
         now.newest = stored->newest;
+        now.removed = stored->removed;
     }
     if (decision.keep) {
         WEFT_CHECK(stored.has_value());

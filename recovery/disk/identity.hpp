@@ -44,6 +44,7 @@ struct identity {
     bool clock_behind = false;
     version_vector unsent = {};
     std::vector<stamped_dot> newest = {};
+    bool removed = false;
 
     bool operator==(const identity&) const = default;
 };

@@ -25,7 +25,7 @@ core_glance glance_at(const core& decisions) {
     if (!decisions.is_area()) {
         out.format_news = decisions.basics.formats.revision();
         out.knows_levels = decisions.knows_levels();
-        out.is_removed = decisions.links.membership.is_removed();
+        out.is_removed = decisions.links.membership.knows_removal();
         out.clock = decisions.links.expiry.clock();
         out.member_news = decisions.links.membership.news();
         out.clock_offset_ms = decisions.basics.clocks.offset_ms();

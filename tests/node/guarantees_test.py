@@ -58,6 +58,9 @@ class Names(Case):
             outcome = till.weft(*words)
             self.assertEqual(outcome.returncode, DONE)
             self.assertIn("no other member will get this write", outcome.err)
+        office.stop()
+        till.stop()
+        self.assertIn("no other member will get this write", till.start().weft("set", "sale", "pie").err)
 
 
 class Memory(Case):

@@ -1,0 +1,143 @@
+// What an area_set says of its areas: their status, their totals, and events.
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+area_summary area_set::summary_now(held_area& area) {
+    if (!area.open || area.open->closing) return area.summary;
+    area_summary out = area.open->engine->with_core(
+        [&](core& c) { return summary_of(c, area.open->confirmed, archive_); });
+    out.doubted = area.summary.doubted;
+    return out;
+}
+
+std::vector<area_status> area_set::status(bool with_holders) {
+    struct entry {
+        area_status shown;
+        area_summary summary;
+        std::shared_ptr<driver> engine;
+        version_vector confirmed;
+    };
+    std::vector<entry> all;
+    std::unique_lock hold(mutex_);
+    std::shared_ptr<const member_circle> circle = circle_;
+    for (const auto& [name, area] : held_) {
+        entry& one = all.emplace_back();
+        one.shown.name = name;
+        one.summary = area.summary;
+        one.summary.awaits_state = area.summary.awaits_state || area.expected;
+        if (area.stopped) one.shown.error = to_string(*area.stopped);
+        if (!area.open || area.open->closing) continue;
+        one.engine = area.open->engine;
+        one.confirmed = area.open->confirmed;
+    }
+    hold.unlock();
+
+    std::vector<area_status> out;
+    for (entry& each : all) {
+        area_status& shown = each.shown;
+        area_summary& summary = each.summary;
+        const std::shared_ptr<driver>& engine = each.engine;
+        if (engine) {
+            shown.open = true;
+            shown.disk_bytes = engine->log_bytes();
+            engine->with_core([&](core& c) {
+                summary = summary_of(c, each.confirmed, archive_);
+                if (auto why = why_stopped(c)) shown.error = to_string(*why);
+                shown.void_changes = c.links.forks.void_changes();
+                for (const snapshot_info& one : c.data.snapshots.kept().snapshots())
+                    shown.disk_bytes += one.size_bytes;
+            });
+        } else {
+            shown.disk_bytes = summary.disk_bytes;
+        }
+        // Somebody only looked into it.
+        if (!partial_ && summary.hash == 0 && !summary.awaits_state && shown.error.empty())
+            continue;
+        shown.state = engine && engine->ties().releasing ? area_state::releasing
+                      : !shown.error.empty()             ? area_state::stopped
+                      : summary.awaits_state             ? area_state::not_here_yet
+                                                         : area_state::here;
+        shown.objects = summary.objects;
+        shown.state_bytes = summary.state_bytes;
+        shown.expired_objects = summary.expired_objects;
+        shown.expiry_waits = summary.expiry.why;
+        shown.only_here = summary.only_here;
+        shown.conflicts_waiting = summary.conflicts_waiting;
+        shown.conflicts_failing = summary.conflicts_failing;
+        shown.conflicts_out_of_bounds = summary.conflicts_out_of_bounds;
+        shown.unclaimed_counters = summary.unclaimed_counters;
+        out.push_back(std::move(shown));
+        if (!with_holders) continue;
+        std::set<std::string> holders = circle->full;
+        holders.insert(summary.partial_holders.begin(), summary.partial_holders.end());
+        holders.insert(subscribers_.member);
+        std::set_difference(holders.begin(), holders.end(), circle->gone.begin(),
+                            circle->gone.end(), std::back_inserter(out.back().holders));
+    }
+    return out;
+}
+
+area_totals area_set::totals() {
+    area_totals out;
+    out.partial = partial_;
+    if (!in_use()) return out;
+    for (const area_status& one : status(false)) {
+        ++out.held;
+        out.open += one.open ? 1 : 0;
+        out.not_here_yet += one.state == area_state::not_here_yet ? 1 : 0;
+        out.stopped += one.state == area_state::stopped ? 1 : 0;
+        out.objects += one.objects;
+        out.only_here += one.only_here;
+        out.conflicts_waiting += one.conflicts_waiting;
+        out.void_changes += one.void_changes;
+        out.expired_objects += one.expired_objects;
+        if (out.expiry_waits.empty() && !one.expiry_waits.empty())
+            out.expiry_waits = "area '" + one.name + "': " + one.expiry_waits;
+        if (one.state_bytes > out.largest_state_bytes) {
+            out.largest = one.name;
+            out.largest_state_bytes = one.state_bytes;
+        }
+        out.conflicts_failing += one.conflicts_failing;
+        out.conflicts_out_of_bounds += one.conflicts_out_of_bounds;
+        out.unclaimed_counters += one.unclaimed_counters;
+    }
+    out.disk_bytes = store_->size_bytes();
+    return out;
+}
+
+subscription_id area_set::subscribe(area_callback whom) {
+    std::lock_guard hold(mutex_);
+    subscription_id id{subscribers_.next++};
+    subscribers_.all[id] = std::move(whom);
+    return id;
+}
+
+void area_set::unsubscribe(subscription_id id) {
+    std::lock_guard hold(mutex_);
+    subscribers_.all.erase(id);
+}
+
+// A later task calls back, because a callback may do anything with areas.
+void area_set::tell(const held_area& area, area_state state) {
+    member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
+        std::unique_lock hold(self->mutex_);
+        auto all = self->subscribers_.all;
+        hold.unlock();
+        for (const auto& one : all) {
+            if (self->member_ == nullptr) return;
+            self->member_->calls().add([whom = one.second, what] { whom(what); });
+        }
+    });
+}
+
+void area_set::report_seldom(const std::string& what, const std::string& text) {
+    member_->with_core([&](core& c) {
+        c.basics.turn.report_seldom(severity::warning, what, text, "see docs/areas.md");
+    });
+}
+
+} // namespace weft
