@@ -246,6 +246,11 @@ std::vector<health_finding> findings_of(const health_facts& now) {
                                     state_of(status)};
     if (status.areas.held > 0) out.push_back(areas_of(status.areas));
     if (status.expired_objects + status.areas.expired_objects > 0) out.push_back(expiry_of(status));
+    if (std::uint64_t listed = status.areas.void_changes; listed > 0) {
+        out.push_back({"void", health_level::warn, false,
+                       "changes of a fork were not written again: see 'weft void [--area AREA]'",
+                       static_cast<double>(listed), "changes"});
+    }
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {

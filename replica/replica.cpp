@@ -41,6 +41,22 @@ void ask(driver& engine, const core::committed& change, ack_level level, std::in
     if (!waits) done(waits);
 }
 
+// How long a change that may read waits for the first state. A program that opens a replica beside a running
+// peer, and creates a bounded counter at once, is then not refused.
+std::int64_t wait_for_first_state_ms(driver& engine, const core& c) {
+    constexpr std::int64_t after_start_ms = 2'000;
+    if (c.is_area() || engine.run().in_loop_thread() || !c.links.peers.state_comes()) return 0;
+    return after_start_ms - engine.now().ms_since(c.basics.turn.started);
+}
+
+void wait_for_first_state(driver& engine, std::int64_t most_ms) {
+    (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
+        engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
+            self->ties().all->when_here("", most_ms, answer);
+        });
+    });
+}
+
 } // namespace
 
 void commit::when(ack_level level, std::int64_t timeout_ms,
@@ -161,8 +177,13 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
     if (auto may = may_write(); !may) return fail(may.error());
 
     left_inside left;
-    return driver_->with_core_behind([&](core& c) -> result<commit> {
+    std::int64_t wait_ms = 0;
+    auto outcome = driver_->with_core_behind([&](core& c) -> result<commit> {
         if (auto takes = driver_->takes_writes(); !takes) return fail(takes.error());
+        if (c.data.first_state.awaits() && waited_for) [[unlikely]] {
+            wait_ms = wait_for_first_state_ms(*driver_, c);
+            if (wait_ms > 0) return commit();
+        }
         driver::entering inside(*driver_);
         if (auto begun = c.begin_change(driver_->wall_ms()); !begun) return fail(begun.error());
         struct roll_back {
@@ -183,6 +204,11 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         unless_committed.open = nullptr;
         return commit_of(made.first, made.end, made.stamp, waited_for);
     });
+    if (wait_ms > 0) [[unlikely]] {
+        wait_for_first_state(*driver_, wait_ms);
+        outcome = transact_erased(change, waited_for);
+    }
+    return outcome;
 }
 
 // The error for a write by a thread that is inside a transaction or a read of this replica.
@@ -199,7 +225,8 @@ error replica::refuse_inside(const std::string& what) {
 result<void> replica::write(operation&& op) {
     if (driver_->inside())
         return fail(refuse_inside("a write to " + to_string(op.type) + " " + shown(op.path)));
-    auto done = transact_erased([&](transaction& t) { return t.apply(std::move(op)); }, false);
+    auto done = transact_erased([&](transaction& t) { return t.apply(std::move(op)); },
+                                op.type.kind == type_kind::bounded_counter);
     if (!done) return fail(done.error());
     return {};
 }

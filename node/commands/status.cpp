@@ -320,6 +320,15 @@ void print_status(const json::object& status) {
     }
     const json::value* awaits =
         status.if_contains("awaits_state"); // a node of an older release does not say it
+    const json::value* totals = status.if_contains("areas");
+    const json::value* listed = totals != nullptr && totals->is_object()
+                                    ? totals->as_object().if_contains("void_changes")
+                                    : nullptr;
+    if (listed != nullptr && *listed != 0) {
+        lines.emplace_back("void",
+                           counted(listed->to_number<std::uint64_t>(), "change") +
+                               " of a fork, not written again: see 'weft void [--area AREA]'");
+    }
     if (awaits != nullptr && awaits->as_bool()) {
         lines.emplace_back("awaits",
                            "the state of its peers: this replica started empty, so reads miss "

@@ -148,7 +148,8 @@ json::object json_of(const area_status& area) {
             {"expiry_waits", area.expiry_waits},
             {"conflicts_failing", area.conflicts_failing},
             {"conflicts_out_of_bounds", area.conflicts_out_of_bounds},
-            {"unclaimed_counters", area.unclaimed_counters}};
+            {"unclaimed_counters", area.unclaimed_counters},
+            {"void_changes", area.void_changes}};
 }
 
 json::object json_of(const area_totals& all) {
@@ -166,6 +167,7 @@ json::object json_of(const area_totals& all) {
             {"conflicts_failing", all.conflicts_failing},
             {"conflicts_out_of_bounds", all.conflicts_out_of_bounds},
             {"unclaimed_counters", all.unclaimed_counters},
+            {"void_changes", all.void_changes},
             {"largest", all.largest},
             {"largest_state_bytes", all.largest_state_bytes}};
 }

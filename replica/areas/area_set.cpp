@@ -265,6 +265,13 @@ result<void> area_set::hold(const std::string& name) {
 }
 
 void area_set::when_here(const std::string& name, std::int64_t timeout_ms, answer done) {
+    if (name.empty()) { // the common area: only while a peer may bring its state
+        auto is_over = [this] {
+            return !member_->with_core([](core& c) { return c.links.peers.state_comes(); });
+        };
+        return wait(
+            {is_over, now().after_ms(timeout_ms), [done = std::move(done)](bool) { done({}); }});
+    }
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));
     driver* engine = &(*kept)->engine();

@@ -11,6 +11,10 @@ struct sellers : story {
         run_ms(1);
         return fresh;
     }
+    void create_seats(host& at) {
+        wait_until([&] { return !at->status()->awaits_state; });
+        BOOST_REQUIRE(at->bounded_counter("seats").create_at_least(0, 10));
+    }
     // Sells one by one until it is refused.
     static int sell(host& at, int most = 1'000) {
         int sold = 0;
@@ -60,9 +64,7 @@ BOOST_AUTO_TEST_CASE(who_starts_empty_sells_nothing_until_it_has_the_state) {
         (void)t.untyped("seats").increment(-1);
     });
     BOOST_TEST((code_of(together) == errc::outdated));
-    // An application that opens a counter of its own may use it.
-    BOOST_TEST(b->bounded_counter("other").create_at_least(0, 5).has_value());
-    BOOST_TEST(b->bounded_counter("other").decrement().has_value());
+    BOOST_TEST((code_of(b->bounded_counter("other").create_at_least(0, 5)) == errc::outdated));
     // All else goes on: what names its type, and what is no counter.
     BOOST_TEST(b->counter("visits").increment().has_value());
     BOOST_TEST(b->untyped("visits").increment(1).has_value());
@@ -72,6 +74,7 @@ BOOST_AUTO_TEST_CASE(who_starts_empty_sells_nothing_until_it_has_the_state) {
     a.resume();
     s.wait_until([&] { return !b->status()->awaits_state; });
     BOOST_TEST((code_of(b->untyped("seats").increment(-1)) == errc::bound_exceeded));
+    BOOST_TEST(b->bounded_counter("other").create_at_least(0, 5).has_value());
     BOOST_TEST(b->bounded_counter("other").decrement().has_value());
     BOOST_TEST(s.sell(a) == 5);
     s.expect_equal();
@@ -81,7 +84,7 @@ BOOST_AUTO_TEST_CASE(who_starts_empty_sells_nothing_until_it_has_the_state) {
 BOOST_AUTO_TEST_CASE(a_killed_seller_goes_on_with_the_rights_of_all_its_ids) {
     sellers s;
     host& a = s.open_seller("a", {});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     std::set<replica_id> ids;
     for (int life = 0; life < 5; ++life) {
         ids.insert(a->id());
@@ -99,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_new_name_sells_on_unless_the_machine_was_rebooted) {
     for (bool rebooted : {false, true}) {
         sellers s;
         host& a = s.open_seller("a", {});
-        BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+        s.create_seats(a);
         s.run_ms(2'000);
         a.kill(rebooted);
         a.options().name = "another";
@@ -122,7 +125,7 @@ BOOST_AUTO_TEST_CASE(rights_that_were_sent_to_an_old_id_can_be_spent_under_the_n
     sellers s;
     host& a = s.open_seller("a", {"b"});
     host& b = s.open_seller("b", {"a"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     s.expect_equal();
     s.run_ms(2'000);
     replica_id old = b->id();
@@ -142,7 +145,7 @@ BOOST_AUTO_TEST_CASE(a_restored_copy_sells_nothing_until_its_rights_are_claimed)
     sellers s;
     host& a = s.open_seller("a", {"b"});
     host& b = s.open_seller("b", {"a"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     s.expect_equal();
     s.run_ms(2'000);
     auto backup = a.directory().copy(fresh_facts(1));
@@ -172,8 +175,10 @@ BOOST_AUTO_TEST_CASE(a_restored_copy_sells_nothing_until_its_rights_are_claimed)
 
 BOOST_AUTO_TEST_CASE(a_copy_that_became_another_member_takes_nothing_from_the_living_original) {
     sellers s;
-    host& a = s.open_seller("a", {"c"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    host& a = s.add("a", {"c"}, sync_policy::interval);
+    a.options().new_cluster = true;
+    s.start(a);
+    s.create_seats(a);
     s.run_ms(2'000);
     host& c = s.add("c", {"a"}, sync_policy::interval);
     s.restore(c, *a.directory().copy(fresh_facts(1)), 2);
@@ -190,7 +195,7 @@ BOOST_AUTO_TEST_CASE(who_takes_the_place_of_a_lost_member_claims_its_rights_once
     host& a = s.open_seller("a", {"b", "c"});
     host& b = s.open_seller("b", {"a", "c"});
     host& c = s.open_seller("c", {"a", "b"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     s.expect_equal();
     BOOST_TEST(s.sell(a, 3) == 3);
     s.expect_equal();
@@ -216,7 +221,7 @@ BOOST_AUTO_TEST_CASE(an_empty_replacement_claims_once_it_has_the_state_of_its_pe
     sellers s;
     host& a = s.open_seller("a", {"b"});
     host& b = s.open_seller("b", {"a"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     s.expect_equal();
     BOOST_REQUIRE(a->bounded_counter("seats").transfer(b->id(), 4));
     s.expect_equal();
@@ -239,7 +244,7 @@ BOOST_AUTO_TEST_CASE(an_empty_replacement_claims_once_it_has_the_state_of_its_pe
 BOOST_AUTO_TEST_CASE(rights_go_by_name_also_to_a_member_without_a_link) {
     sellers_around_a_hub s;
     auto& [hub, a, b] = s.all;
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     BOOST_REQUIRE(b->counter("visits").increment()); // nobody names who never wrote
     s.expect_equal();
     BOOST_CHECK(a->id_of("a").error().code == errc::invalid_argument); // itself
@@ -271,7 +276,7 @@ BOOST_AUTO_TEST_CASE(rights_go_by_name_also_to_a_member_without_a_link) {
 BOOST_AUTO_TEST_CASE(a_claim_takes_nothing_from_who_was_sent_rights_and_never_wrote) {
     sellers_around_a_hub s;
     auto& [hub, a, b] = s.all;
-    BOOST_REQUIRE(hub->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(hub);
     s.expect_equal();
     BOOST_REQUIRE(hub->bounded_counter("seats").transfer(a->id(), 4));
     BOOST_REQUIRE(s.claim(hub)); // all links are closed for it
@@ -288,7 +293,7 @@ BOOST_AUTO_TEST_CASE(a_claim_takes_nothing_from_who_was_sent_rights_and_never_wr
 BOOST_AUTO_TEST_CASE(rights_that_came_while_a_member_was_away_are_answered_too) {
     sellers_around_a_hub s;
     auto& [hub, a, b] = s.all;
-    BOOST_REQUIRE(hub->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(hub);
     s.expect_equal();
     replica_id old = a->id();
     BOOST_REQUIRE(a.stop());
@@ -309,7 +314,7 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_taken_for_gone_gives_way_when_it_returns)
     sellers s;
     host& a = s.open_seller("a", {"b"});
     host& b = s.open_seller("b", {"a"});
-    BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+    s.create_seats(a);
     s.expect_equal();
     BOOST_REQUIRE(a.stop());
     s.run_ms(100);
@@ -327,7 +332,7 @@ BOOST_AUTO_TEST_CASE(what_is_sold_leaves_only_once_it_is_durable) {
         sellers s;
         host& a = s.open_seller("a", {"b"}, policy);
         host& b = s.open_seller("b", {"a"}, policy);
-        BOOST_REQUIRE(a->bounded_counter("seats").create_at_least(0, 10));
+        s.create_seats(a);
         s.expect_equal();
         s.run_ms(3'000);
         a.set_sync_ms(5'000, 5'000);

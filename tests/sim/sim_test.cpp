@@ -348,6 +348,7 @@ BOOST_AUTO_TEST_CASE(a_bounded_counter_keeps_its_bound_across_a_partition) {
     story s;
     auto& a = s.open("a", {"b"});
     auto& b = s.open("b", {"a"});
+    s.wait_until([&] { return !a->status()->awaits_state; });
     BOOST_REQUIRE(a->bounded_counter("stock").create_at_least(0, 10));
     s.expect_equal();
     BOOST_REQUIRE(a->bounded_counter("stock").transfer(b->id(), 4));

@@ -71,6 +71,8 @@ std::optional<commit> workload::write(replica& at, std::span<const replica_id> k
     bool edits = edits_.chance(options_.texts);
     auto before = at.status();
     auto done = at.transact([&](transaction& t) {
+        // These writes are random, so what they read decides nothing.
+        const transaction::blind_reads any_state(t);
         if (edits) edit_text(t);
         for (std::uint64_t i = 0; i < operations && !t.failure(); ++i) write_one(t, known);
         if (spoiled && !t.failure()) spoil(t);
