@@ -130,8 +130,9 @@ private:
     void partition(std::int64_t for_ms, random_generator& random);
     void disturb(std::int64_t for_ms);
     void heal();
-    void cut_off(std::size_t index, std::int64_t for_ms);
+    void cut_off(const std::vector<std::size_t>& group, std::int64_t for_ms);
     void roll_back(std::size_t index, random_generator& random);
+    void reset(std::size_t index, std::size_t keeper);
 
     // area_world_features.cpp
     void perform_feature(area_step_kind kind, std::size_t index, random_generator& random);
@@ -139,6 +140,7 @@ private:
     void vary(std::size_t index, area_write& write, random_generator& random);
     [[nodiscard]] time_bounds clock_of(std::size_t index) const;
     void stay_away(std::size_t index, random_generator& random);
+    void drop_while_touched(std::size_t index, area_write lease, random_generator& random);
     void sleep_ms(std::int64_t ms);
     void check_expired();
     void spread_settings(const std::vector<std::size_t>& areas);
@@ -155,7 +157,9 @@ private:
     [[nodiscard]] result<restore_report> restore_into(sim_directory& into,
                                                       const restore_options& how);
     void check_archive();
-    void check_restore(const restore_point& point);
+    void check_only_archived(const write_set& archived);
+    [[nodiscard]] write_set all_writes();                // that the members have
+    write_set check_restore(const restore_point& point); // returns what was restored
 
     // area_world_checks.cpp
     std::optional<area_content> look(std::size_t index, std::size_t area);
@@ -218,11 +222,12 @@ private:
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
+    bool fork_archived_ = false; // an office was on the wrong side: restores may be refused
     instant begin_; // the times of steps count from here; it moves on by what steps take
-    std::vector<std::int64_t> written_ms_;   // of each write, by wall_ms
-    std::set<std::size_t> with_setting_;     // areas
-    std::optional<std::size_t> rolled_back_; // the member, until its fork must have healed
-    std::set<std::string> fork_reports_;     // that a rollback explains
+    std::vector<std::int64_t> written_ms_; // of each write, by wall_ms
+    std::set<std::size_t> with_setting_;   // areas
+    std::set<std::size_t> rolled_back_;  // members on the wrong side of a fork, until it has healed
+    std::set<std::string> fork_reports_; // that a rollback explains
     std::vector<restore_point> restore_points_;
     std::unique_ptr<store_contents> store_; // outlives the hosts
     simulation cluster_;

@@ -12,6 +12,8 @@ namespace {
 
 // Clocks are wrong by up to 5 s, and the archive's times are exact to a second.
 constexpr std::int64_t moment_error_ms = 7'000;
+// More than any absence. A clock that is behind by less, and is set before the link is back, cannot be seen.
+constexpr std::int64_t slow_clock_ms = 3 * std::int64_t{3'600'000};
 constexpr std::int64_t archived_ms_max = 300'000;
 
 } // namespace
@@ -57,13 +59,12 @@ void area_world::slow_down_clock(std::size_t index, random_generator& random) {
     restore_point before;
     before.wall_ms = wall_ms() - moment_error_ms - 1'000;
     before.name = time_text(static_cast<std::uint64_t>(before.wall_ms));
-    before.least = {};
     restore_points_.push_back(before);
     std::int64_t for_ms = random.between(1'000, 20'000);
-    cut_off(index, for_ms / 2);
+    cut_off({index}, for_ms / 2);
     take_down(index, true, 0);
     members_[index].slow_clock = true;
-    at(index).set_skew_ms(-600'000);
+    at(index).set_skew_ms(-slow_clock_ms);
     after_ms(for_ms, [this, index] { at(index).set_skew_ms(0); });
     start(index);
     for (int left = 3; left > 0 && at(index).active(); --left) write(index, 1, random);
@@ -83,13 +84,15 @@ result<restore_report> area_world::restore_into(sim_directory& into, const resto
 // causes.
 void area_world::replace(std::size_t index, random_generator& random) {
     for (std::size_t turn = 0; turn < 6; ++turn) {
-        std::size_t writer = random.below(members_.size());
+        std::size_t writer =
+            random.chance(0.8) ? turn % drawn_.full : random.below(members_.size());
         auto part =
-            draw_write(writer, random.chance(0.5) ? 0 : draw_held(writer, random), false, random);
+            draw_write(writer, random.chance(0.7) ? 0 : draw_held(writer, random), false, random);
         if (part) part->number = model_.size();
         if (part) (void)commit_parts(writer, {*part}, random);
         run_ms(random.between(1, 500));
     }
+    run_ms(random.between(0, 2'500));
     std::size_t losses = losses_.size();
     lose_disk(index, random);
     if (losses_.size() == losses || members_[index].gone) return;
@@ -115,13 +118,11 @@ void area_world::check_archive() {
             run_ms(5'000);
         }
     }
-    restore_point latest{.name = "latest", .least = {}};
-    for (std::size_t area = 0; area < model_.areas(); ++area)
-        latest.least |= held(holders(area)[0], area).seen;
-    check_restore(latest);
+    check_only_archived(check_restore({.name = "latest", .least = all_writes()}));
     for (const restore_point& point : restore_points_) {
         if (problems_.empty()) check_restore(point);
     }
+    if (fork_archived_) return;
     sim_time time(cluster_.timeline(), 0, 0);
     auto verified = verify_archive(*store_->open(), time, "");
     if (!verified) return problem("the archive cannot be verified: " + to_string(verified.error()));
@@ -131,19 +132,47 @@ void area_world::check_archive() {
     }
 }
 
+write_set area_world::all_writes() {
+    write_set out;
+    for (std::size_t area = 0; area < model_.areas(); ++area)
+        out |= held(holders(area)[0], area).seen;
+    return out;
+}
+
+// What only the archive has comes back, or an office says so.
+void area_world::check_only_archived(const write_set& archived) {
+    if ((archived & ~all_writes()).none()) return;
+    run_ms(120'000);
+    await_equal(false);
+    write_set left = archived & ~all_writes();
+    for (std::size_t office = 0; office < drawn_.full; ++office) {
+        if (!members_[office].gone &&
+            !at(office)->status().value().archive.value().only_there.empty())
+            return;
+    }
+    if (left.any())
+        problem("only the archive has the writes " + tell_writes(left) + ", and nobody says so");
+}
+
 // A time may be refused, because the archive may have a gap there. It must not be restored wrongly.
-void area_world::check_restore(const restore_point& point) {
+write_set area_world::check_restore(const restore_point& point) {
     std::string what = "the restore of " + point.name;
+    auto wrong_at = [this](std::string text) {
+        problem(std::move(text));
+        return write_set();
+    };
     simulation apart({options_.seed});
     host& copy = apart.add({.name = "copy", .cluster = "copy"}, false);
     copy.set_skew_ms(cluster_.now_ms());
     auto report = restore_into(copy.directory(),
                                {.when = {point.name}, .as_cluster = "copy", .name = "copy"});
-    if (!report && point.wall_ms != 0)
-        return note(what + " is refused: " + to_string(report.error()));
-    if (!report) return problem(what + " fails: " + to_string(report.error()));
+    if (!report && (point.wall_ms != 0 || fork_archived_)) {
+        note(what + " is refused: " + to_string(report.error()));
+        return {};
+    }
+    if (!report) return wrong_at(what + " fails: " + to_string(report.error()));
     if (auto started = copy.start(); !started)
-        return problem(what + " does not start: " + to_string(started.error()));
+        return wrong_at(what + " does not start: " + to_string(started.error()));
     ++counts_["restored"];
     write_set all;
     for (std::size_t area = 0; area < model_.areas(); ++area) {
@@ -152,24 +181,28 @@ void area_world::check_restore(const restore_point& point) {
         std::string wrong = model_.check(area, has);
         if (wrong.empty())
             wrong = model_.check_leases(opened, has.writes, {wall_ms() - 1, wall_ms() + 1});
-        if (!wrong.empty()) return problem(what + ", " + model_.title(area) + ": " + wrong);
+        if (!wrong.empty()) return wrong_at(what + ", " + model_.title(area) + ": " + wrong);
         all |= has.writes;
     }
     bool may_lack = !report->unknown_areas.empty() || !report->open.empty() || disks_lost() > 0;
     if (write_set lacks = point.least & ~all; lacks.any() && !(point.wall_ms != 0 && may_lack))
-        return problem(what + " lacks the writes " + tell_writes(lacks));
-    for (std::size_t write = 0; write < written_ms_.size() && point.wall_ms != 0; ++write) {
+        return wrong_at(what + " lacks the writes " + tell_writes(lacks));
+    // An office's notes of when a gateway was linked may be lost with its disk.
+    bool is_dated = disks_lost() == 0 || std::ranges::none_of(members_, &member_state::slow_clock);
+    for (std::size_t write = 0; write < written_ms_.size() && point.wall_ms != 0 && is_dated;
+         ++write) {
         if (!all[write] || written_ms_[write] <= point.wall_ms + moment_error_ms) continue;
-        return problem(what + " has write " + std::to_string(write) + ", which was made " +
-                       std::to_string(written_ms_[write] - point.wall_ms) + " ms later");
+        return wrong_at(what + " has write " + std::to_string(write) + ", which was made " +
+                        std::to_string(written_ms_[write] - point.wall_ms) + " ms later");
     }
     for (const joint_change& change : joints_) {
         write_set parts;
         for (std::size_t part : change.parts) parts.set(part);
         if ((parts & point.whole).none() || (parts & all).none() || (parts & ~all).none()) continue;
-        return problem(what + " has half of a change: " + tell_writes(parts & all) + " without " +
-                       tell_writes(parts & ~all));
+        return wrong_at(what + " has half of a change: " + tell_writes(parts & all) + " without " +
+                        tell_writes(parts & ~all));
     }
+    return all;
 }
 
 } // namespace weft::sim

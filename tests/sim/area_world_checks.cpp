@@ -57,8 +57,8 @@ std::optional<area_content> area_world::look(std::size_t index, std::size_t area
         !wrong.empty() && !one.disk_fault())
         problem(place(index, area) + ": " + wrong);
     // While a fork heals, the member's state is replaced, and its own changes are written again.
-    if (rolled_back_ == index) h.here = false;
-    if (write_set lost = h.seen & ~has.writes; lost.any() && rolled_back_ != index)
+    if (rolled_back_.contains(index)) h.here = false;
+    if (write_set lost = h.seen & ~has.writes; lost.any() && !rolled_back_.contains(index))
         problem(place(index, area) + " has lost the writes " + tell_writes(lost));
     h.seen = has.writes;
     if (has.durable) h.kept = has.writes;
@@ -131,7 +131,7 @@ void area_world::check_holdings(std::size_t index) {
 // After a start, before anything has come from peers: of its own changes the member has all parts or none.
 void area_world::check_own_joints(std::size_t index) {
     constexpr std::size_t newest_max = 4;
-    if (rolled_back_ == index) return;
+    if (rolled_back_.contains(index)) return;
     std::size_t checked = 0;
     for (auto change = joints_.rbegin(); change != joints_.rend() && checked < newest_max;
          ++change) {
@@ -307,9 +307,7 @@ bool area_world::is_void(const area_promise& given) const {
 }
 
 void area_world::check_promises() {
-    write_set all;
-    for (std::size_t area = 0; area < model_.areas(); ++area)
-        all |= held(holders(area)[0], area).seen;
+    write_set all = all_writes();
     for (const area_promise& given : promises_) {
         if (all[given.write] || is_void(given)) continue;
         return problem("write " + std::to_string(given.write) + " is lost, which " +

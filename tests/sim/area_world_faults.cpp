@@ -88,14 +88,18 @@ void area_world::partition(std::int64_t for_ms, random_generator& random) {
 }
 
 // Timers of earlier partitions may bring a link back sooner.
-void area_world::cut_off(std::size_t index, std::int64_t for_ms) {
+void area_world::cut_off(const std::vector<std::size_t>& group, std::int64_t for_ms) {
     disturb(for_ms);
-    const std::string& name = at(index).name();
-    cluster_.partition({&name, 1}, sim_partition::lose);
-    after_ms(for_ms, [this, &name] {
-        for (const auto& other : cluster_.all()) {
-            cluster_.network().heal(name, other->name());
-            cluster_.network().heal(other->name(), name);
+    std::vector<std::string> names;
+    names.reserve(group.size());
+    for (std::size_t index : group) names.push_back(at(index).name());
+    cluster_.partition(names, sim_partition::lose);
+    after_ms(for_ms, [this, names] {
+        for (const std::string& name : names) {
+            for (const auto& other : cluster_.all()) {
+                cluster_.network().heal(name, other->name());
+                cluster_.network().heal(other->name(), name);
+            }
         }
     });
 }
@@ -237,12 +241,19 @@ void area_world::put_back(std::size_t index, std::int64_t after) {
     });
 }
 
-// A virtual machine goes back to a snapshot, and writes before it meets anybody. All other holders have what
-// it lost, so its forked changes cannot leave it, and the fork must heal without an operator.
+// A virtual machine goes back to a snapshot, and writes before it meets the others. They have what it lost,
+// so the fork must heal by itself. Or one office was off meanwhile, takes the forked changes and builds on
+// them: then an operator resets the member, and that office must follow.
 void area_world::roll_back(std::size_t index, random_generator& random) {
+    std::size_t keeper = (index + 1) % drawn_.full;
+    std::size_t follower = (index + 2) % drawn_.full;
+    bool spreads = drawn_.plan == plan_kind::mesh &&
+                   drawn_.full > (members_[index].full ? 2U : 1U) && !options_.one_disk_lost &&
+                   random.chance(0.7);
+    std::vector<std::size_t> side{index};
     auto write_some = [&](std::int64_t least) {
-        for (std::int64_t left = random.between(least, 4); left > 0; --left) {
-            write(index, 1 + random.below(4) / 3, random);
+        for (std::int64_t left = random.between(least, 5); left > 0; --left) {
+            write(side[random.below(side.size())], 1 + random.below(4) / 3, random);
             run_ms(random.between(0, 300));
         }
     };
@@ -252,15 +263,15 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     std::unique_ptr<sim_directory> snapshot =
         at(index).directory().copy(at(index).directory().facts());
     std::vector<holding> then = members_[index].areas;
-    write_some(1);
-    await_equal(false);
+    if (spreads) stop(follower);
+    write_some(2);
+    spreads ? run_ms(10'000) : await_equal(false);
     check_events();
     if (!problems_.empty()) return;
 
     take_down(index, true, 0);
     at(index).directory().restore_in_place(*snapshot);
     note(at(index).name() + " is rolled back");
-    rolled_back_ = index;
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         rights_in_doubt_.insert(area);
         holding& h = held(index, area);
@@ -268,19 +279,47 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
         h.seen = h.kept;
         h.wanted = {};
     }
-    constexpr std::int64_t alone_ms = 2'000;
-    cut_off(index, alone_ms);
-    start(index);
-    if (problems_.empty()) write_some(0);
-    run_ms(random.between(0, 2 * alone_ms));
+    if (spreads) side.push_back(follower);
+    fork_archived_ = spreads || members_[index].full;
+    rolled_back_.insert(side.begin(), side.end());
+    std::int64_t apart_ms = spreads ? 6'000 : 2'000;
+    cut_off(side, apart_ms);
+    for (std::size_t one : side) {
+        at(one).options().log_bytes_max =
+            limits::log_bytes_max; // what is only state cannot be written again
+        start(one);
+    }
+    if (spreads) run_ms(3'000);
+    if (problems_.empty()) write_some(1);
+    run_ms(random.between(0, 2 * apart_ms));
     if (random.chance(0.3)) take_down(index, random.chance(0.5), 0);
-    run_ms(alone_ms);
+    run_ms(apart_ms);
+    if (spreads) reset(index, keeper);
     await_equal(true);
-    rolled_back_.reset();
+    rolled_back_.clear();
     for (std::string& one : check_reports(cluster_.all())) {
         if (one.find("digest.mismatch") == std::string::npos) fork_reports_.insert(std::move(one));
     }
     healed_ = false;
+}
+
+// An operator resets each area of the member that has not become equal.
+void area_world::reset(std::size_t index, std::size_t keeper) {
+    run_ms(links_mend_ms);
+    for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
+        if (held(index, area).is != tenure::held || unsettled(area).empty()) continue;
+        run_ms(3'000); // the look has opened the area, and it links
+        auto answer = std::make_shared<std::optional<result<reset_summary>>>();
+        at(index)
+            ->area(model_.name(area))
+            .reset({.from = at(keeper).name()},
+                   [answer](result<reset_summary> done) { *answer = std::move(done); });
+        (void)cluster_.run_until([&] { return answer->has_value(); });
+        ++counts_["reset"];
+        if (*answer && **answer) continue;
+        problem(place(index, area) +
+                " cannot be reset: " + (*answer ? to_string((*answer)->error()) : "no answer"));
+    }
 }
 
 void area_world::heal() {

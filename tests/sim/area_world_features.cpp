@@ -46,7 +46,7 @@ void area_world::vary(std::size_t index, area_write& write, random_generator& ra
     auto one_of = [&](std::initializer_list<kind> kinds) {
         return kinds.begin()[random.below(kinds.size())];
     };
-    if (rolled_back_ == index) {
+    if (rolled_back_.contains(index)) {
         // A change that is written again has seen more. These kinds have the same effect all the same.
         write.what = one_of({kind::count, kind::tag, kind::score});
         if (write.what == kind::tag || write.what == kind::score) write.key = random.below(3);
@@ -94,12 +94,28 @@ void area_world::stay_away(std::size_t index, random_generator& random) {
         if (!commit_parts(index, {next}, random) || turn == renewals) return;
         if (turn == 0) {
             run_ms(1'000);
-            cut_off(index, renewals * pause_ms + 1'000);
+            cut_off({index}, renewals * pause_ms + 1'000);
+            if (life_ms < long_lease_ms && random.chance(0.5))
+                return drop_while_touched(index, next, random);
         }
         next.what = area_write::kind::renew;
         std::int64_t awake_ms = std::min<std::int64_t>(pause_ms, 25'000);
         sleep_ms(pause_ms - awake_ms);
         run_ms(awake_ms);
+    }
+}
+
+// The member writes to the lease, and an office removes it meanwhile. What is left must still expire.
+void area_world::drop_while_touched(std::size_t index, area_write lease, random_generator& random) {
+    for (std::size_t writer : {index, (index + 1) % drawn_.full}) {
+        auto has = look(writer, lease.area);
+        if (!has) return;
+        replica opened = at(writer)->area(model_.name(lease.area));
+        if (std::ranges::count(model_.leases_in(opened, has->writes), lease.key) == 0) return;
+        lease.what = writer == index ? area_write::kind::touch : area_write::kind::drop;
+        lease.number = model_.size();
+        lease.seen = has->writes;
+        (void)commit_parts(writer, {lease}, random);
     }
 }
 
@@ -127,11 +143,14 @@ void area_world::check_expired() {
     run_ms(120'000);
     await_equal(false);
     for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
+        // Without a list of members, nobody knows that a distant gateway does not hold the area.
+        if (!drawn_.plan && holders(area).size() < members_.size()) continue;
         for (std::size_t index : holders(area)) {
             auto status = at(index)->area(model_.name(area)).status();
             if (status && status->expired_objects == 0) continue;
             note_links(area);
-            return problem(place(index, area) + " keeps objects that have expired");
+            return problem(place(index, area) + " keeps objects that have expired: " +
+                           (status ? status->expiry_waits : to_string(status.error())));
         }
     }
 }
@@ -216,7 +235,7 @@ void area_world::listen(std::size_t index, std::size_t area) {
     if (!opened) return;
     auto told = [this, index, area, here = opened->get()](const std::string& by, std::size_t write,
                                                           const char* how) {
-        if (rolled_back_ || held(index, area).is != tenure::held) return;
+        if (!rolled_back_.empty() || held(index, area).is != tenure::held) return;
         auto has = here->set<std::int64_t>("journal").contains(static_cast<std::int64_t>(write));
         ++counts_["told"];
         if (has && !*has)

@@ -105,6 +105,10 @@ BOOST_AUTO_TEST_CASE(changes_of_all_living_members_reach_the_office_after_a_disk
     run_area_worlds({.areas = true, .one_disk_lost = true}, 500, 10);
 }
 
+BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
+    run_area_worlds({.areas = true, .features = *parse_features("all")}, 16, 4);
+}
+
 BOOST_AUTO_TEST_CASE(seeds_that_found_something_stay_good) {
     for (const auto& one : seeds::area_regressions)
         run_area_world({.seed = one.seed, .areas = true});

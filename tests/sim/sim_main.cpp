@@ -104,7 +104,7 @@ void explain(const world_options& failing) {
 
 void choose_kind(world_options& options) {
     std::uint64_t turn = options.seed % 16;
-    options.features = turn == 13 ? *parse_features("documents") : feature_set();
+    options.features = turn == 13 ? *parse_features("all") : feature_set();
     options.areas = turn % 8 == 0 || !options.features.empty();
     options.values = turn == 4 || turn == 11;
 }

@@ -471,3 +471,33 @@ AREA_PRESENCE_BUGS = [
     ("message_does_not_wait_for_channels", "replica/messages.cpp",
      "    while (options_.area.empty() &&", "    while ((PLANTED || options_.area.empty()) &&"),
 ]
+
+# Where two features meet. They are looked for in worlds with `--features all`.
+FEATURE_BUGS = [
+    ("restore_names_a_run_that_waits", "recovery/archive/past.cpp",
+     "    into = {std::move(run), std::move(*decoded), 0};",
+     "    if (PLANTED) origin_of(origin).last = hash_of(run.view);\n"
+     "    into = {std::move(run), std::move(*decoded), 0};"),
+    ("removal_waits_for_no_holder", "replica/expiry.cpp",
+     "        holder_report its = report_of(state, name);",
+     "        if (PLANTED) continue;\n        holder_report its = report_of(state, name);"),
+    ("write_carries_no_moment", "replica/local_expiry.cpp",
+     "    if (is_plain && writes_moments_ &&", "    if (!PLANTED && is_plain && writes_moments_ &&"),
+    ("write_carries_no_moment", "replica/local_expiry.cpp",
+     "    if (writes_moments_ && moment_ms != never_ms) op.moment",
+     "    if (!PLANTED && writes_moments_ && moment_ms != never_ms) op.moment"),
+    ("fork_loses_its_changes", "replica/afresh/mender.cpp",
+     "done = c.links.second_writing.write_own(all, wall_ms);",
+     "done = PLANTED ? second_writing::outcome{} : c.links.second_writing.write_own(all, wall_ms);"),
+    ("backup_has_each_area_at_its_turn", "recovery/archive/area_backup_run.cpp",
+     "        if (end.area && area_hash(", "        if (!PLANTED && end.area && area_hash("),
+    ("restore_believes_a_slow_clock", "recovery/archive/area_moments.cpp",
+     "wall_ms_, contacts_);", "wall_ms_, PLANTED ? std::vector<contact>() : contacts_);"),
+    ("release_waits_for_one_office", "replica/areas/area_release.cpp",
+     "    const dot last = c.data.history.last_operation();",
+     "    if (PLANTED) return std::nullopt;\n    const dot last = c.data.history.last_operation();"),
+    ("not_here_yet_reads_as_absent", "replica/transaction.cpp",
+     "|| reads_blind_) return {};", "|| reads_blind_ || PLANTED) return {};"),
+    ("message_overtakes_its_write", "replica/earlier_writes.cpp",
+     "    return (one.area == 0 ? applied_", "    return PLANTED || (one.area == 0 ? applied_"),
+]

@@ -15,7 +15,8 @@ import shutil
 import subprocess
 import sys
 
-from bugs import ARCHIVE_BUGS, AREA_BUGS, AREA_PRESENCE_BUGS, BUGS, ELECTION_BUGS, PLAN_BUGS, PRESENCE_BUGS, VALUE_BUGS
+from bugs import (ARCHIVE_BUGS, AREA_BUGS, AREA_PRESENCE_BUGS, BUGS, ELECTION_BUGS, FEATURE_BUGS, PLAN_BUGS,
+                  PRESENCE_BUGS, VALUE_BUGS)
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLACE = ROOT / "build" / "planted"
@@ -30,12 +31,14 @@ inline const int weft_planted = [] {
 
 
 ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS + AREA_BUGS + VALUE_BUGS + PRESENCE_BUGS + AREA_PRESENCE_BUGS
+ALL += FEATURE_BUGS
 NAMES = list(dict.fromkeys(name for name, *_ in ALL))  # one bug may stand at several places
 # The option of the worlds in which a bug is looked for, if they need one.
 WORLDS = {name: "--plans" for name, *_ in PLAN_BUGS} | {name: "--areas" for name, *_ in AREA_BUGS}
 WORLDS |= {name: "--values" for name, *_ in VALUE_BUGS}
 WORLDS |= {name: "--presence" for name, *_ in PRESENCE_BUGS}
 WORLDS |= {name: "--presence --areas" for name, *_ in AREA_PRESENCE_BUGS}
+WORLDS |= {name: "--features all" for name, *_ in FEATURE_BUGS}
 # Those that tests find, with seeds of their own: which program, and which of its tests.
 BY_TESTS = {name: ("test_sim", "simulated_archive,simulated_revert") for name, *_ in ARCHIVE_BUGS}
 BY_TESTS |= {name: ("test_election", "raft_voters") if path.startswith("election/") else
