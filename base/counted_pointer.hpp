@@ -25,6 +25,7 @@ public:
     }
     explicit operator bool() const { return to_ != nullptr; }
     Node* operator->() const { return to_; }
+    friend bool operator==(const counted_pointer&, const counted_pointer&) = default;
     Node* get() const { return to_; }
     // Whether another pointer owns the node, too. If not, the caller may change the node: the acquire orders
     // the reads of earlier owners before the caller's writes.

@@ -298,6 +298,7 @@ inline constexpr int sql_pattern_bytes_max = 500;         // of LIKE and GLOB
 inline constexpr std::size_t sql_objects_sampled = 1'000; // their fields are a table's columns
 inline constexpr std::size_t sql_columns_max = 1'000;
 inline constexpr std::size_t sql_tables_searched = 10'000; // for a name with other capitals
+inline constexpr std::size_t sql_areas_max = 2'000;        // that one query reads
 inline constexpr std::size_t sql_watches_max = 64;         // at a node; each has a thread
 
 // The memory budget for data on its way: the default, and the minimum. The minimum lets a frame, a run and a

@@ -205,6 +205,9 @@ private:
     };
 
 public:
+    // True if this is a copy of `other`, and neither has changed since.
+    [[nodiscard]] bool shares_all(const ordered_map& other) const { return root_ == other.root_; }
+
     // For many keys at once: where a key is, as far as that is known before its memory has reached the cache.
     // Call `approach` for all keys, then `fetch`, `sight` and `find_or_insert` in the same way. So they wait
     // for memory together. Nothing may change the map between `approach` and `sight`.
@@ -259,6 +262,7 @@ public:
         auto at = static_cast<const std::uint8_t*>(found) - tags;
         from.where_.at[0] = static_cast<std::uint16_t>(at);
         const entry* out = items<entry>(leaf) + at;
+        if (leaf->timed) __builtin_prefetch(timers<entry>(leaf) + at, 1);
         __builtin_prefetch(out, 1);
         __builtin_prefetch(reinterpret_cast<const std::byte*>(out + 1) - 1, 1); // a second line
         return out;

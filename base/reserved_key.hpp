@@ -30,6 +30,9 @@ inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 // Verdicts on forks, and which void changes were written again: replica/afresh/fork_notes.hpp.
 inline constexpr std::string_view forks_key{"\0weft-forks", 11};
 
+// The area was removed: replica/areas/area_removal.hpp.
+inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};
+
 // An increment of a new name makes a register where this key exists, and in areas whose names begin with
 // `redis_area_prefix`.
 inline constexpr std::string_view registers_key{"\0weft-registers", 15};

@@ -4,7 +4,7 @@ clock_sources = files(
   'member_clocks.cpp',
   'stability.cpp',
   'system_time.cpp',
-  'time_text.cpp',
+  'duration_text.cpp', 'time_text.cpp',
   'vector_chain.cpp',
   'version_vector.cpp',
 )

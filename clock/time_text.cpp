@@ -1,5 +1,7 @@
 #include "clock/time_text.hpp"
 
+#include "clock/duration_text.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -30,17 +32,11 @@ bool take(std::string_view& rest, std::string_view any_of) {
 }
 
 std::optional<std::uint64_t> read_age_ms(std::string_view text) {
-    std::uint64_t number = 0;
-    auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-    std::string_view unit(read.ptr, static_cast<std::size_t>(text.data() + text.size() - read.ptr));
-    if (read.ec != std::errc() || unit.size() != 1 || number >= 100'000'000) return std::nullopt;
-    switch (unit.front()) {
-        case 's': return number * 1'000;
-        case 'm': return number * 60'000;
-        case 'h': return number * 3'600'000;
-        case 'd': return number * 86'400'000;
-        default: return std::nullopt;
-    }
+    constexpr double age_ms_max = 1e16;
+    auto ms = read_duration_ms(text);
+    bool has_unit = text.find_first_not_of("0123456789. ") != text.npos;
+    if (!ms || !has_unit || *ms > age_ms_max) return std::nullopt;
+    return static_cast<std::uint64_t>(*ms);
 }
 
 // A date, read as if it were UTC. `rest` is the text behind it: a UTC offset, or nothing.

@@ -6,7 +6,10 @@ sql_sources = files('without_sqlite.cpp')
 if sqlite.found()
   sql_sources = files(
     'sqlite/answer.cpp',
+    'sqlite/functions.cpp',
+    'sqlite/notes.cpp',
     'sqlite/query_bounds.cpp',
+    'sqlite/query_text.cpp',
     'sqlite/statements.cpp',
     'sqlite/table.cpp',
     'sqlite/table_cursor.cpp',

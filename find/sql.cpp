@@ -10,10 +10,91 @@
 
 namespace weft {
 
+namespace {
+
+// The areas that a pattern names. Those that are not in memory yet count as memory of the query.
+result<std::vector<std::shared_ptr<replica>>> open_areas(const replica& member, sql_options& how) {
+    if (how.areas.find('*') != how.areas.size() - 1) {
+        return fail(errc::invalid_argument,
+                    "the pattern of areas '" + how.areas + "' must have one '*', at its end");
+    }
+    auto held = member.areas();
+    if (!held) return fail(held.error());
+    std::string_view prefix(how.areas.data(), how.areas.size() - 1);
+    std::erase_if(*held, [&](const area_status& one) { return !one.name.starts_with(prefix); });
+    if (held->empty()) {
+        return fail(errc::not_found, "this member holds no area like '" + how.areas +
+                                         "'; 'weft areas' lists those that it holds");
+    }
+    std::uint64_t closed_bytes = 0;
+    for (const area_status& one : *held) closed_bytes += one.open ? 0 : one.state_bytes;
+    if (held->size() > limits::sql_areas_max || closed_bytes >= how.memory_bytes_max) {
+        return fail(errc::over_limit, "'" + how.areas + "' names " + std::to_string(held->size()) +
+                                          " areas, and " + std::to_string(closed_bytes >> 20U) +
+                                          " MiB of them are not in memory. One query takes " +
+                                          std::to_string(limits::sql_areas_max) + " areas and " +
+                                          std::to_string(how.memory_bytes_max >> 20U) +
+                                          " MiB: name fewer");
+    }
+    how.memory_bytes_max -= closed_bytes;
+    std::vector<std::shared_ptr<replica>> out;
+    for (const area_status& one : *held) {
+        if (how.stop.stop_requested()) return fail(errc::aborted, "the query was stopped");
+        auto opened = member.open_area(one.name);
+        if (!opened) return fail(opened.error());
+        out.push_back(std::move(*opened));
+    }
+    return out;
+}
+
+result<frozen_state> freeze_common(const replica& member) {
+    auto common = member.open_area("");
+    return common ? (*common)->freeze() : fail(common.error());
+}
+
+result<sql_answer> ask_areas(const replica& member, std::string_view query, sql_options how) {
+    auto opened = open_areas(member, how);
+    if (!opened) return fail(opened.error());
+    auto states = replica::freeze_together(*opened);
+    if (!states) return fail(states.error());
+    sql_sources of{{}, true, [&] { return freeze_common(member); }};
+    for (std::size_t at = 0; at < states->size(); ++at)
+        of.areas.push_back({(*opened)[at]->area_name(), (*states)[at]});
+    auto out = sql(of, query, how);
+    if (out && member.area("").status().value_or(replica_status()).areas.partial) {
+        out->notes.push_back("this is a partial member: the answer has only the " +
+                             std::to_string(of.areas.size()) + " such areas that it holds");
+    }
+    return out;
+}
+
+} // namespace
+
+std::shared_ptr<void> sql_turns::take(const std::stop_token& stop) {
+    std::unique_lock hold(mutex_);
+    if (!freed_.wait(hold, stop, [this] { return free_ > 0; })) return nullptr;
+    --free_;
+    hold.unlock();
+    return {this, [](sql_turns* all) {
+                std::lock_guard again(all->mutex_);
+                ++all->free_;
+                all->freed_.notify_all();
+            }};
+}
+
+result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql_options& how) {
+    return sql(sql_sources{{{"", of}}}, query, how);
+}
+
 result<sql_answer> replica::sql(std::string_view query, const sql_options& how) const {
+    std::shared_ptr<void> turn = how.turns ? how.turns->take(how.stop) : nullptr;
+    if (how.turns && !turn) return fail(errc::aborted, "the query was stopped");
+    if (!how.areas.empty()) return ask_areas(*this, query, how);
     auto state = freeze();
     if (!state) return fail(state.error());
-    return weft::sql(*state, query, how);
+    sql_sources of{{{area_name(), *state}}};
+    if (!area_name().empty()) of.common = [this] { return freeze_common(*this); };
+    return weft::sql(of, query, how);
 }
 
 result<sql_answer> replica::sql(std::string_view query) const { return sql(query, {}); }
@@ -48,9 +129,11 @@ public:
         changed_.notify_one();
     }
     // `wait` and `rest` give false once the watch is to stop.
-    bool wait(const std::stop_token& stop) {
+    bool wait(const std::stop_token& stop, bool at_most_a_second) {
         std::unique_lock hold(mutex_);
-        changed_.wait(hold, stop, [this] { return std::exchange(rang_, false); });
+        auto has_rung = [this] { return std::exchange(rang_, false); };
+        at_most_a_second ? changed_.wait_for(hold, stop, std::chrono::seconds(1), has_rung)
+                         : changed_.wait(hold, stop, has_rung);
         return !stop.stop_requested();
     }
     bool rest(const std::stop_token& stop, std::chrono::steady_clock::duration time) {
@@ -64,6 +147,21 @@ private:
     std::condition_variable_any changed_;
     bool rang_ = false;
 };
+
+std::uint64_t hash_of_answer(const sql_answer& of) {
+    std::uint64_t out = of.rows.size();
+    auto add = [&out](std::string_view part) { out = out * 0x9E37'79B9'7F4A'7C15 + hash_of(part); };
+    for (const std::string& name : of.columns) add(name);
+    for (const std::string& note : of.notes) add(note);
+    for (const auto& row : of.rows) {
+        for (const value& cell : row) {
+            byte_writer written;
+            encode(written, cell);
+            add(as_text(written.view()));
+        }
+    }
+    return out;
+}
 
 // What the thread of a watch owns.
 struct watched_query {
@@ -94,16 +192,17 @@ struct watched_query {
     }
     void run(const std::stop_token& stop) {
         how.stop = stop;
-        std::optional<sql_answer> told;
-        while (bell->wait(stop)) {
+        std::optional<std::uint64_t> told;
+        for (bool polls = false; bell->wait(stop, polls);) {
             auto began = std::chrono::steady_clock::now();
             result<sql_answer> answer = ask();
             auto took = std::chrono::steady_clock::now() - began;
             if (stop.stop_requested()) return;
             if (!answer) return whom(answer);
-            if (!told || told->rows != answer->rows || told->columns != answer->columns)
-                whom(answer);
-            told = std::move(*answer);
+            std::uint64_t hash = hash_of_answer(*answer);
+            if (std::exchange(told, hash) != hash) whom(answer);
+            polls = answer->depends_on_more;
+            answer = sql_answer(); // its memory is not kept during the rest
             if (!bell->rest(stop, took)) return;
         }
     }

@@ -2,9 +2,11 @@
 #include "base/limits.hpp"
 #include "replica/replica.hpp"
 
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -21,6 +23,19 @@
 //           not_here_yet
 namespace weft {
 
+// Lets only so many queries run at once, so that their memory has a bound. The others wait.
+class sql_turns {
+public:
+    explicit sql_turns(std::size_t at_once) : free_(at_once) {}
+    // Waits for a turn, which ends with the result. Null if `stop` came first.
+    [[nodiscard]] std::shared_ptr<void> take(const std::stop_token& stop);
+
+private:
+    std::mutex mutex_;
+    std::condition_variable_any freed_;
+    std::size_t free_;
+};
+
 struct sql_options {
     std::vector<value> parameters = {}; // for each ? of the query
     std::string prefix = {};            // the query sees only keys that begin so
@@ -28,14 +43,19 @@ struct sql_options {
     std::int64_t time_ms_max = limits::sql_ms_max;
     std::size_t memory_bytes_max = limits::sql_memory_bytes_max; // the answer counts, too
     std::stop_token stop = {};
+    // For replica::sql and sql_watch. Such as "shop:*": the query reads all areas of this member whose names
+    // begin with "shop:", and each table has the column `area`.
+    std::string areas = {};
+    std::shared_ptr<sql_turns> turns = {}; // the same; without it the query starts at once
 };
 
 struct sql_answer {
     std::vector<std::string> columns;
     std::vector<std::vector<value>> rows; // of null, integer, real, text and binary
-    // Hints for people: names in the query that match no table or field, as after a typo.
+    // For people: why the answer may not be what was meant, as after a typo.
     std::vector<std::string> notes;
-    std::string prefix; // the answer depends only on keys with this prefix
+    std::string prefix;           // the answer depends only on keys with this prefix
+    bool depends_on_more = false; // and on the time, or on other areas
 
     bool operator==(const sql_answer&) const = default;
 };
@@ -44,13 +64,28 @@ struct sql_answer {
 [[nodiscard]] result<sql_answer> sql(const frozen_state& of, std::string_view query,
                                      const sql_options& how = {});
 
+// What a query reads.
+struct sql_sources {
+    struct area {
+        std::string name;
+        frozen_state state;
+    };
+    std::vector<area> areas;  // sorted by name
+    bool shows_areas = false; // each table has the column `area`
+    // Gives the common area, if the query asks for its tables. Without it `areas` has the common area alone.
+    std::function<result<frozen_state>()> common = {};
+};
+[[nodiscard]] result<sql_answer> sql(const sql_sources& of, std::string_view query,
+                                     const sql_options& how = {});
+
 // The sorted names of the tables that have rows among the keys with that prefix. Looks at no more than
 // `steps_max` keys. It needs one key of each table, and every key without a ':'.
 [[nodiscard]] std::vector<std::string>
 table_names(const frozen_state& of, std::string_view prefix = {}, std::size_t steps_max = SIZE_MAX);
 
 // Runs a query again whenever its answer may have changed, in a thread of its own. After each run the thread
-// rests as long as the run took. Once this object is destroyed, the callback is not called any more.
+// rests as long as the run took. A query that reads the time or other areas runs each second, too. Once this
+// object is destroyed, the callback is not called any more.
 class sql_watch {
 public:
     // Gets the first answer, and each that differs from the one before. An error is the last call.

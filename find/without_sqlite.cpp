@@ -3,7 +3,7 @@
 
 namespace weft {
 
-result<sql_answer> sql(const frozen_state& /*of*/, std::string_view /*query*/,
+result<sql_answer> sql(const sql_sources& /*of*/, std::string_view /*query*/,
                        const sql_options& /*how*/) {
     return fail(errc::incompatible,
                 "this weft was built without SQLite, so it answers no SQL. Install SQLite 3.38 or "

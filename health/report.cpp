@@ -108,7 +108,9 @@ health_finding peer_of(const peer_status& peer, const area_totals& areas) {
                        std::string(to_string(peer.state)),
                        static_cast<double>(peer.lag_ms) / 1'000,
                        "s"};
-    bool away = peer.state == peer_state::failed || peer.state == peer_state::blocked;
+    if (peer.stopped) out.text = "stopped";
+    bool away =
+        (peer.state == peer_state::failed && !peer.stopped) || peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
     // A peer that is away, and had everything, is not known to lack anything.
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
@@ -123,7 +125,8 @@ health_finding peer_of(const peer_status& peer, const area_totals& areas) {
         out.text += "; " + std::to_string(areas.only_here) + " operations in areas are only here";
     if (peer.digest_mismatch)
         out.text += "; it differs though it saw the same changes: 'weft verify'";
-    if (away || peer.lag != lag_level::normal || peer.digest_mismatch)
+    bool lacks = !peer.stopped || peer.lag_ops > 0 || areas.only_here > 0;
+    if (away || (peer.lag != lag_level::normal && lacks) || peer.digest_mismatch)
         out.level = health_level::warn;
     return out;
 }

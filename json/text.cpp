@@ -49,7 +49,7 @@ public:
     static constexpr std::size_t max_array_size = json::array::max_size();
     static constexpr std::size_t max_key_size = json::string::max_size();
     static constexpr std::size_t max_string_size = json::string::max_size();
-    using error_code = json::error_code;
+    using error_code = boost::system::error_code;
     using string_view = json::string_view;
 
     value_builder(std::string_view source, json::storage_ptr where, verbatim keeps)
@@ -246,7 +246,7 @@ std::string to_text(const json::value& content) {
 }
 
 result<json::value> parse_json(std::string_view text, verbatim keeps, json::storage_ptr where) {
-    json::error_code failure;
+    boost::system::error_code failure;
     json::parse_options how;
     how.max_depth =
         limits::json_depth_max + limits::map_depth_max + 4; // what an answer has around them

@@ -91,7 +91,7 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
                     "keep what is needed to restore the last D days")
         ->type_name("D")
         ->required()
-        ->transform(whole(0, 36'500));
+        ->transform(whole_units(86'400, 36'500));
     expire
         .add_option("--keep-full", expired.keep_full,
                     "keep the newest N full backups, however old; 1 by default")
@@ -259,7 +259,7 @@ void archive_words(CLI::App& serve, archive_options& into) {
             "how often changes are copied there; 10 by default")
         ->type_name("SECONDS")
         ->check(CLI::Range(0.1, 1e6).description(""))
-        ->check(seconds(1e6)); // CLI::Range lets "nan" pass
+        ->transform(seconds(1e6)); // CLI::Range lets "nan" pass
     store_words(serve, into.store);
 }
 

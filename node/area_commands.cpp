@@ -18,7 +18,7 @@ std::string wrong_with_area_or_common(const std::string& name) {
 
 // The empty name has a meaning of its own, which CLI11's conversions would lose.
 void area_word(CLI::App& to, std::string& dir, const char* what,
-               const std::function<void(const std::string&)>& take) {
+               const std::function<void(const std::string&)>& take, bool takes_pattern = false) {
     node_options(to, dir);
     CLI::callback_t read = [take](const CLI::results_t& words) {
         take(words.back());
@@ -27,7 +27,10 @@ void area_word(CLI::App& to, std::string& dir, const char* what,
     to.add_option("--area", read, what)
         ->envname("WEFT_AREA")
         ->type_name("AREA")
-        ->check(wrong_with_area_or_common);
+        ->check([takes_pattern](const std::string& name) {
+            bool is_pattern = takes_pattern && name.ends_with('*');
+            return wrong_with_area_or_common(name.substr(0, name.size() - (is_pattern ? 1 : 0)));
+        });
 }
 
 void describe_holding(CLI::App& app, const chosen_command& chosen) {
@@ -58,14 +61,29 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
         ->transform(seconds(1e6));
 }
 
+void describe_removal(CLI::App& area, const chosen_command& chosen) {
+    auto [remove, given] = new_command<area_remove_command>(
+        area, chosen, "remove", "delete all objects of an area, and end it at all members");
+    remove.footer("Example:\n  weft area remove site:42 --dry-run\n  weft area remove site:42\n\n"
+                  "Partial members release the area. What a member has written there meanwhile "
+                  "stays, and the area with it.");
+    node_options(remove, given.dir);
+    remove.add_option("AREA", given.area, "its name")->required()->check(wrong_with_area);
+    remove.add_flag("--dry-run", given.dry_run, "say what would go, and remove nothing");
+    yes_option(remove, given.yes);
+    ack_options(remove, given.ack, given.timeout_s);
+}
+
 void describe_move(CLI::App& app, const chosen_command& chosen) {
-    CLI::App& area = *app.add_subcommand("area", "move objects into another area");
+    CLI::App& area =
+        *app.add_subcommand("area", "move objects into another area, or remove an area");
     area.require_subcommand(1);
+    describe_removal(area, chosen);
     auto [move, given] = new_command<area_move_command>(
         area, chosen, "move", "move keys out of the common area, or out of --area, into another");
     std::string examples = "Example:\n  weft area move --prefix site:42: --to site:42 --dry-run\n"
                            "  weft area move --prefix site:42: --to site:42 --strip-prefix";
-    area.footer(examples);
+    area.footer(examples + "\n  weft area remove site:42");
     move.footer(examples +
                 "\n\nRun it at one member that holds both areas. A summary comes first. After an "
                 "interruption, run it again.\nExit status: 0 all moved, 2 some keys were left.");
@@ -101,6 +119,12 @@ void node_and_area(CLI::App& to, std::string& dir, std::string& area) {
 void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area) {
     area_word(to, dir, "only this area; '' is the common one. By default all that the node holds",
               [&area](const std::string& name) { area = name; });
+}
+
+void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern) {
+    area_word(
+        to, dir, "the area, or with 'shop:*' all that begin so; by default the common one",
+        [&pattern](const std::string& name) { pattern = name; }, true);
 }
 
 void hold_words(CLI::App& serve, std::vector<std::string>& into) {

@@ -302,7 +302,8 @@ struct client::state {
                                        "); whether it did what was asked is not known"};
     }
     result<void> reconnect_if_stale() {
-        bool is_old = steady::now() - last_used > std::chrono::seconds(30) || is_closed();
+        bool is_old = last_used == steady::time_point() ||
+                      steady::now() - last_used > std::chrono::seconds(30) || is_closed();
         return is_old ? connect() : result<void>();
     }
     // A deadline that ends the call when the node hangs, or when the call's time is over.
@@ -430,7 +431,7 @@ result<std::string> client::ask_text(std::string_view method, std::string_view t
             patience->heard();
         }
         if (failure) return gave_up(state_->lost(failure));
-        state_->last_used = steady::now();
+        state_->last_used = parser.keep_alive() ? steady::now() : steady::time_point();
         auto& response = parser.get();
         if (response.result() == http::status::ok) {
             if (method != "GET") pass_warning_on(response.body());

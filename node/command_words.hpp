@@ -69,6 +69,7 @@ CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url = true);
 // --dir, and --area with WEFT_AREA, for commands about one area. Without an area the first form means the
 // common one, and the second form all that the node holds.
 void node_and_area(CLI::App& to, std::string& dir, std::string& area);
+void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern);
 void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area);
 // --hold of 'serve'.
 void hold_words(CLI::App& serve, std::vector<std::string>& into);
@@ -106,6 +107,8 @@ void as_string_or_json(CLI::App& to, write_options& how);
 void value_or_file(CLI::App& to, std::optional<std::string>& value, write_options& how);
 // A number of seconds.
 [[nodiscard]] CLI::Validator seconds(double most);
+// A whole number of these units, or a length of time, which is rounded up to them.
+[[nodiscard]] CLI::Validator whole_units(std::int64_t unit_s, std::int64_t most);
 // A number of bytes, perhaps with a unit: 128MB.
 [[nodiscard]] CLI::Validator size_in_bytes();
 // A whole number as people write it.

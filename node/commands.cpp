@@ -201,7 +201,22 @@ result<void> check_state_is_here(client& node, const std::string& area) {
     return fail(errc::not_here_yet, "objects may be missing: " + why_awaited({}));
 }
 
+bool note_missing_area(client& node, const std::string& area) {
+    if (area.empty() || area.find('*') != area.npos) return false;
+    node.use_area("");
+    auto first = node.ask("GET", target_of({"areas"}, {{"prefix", area}, {"limit", "1"}}));
+    bool is_missing = first && (first->at("areas").as_array().empty() ||
+                                plain(first->at("areas").at(0).at("name")) != area);
+    // A partial member refuses an area that it does not hold, and says so itself.
+    is_missing = is_missing && node.ask("GET", target_of({"areas", area}));
+    if (is_missing)
+        say_error("weft: note: there is no area '" + area + "'; 'weft areas' lists them");
+    node.use_area(area);
+    return is_missing;
+}
+
 void warn_if_state_is_awaited(client& node, const std::string& area) {
+    note_missing_area(node, area);
     if (auto here = check_state_is_here(node, area); !here)
         say_error("weft: warning: " + here.error().detail);
 }

@@ -71,6 +71,7 @@ int run(const hold_command& given);
 int run(const release_command& given);
 int run(const areas_command& given);
 int run(const area_move_command& given);
+int run(const area_remove_command& given);
 
 // Says what went wrong on standard error; gives the exit status for it.
 int complain(const error& why);
@@ -95,8 +96,9 @@ int complain(const error& why);
 
 // not_here_yet while the node lacks the first state of its common area. Other areas refuse by themselves.
 [[nodiscard]] result<void> check_state_is_here(client& node, const std::string& area);
-// For commands that read all objects: prints that error as a warning.
+// For commands that read all objects: prints that error as a warning. Notes an area that does not exist, too.
 void warn_if_state_is_awaited(client& node, const std::string& area);
+bool note_missing_area(client& node, const std::string& area);
 
 // A sibling for people: its value, who wrote it, when, and its dot.
 [[nodiscard]] std::string sibling_line(const boost::json::object& one);

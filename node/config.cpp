@@ -3,6 +3,7 @@
 #include "base/known_names.hpp"
 #include "node/command_words.hpp"
 #include "node/config_file.hpp"
+#include "node/guarded_words.hpp"
 #include "node/terminal.hpp"
 
 #include <CLI/CLI.hpp>
@@ -65,6 +66,7 @@ public:
         describe_completion();
         group_commands();
         keep_own_examples(app_);
+        restore_words(app_);
     }
 
     std::variant<command, int> parse(int count, const char* const* words) {
@@ -76,7 +78,9 @@ public:
             return 1;
         }
         try {
-            app_.parse(count, words);
+            std::vector<std::string> last_first;
+            for (int at = count - 1; at > 0; --at) last_first.push_back(protected_word(words[at]));
+            app_.parse(last_first);
         } catch (const CLI::Success& help) {
             return app_.exit(help);
         } catch (const CLI::ParseError& wrong) {
@@ -86,6 +90,7 @@ public:
                 where += " " + one->get_name();
             }
             std::string problem = wrong.what();
+            std::erase(problem, word_guard);
             if (problem == "--dir is required")
                 problem += ": the node's directory, which WEFT_DIR can name for all commands";
             if (count > 1 && words[1][0] == '-') {
@@ -169,7 +174,7 @@ private:
             bool literal = at + words_after_dashes_ >= rest.size() || word.size() < 2;
             bool option = !literal && word[0] == '-' && (word[1] < '0' || word[1] > '9');
             if (option) throw CLI::ExtrasError(from.get_name(), {word});
-            into.push_back(word);
+            into.push_back(restored_word(word));
         }
     }
     void describe_serve();
@@ -526,6 +531,7 @@ void command_line::describe_import() {
                             "  bzcat dump.bz2 | weft import -\n"
                             "  weft import redis://127.0.0.1:6379");
     node_and_area(lines, given.dir, given.area);
+    lines.get_option("--area")->each([&to = given](const std::string&) { to.names_area = true; });
     lines
         .add_option("FILE", given.file,
                     "plain, gzip or Zstd, told by its content; - is standard input; or a Redis as "
@@ -648,6 +654,10 @@ std::variant<command, int> parse_command_line(int count, const char* const* word
                                                             {"--url", "WEFT_DIR"},
                                                             {"--token-file", "WEFT_TOKEN_FILE"},
                                                             {"--tls-ca", "WEFT_TLS_CA"}};
+    if (all.size() > 1 && all[1] == std::string_view("help")) {
+        all.erase(all.begin() + 1);
+        all.push_back("--help");
+    }
     std::vector<const char*> area;
     while (all.size() > 2) {
         std::string_view word = all[1];

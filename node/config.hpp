@@ -289,6 +289,7 @@ struct sql_command {
     std::vector<std::string> values;  // of its parameters
     bool as_string = false;
     bool csv = false;
+    bool spreadsheet = false; // CSV in which no text is a formula
     bool json = false;
     bool plan = false;
     bool watch = false;
@@ -343,7 +344,8 @@ struct listen_command {
 struct import_command {
     std::string dir;
     std::string area;
-    std::string file; // "-" for standard input
+    bool names_area = false; // also if it is the common one
+    std::string file;        // "-" for standard input
     std::string prefix;
     std::string key_field; // empty: "id", or "_id" where there is no other
     bool all_is_text = false;
@@ -434,6 +436,15 @@ struct release_command {
     double timeout_s = 30; // for each
 };
 
+struct area_remove_command {
+    std::string dir;
+    std::string area;
+    std::string ack;
+    double timeout_s = 30;
+    bool yes = false;
+    bool dry_run = false;
+};
+
 struct areas_command {
     std::string dir;
     std::string prefix; // of their names
@@ -463,8 +474,8 @@ using command = std::variant<
     restore_command, revert_command, primary_command, primary_run_command, health_command,
     stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
-    areas_command, area_move_command, presence_command, publish_command, listen_command,
-    sql_command, index_command, reset_command, void_command>;
+    areas_command, area_move_command, area_remove_command, presence_command, publish_command,
+    listen_command, sql_command, index_command, reset_command, void_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

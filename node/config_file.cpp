@@ -77,7 +77,7 @@ public:
         return [this, &into](const toml::node& there) {
             setters known = store_words(into.store);
             known["url"] = text(into.url);
-            known["interval_s"] = whole(into.interval_ms, 1'000, seconds_max, 1);
+            known["interval_s"] = duration(into.interval_ms, 1'000, seconds_max, 1);
             return read_table(there, "option of [archive]", known);
         };
     }
@@ -87,7 +87,7 @@ public:
             into.every_ms = 86'400'000;
             setters known = store_words(into.store);
             known["url"] = text(into.url);
-            known["every_s"] = whole(into.every_ms, 1'000, seconds_max, 1);
+            known["every_s"] = duration(into.every_ms, 1'000, seconds_max, 1);
             known["full_every_days"] = whole(into.full_every_ms, 86'400'000, days_max);
             known["keep_days"] = whole(into.keep_days, 1, days_max);
             known["keep_full"] = whole(into.keep_full, 1, 1'000'000, 1);
@@ -110,8 +110,8 @@ public:
                 return {};
             };
             return read_table(there, "option of [dr]",
-                              {{"rto_s", whole(into.rto_s, 1, seconds_max, 1)},
-                               {"rpo_s", whole(into.rpo_s, 1, seconds_max, 1)},
+                              {{"rto_s", duration(into.rto_s, 1, seconds_max, 1)},
+                               {"rpo_s", duration(into.rpo_s, 1, seconds_max, 1)},
                                {"primary_moves", flag(into.primary_moves)},
                                {"places", places}});
         };
@@ -129,8 +129,8 @@ public:
                                         {"tcp", text(one.tcp)},
                                         {"http", text(one.http)},
                                         {"run", texts(one.run)},
-                                        {"every_s", whole(one.every_s, 1, seconds_max, 1)},
-                                        {"timeout_s", whole(one.timeout_s, 1, 3'600, 1)},
+                                        {"every_s", duration(one.every_s, 1, seconds_max, 1)},
+                                        {"timeout_s", duration(one.timeout_s, 1, 3'600, 1)},
                                         {"needed", flag(one.needed)}});
                 if (!done) return done;
                 int ways = (one.tcp.empty() ? 0 : 1) + (one.http.empty() ? 0 : 1) +
@@ -235,11 +235,11 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"tls_key", reader.text(o.tls.key)},
          {"tls_ca", reader.text(o.tls.ca)},
          {"snapshot_log_bytes", reader.bytes_of(o.snapshot_log_bytes)},
-         {"snapshot_interval_s", reader.whole(o.snapshot_interval_ms, 1'000, seconds_max)},
-         {"expired_wait_s", reader.whole(o.expired_wait_ms_max, 1'000, seconds_max)},
-         {"lag_warning_s", reader.whole(o.lag_warning_ms, 1'000, seconds_max)},
-         {"lag_critical_s", reader.whole(o.lag_critical_ms, 1'000, seconds_max)},
-         {"stop_wait_s", reader.whole(o.close_ms_max, 1'000, seconds_max)},
+         {"snapshot_interval_s", reader.duration(o.snapshot_interval_ms, 1'000, seconds_max)},
+         {"expired_wait_s", reader.duration(o.expired_wait_ms_max, 1'000, seconds_max)},
+         {"lag_warning_s", reader.duration(o.lag_warning_ms, 1'000, seconds_max)},
+         {"lag_critical_s", reader.duration(o.lag_critical_ms, 1'000, seconds_max)},
+         {"stop_wait_s", reader.duration(o.close_ms_max, 1'000, seconds_max)},
          {"log_bytes_max", reader.bytes_of(o.log_bytes_max)},
          {"state_bytes_max", reader.bytes_of(o.state_bytes_max)},
          {"memory_bytes_max", reader.bytes_of(o.memory_bytes_max)},

@@ -1,7 +1,9 @@
+#include "clock/duration_text.hpp"
 #include "node/command_words.hpp"
-#include "node/duration_text.hpp"
 
 #include <CLI/CLI.hpp>
+
+#include <cmath>
 
 // The words of the command line that are about expiry.
 namespace weft {
@@ -9,9 +11,13 @@ namespace {
 
 CLI::Validator duration() {
     auto read = [](std::string& text) -> std::string {
-        auto ms = parse_duration_ms(text);
-        if (!ms) return ms.error().detail;
-        text = std::to_string(*ms);
+        constexpr double ms_max = 365'250 * 86'400'000.0;
+        auto ms = read_duration_ms(text);
+        std::string word = "'" + text + "' ";
+        if (!ms) return word + "is no length of time such as " + std::string(duration_examples);
+        if (*ms < 1) return word + "is no time at all; 'weft delete' removes an object at once";
+        if (*ms > ms_max) return word + "is more than 1,000 years; 'weft persist' means for ever";
+        text = std::to_string(std::llround(*ms));
         return {};
     };
     return {read, ""};

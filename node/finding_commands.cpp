@@ -13,16 +13,21 @@ void describe_sql(CLI::App& app, const chosen_command& chosen) {
         "Example:\n  weft sql\n"
         "  weft sql \"select country, count(*) from city group by 1 order by 2 desc limit 5\"\n"
         "  weft sql \"select key, title from task where owner = ?\" ada --csv\n"
+        "  weft sql --area 'shop:*' \"select area, sum(total) from sale group by area\"\n"
         "  weft sql --watch \"select key, title from task where done = 0 order by due\"\n\n"
         "A table has the columns key, json and the fields of its maps. weft('PREFIX') is a "
         "table of key, type and json. Nothing can be written.");
-    node_and_area(sql, given.dir, given.area);
+    node_and_areas(sql, given.dir, given.area);
     auto* query = sql.add_option("QUERY", given.query,
                                  "without one there is a prompt, or standard input is read");
     sql.add_option("VALUE", given.values, "one for each ? of the query");
     as_string(sql, given.as_string);
     auto* csv = sql.add_flag("--csv", given.csv, "comma-separated, with a line of names first");
-    sql.add_flag("--json", given.json, "one JSON object: columns, rows and notes")->excludes(csv);
+    auto* sheet =
+        sql.add_flag("--spreadsheet", given.spreadsheet,
+                     "as --csv, with a ' before each text that would be read as a formula");
+    sql.add_flag("--json", given.json, "one JSON object: columns, rows and notes")
+        ->excludes(csv, sheet);
     auto* plan = sql.add_flag("--plan", given.plan, "say which keys and indexes it would read");
     sql.add_flag("--watch", given.watch, "print the answer again whenever it changes")
         ->excludes(plan)

@@ -41,8 +41,8 @@ result<void> check_places(const serve_command& given) {
 }
 
 live_config::live_config(const serve_command& started, replica& node, event_log& log)
-    : node_(node), log_(log), file_(started.config_file), text_(started.config_text),
-      peers_(started.options.peers), areas_(started.options.hold),
+    : node_(node), log_(log), file_(started.config_file), started_text_(started.config_text),
+      text_(started.config_text), peers_(started.options.peers), areas_(started.options.hold),
       insecure_listen_(started.insecure_listen) {
     serve_command from_file;
     if (file_.empty() || !parse_config(text_, file_, from_file)) return;
@@ -108,6 +108,13 @@ result<reloaded> live_config::reload() {
             out.need_restart.push_back(name);
         }
     }
+    auto since_start = changed_options(started_text_, *text);
+    if (!since_start) return fail(since_start.error());
+    for (const std::string& name : waiting_) {
+        if (!has(*changed, name)) out.need_restart.push_back(name);
+    }
+    std::erase_if(out.need_restart, [&](const auto& name) { return !has(*since_start, name); });
+    waiting_ = out.need_restart;
     text_ = std::move(*text);
     return out;
 }

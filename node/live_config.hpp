@@ -35,9 +35,11 @@ private:
     replica& node_;
     event_log& log_;
     std::string file_;
-    std::string text_;               // what the file said when it was last read
-    std::vector<std::string> peers_; // now
-    std::vector<std::string> areas_; // that the file named when it was last applied
+    std::string started_text_;         // what the file said at the start
+    std::string text_;                 // what the file said when it was last read
+    std::vector<std::string> waiting_; // options that needed a restart then
+    std::vector<std::string> peers_;   // now
+    std::vector<std::string> areas_;   // that the file named when it was last applied
     // True for options that the command line set. It has the last word, so the file does not change them.
     bool peers_overridden_ = false;
     bool areas_overridden_ = false;

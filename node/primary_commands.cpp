@@ -115,7 +115,7 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
     stop.add_option("--after", given.after_s,
                     "give load balancers and clients so long; 0 by default")
         ->type_name("SECONDS")
-        ->transform(whole(0, 86'400));
+        ->transform(whole_units(1, 86'400));
     stop.add_flag("--when-idle", given.when_idle,
                   "stop as soon as no client is connected, at the latest after --after");
 }

@@ -1,5 +1,7 @@
+#include "clock/duration_text.hpp"
 #include "node/command_words.hpp"
 #include "node/http/api.hpp"
+#include "node/size_text.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -138,21 +140,39 @@ CLI::Validator seconds(double most) {
         double number = 0;
         auto end = text.data() + text.size();
         auto done = std::from_chars(text.data(), end, number);
-        if (done.ec == std::errc() && done.ptr == end && number >= 0 && number <= most) return {};
-        return "'" + text + "' is not a number of seconds from 0 to " +
-               std::to_string(static_cast<std::uint64_t>(most));
+        bool is_plain = done.ec == std::errc() && done.ptr == end;
+        if (!is_plain) number = read_duration_ms(text).value_or(-1) / 1'000;
+        if (!is_plain && number > most)
+            return "'" + text + "' is longer than " +
+                   std::to_string(static_cast<std::uint64_t>(most)) + " seconds, which is the most";
+        if (!(number >= 0 && number <= most)) {
+            return "'" + text + "' is not a number of seconds from 0 to " +
+                   std::to_string(static_cast<std::uint64_t>(most)) + ", or a time such as " +
+                   std::string(duration_examples);
+        }
+        if (!is_plain) text = to_string(value(number));
+        return {};
+    };
+    return {read, ""};
+}
+
+CLI::Validator whole_units(std::int64_t unit_s, std::int64_t most) {
+    auto read = [unit_s, most](std::string& text) {
+        auto ms = read_duration_ms(text);
+        if (ms && text.find_first_not_of("0123456789.") != text.npos && *ms < 1e18)
+            text =
+                std::to_string(std::llround(std::ceil(*ms / 1'000 / static_cast<double>(unit_s))));
+        return whole(0, most)(text);
     };
     return {read, ""};
 }
 
 CLI::Validator size_in_bytes() {
     auto read = [](std::string& text) -> std::string {
-        std::uint64_t number = 0;
-        auto done = std::from_chars(text.data(), text.data() + text.size(), number);
-        if (done.ec != std::errc())
-            return "'" + text + "' is not a size: a whole number, alone or with KB, MB or GB";
-        text.replace(0, static_cast<std::size_t>(done.ptr - text.data()), std::to_string(number));
-        return CLI::AsSizeValue(false)(text);
+        auto size = read_size_bytes(text);
+        if (!size) return "'" + text + "' is not a size such as " + std::string(size_examples);
+        text = std::to_string(*size);
+        return {};
     };
     return {read, ""};
 }

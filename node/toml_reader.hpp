@@ -1,7 +1,9 @@
 #pragma once
 #include "base/known_names.hpp"
 #include "base/result.hpp"
+#include "clock/duration_text.hpp"
 #include "crdt/value.hpp"
+#include "node/size_text.hpp"
 
 #include <functional>
 #include <map>
@@ -86,8 +88,32 @@ public:
             return {};
         };
     }
+    // A whole number of seconds, or a text such as "1h30m". `into` gets `times` for each second.
+    template <class Number>
+    [[nodiscard]] auto duration(Number& into, std::uint64_t times, std::uint64_t most,
+                                std::uint64_t least = 0) const {
+        return [=, this, &into](const toml::node& there) -> result<void> {
+            auto words = there.value_exact<std::string>();
+            if (!words) return whole(into, times, most, least)(there);
+            double units = read_duration_ms(*words).value_or(-1) / 1'000;
+            if (units < static_cast<double>(least) || units > static_cast<double>(most)) {
+                return fail(at(there, "a whole number from " + std::to_string(least) + " to " +
+                                          std::to_string(most) +
+                                          " belongs there, or as long a time, such as \"90s\""));
+            }
+            into = static_cast<Number>(units * static_cast<double>(times));
+            return {};
+        };
+    }
+    // A whole number, or a text such as "64MB".
     [[nodiscard]] auto bytes_of(std::uint64_t& into, std::uint64_t least = 0) const {
-        return whole(into, 1, 1ULL << 50U, least);
+        return [=, this, &into](const toml::node& there) -> result<void> {
+            constexpr std::uint64_t most = 1ULL << 50U;
+            auto size = read_size_bytes(there.value_exact<std::string>().value_or(""));
+            if (!size || *size < least || *size > most) return whole(into, 1, most, least)(there);
+            into = *size;
+            return {};
+        };
     }
     [[nodiscard]] auto numeral(std::optional<value>& into) const {
         return [this, &into](const toml::node& there) -> result<void> {

@@ -67,6 +67,9 @@ void describe_presence(CLI::App& app, const chosen_command& chosen) {
     auto [put, entry] = sub(what::put, "put", "set one entry of the node");
     value_or_file(put, entry.value, entry.to);
     as_string_or_json(put, entry.to);
+    expire_option(put, entry.to.expire_ms);
+    put.get_option("--expire")
+        ->description("the entry ends after so long, unless it is put again: 30s");
     (void)sub(what::remove, "remove", "remove one entry of the node");
     (void)sub(what::clear, "clear", "remove all entries of the node");
 }

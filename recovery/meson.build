@@ -30,6 +30,7 @@ recovery_sources = files(
   'archive/run_shipper.cpp',
   'archive/verify_archive.cpp',
   'archive/worker.cpp',
+  'disk/afresh_files.cpp',
   'disk/audit_log.cpp',
   'disk/envelope.cpp',
   'disk/filesystem_id.cpp',

@@ -150,10 +150,11 @@ private:
 };
 
 bool has_objects_in_list(const object& here, type_id type) {
-    if (type.kind == type_kind::list_objects) return here.live();
     const auto* map = std::get_if<map_store>(&here.data());
-    return map != nullptr && std::ranges::any_of(map->children(), [](const auto& child) {
-               return has_objects_in_list(child.value, child.key.type());
+    return map != nullptr && std::ranges::any_of(map->children(), [&](const auto& child) {
+               return type.kind == type_kind::list_objects
+                          ? child.value.live()
+                          : has_objects_in_list(child.value, child.key.type());
            });
 }
 

@@ -3,11 +3,13 @@
 #include "base/codec.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
+#include "replica/afresh/log_search.hpp"
 #include "replica/driver.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -158,12 +160,40 @@ private:
                     c.data.ids.note_given({header->origin, header->end - 1}, {});
             }
         });
-        if (at_ >= log.end() || bytes_ >= bytes_max_) return done_(std::move(made_));
+        if (at_ >= log.end() || bytes_ >= bytes_max_) {
+            if (auto added = add_causes(here); !added) return done_(fail(added.error()));
+            return done_(std::move(made_));
+        }
         here.run().post([self = shared_from_this()] {
             auto still = self->driver_.lock();
             if (still && !still->closed()) return self->go_on(*still);
             self->done_(fail(errc::closed, "the replica is closed"));
         });
+    }
+
+    // A change may build on an id of which the bundle has no run. Then the run that it builds on goes first,
+    // so that a receiver notices if it has another history of that id.
+    result<void> add_causes(driver& here) {
+        version_vector causes;
+        for (const shared_bytes& run : made_.runs) {
+            auto decoded = decode_run(run.view);
+            if (!decoded) return fail(decoded.error());
+            for (const change_view& change : (*decoded)->changes) {
+                for (const auto& e : change.dependencies) causes.advance(e.replica, e.counter);
+            }
+        }
+        version_vector upto = made_.upto();
+        std::vector<shared_bytes> first;
+        for (const auto& e : causes.entries()) {
+            if (upto.at(e.replica) > made_.since.at(e.replica)) continue;
+            auto run = logged_run_with(here, {e.replica, e.counter});
+            if (!run) return fail(run.error());
+            if (!*run || bytes_ + (*run)->view.size() > bytes_max_) continue;
+            bytes_ += (*run)->view.size();
+            first.push_back(std::move(**run));
+        }
+        made_.runs.insert(made_.runs.begin(), first.begin(), first.end());
+        return {};
     }
 
     std::weak_ptr<driver> driver_;
@@ -190,6 +220,27 @@ namespace {
 bool may_work_later(errc why) {
     return why == errc::disk_full || why == errc::io_failed || why == errc::over_budget ||
            why == errc::closed;
+}
+
+// Compares the newest run of each id that is here already with the log: the core knows only recent runs.
+result<void> check_known_runs(driver& here, const bundle_content& brought) {
+    version_vector applied = here.with_core([](core& c) { return c.applied(); });
+    std::map<replica_id, std::pair<dot, run_hash>> newest;
+    for (const shared_bytes& run : brought.runs) {
+        auto header = read_run_header(run.view);
+        if (!header || !applied.covers({header->origin, header->end - 1})) continue;
+        newest[header->origin] = {{header->origin, header->first}, hash_of(run.view)};
+    }
+    for (const auto& [origin, theirs] : newest) {
+        auto ours = logged_run_with(here, theirs.first);
+        if (!ours) return fail(ours.error());
+        if (!*ours || hash_of((*ours)->view) == theirs.second) continue;
+        return fail(errc::dot_reused, "run " + to_string(theirs.first) +
+                                          " of the bundle differs from the one here: two histories "
+                                          "under one replica id. " +
+                                          std::string(fork_remedy));
+    }
+    return {};
 }
 
 } // namespace
@@ -220,6 +271,9 @@ result<bundle_shelf::taken> bundle_shelf::try_to_take(const shared_bytes& data) 
     if (!all) return fail(all.error());
     taken out;
     for (bundle_content& one : *all) {
+        if (one.cluster == driver_.options().cluster) {
+            if (auto same = check_known_runs(driver_, one); !same) return fail(same.error());
+        }
         auto answer = std::make_shared<brought_runs::answer>();
         driver_.happened(brought_runs{std::move(one), answer});
         if (answer->refused) return fail(*answer->refused);

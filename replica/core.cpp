@@ -156,7 +156,12 @@ std::vector<effect> core::close() {
     links.progress.cancel(basics.turn, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
     links.presence_channel.leave();
-    for (const auto& [id, s] : links.sessions) basics.turn.ask(close_link{id});
+    for (auto& [id, s] : links.sessions) {
+        // An earlier release would warn of it.
+        if (!is_area() && s.open && (s.greeting.features & feature_forks) != 0)
+            links.sessions.send(s, notice_message{errc::closed, std::string(stop_notice), false});
+        basics.turn.ask(close_link{id});
+    }
     links.sessions.clear();
     return end_turn({});
 }

@@ -593,6 +593,12 @@ void driver::find_audits(audit_query asked, std::function<void(result<audit_page
         auto self = weak.lock();
         if (!self || self->closing_.closed)
             return done(fail(errc::closed, "the replica is closed"));
+        // Decisions that readers see may wait with their runs for the identity.
+        answer again{[weak, asked, done](const result<void>&) {
+                         if (auto still = weak.lock()) still->find_audits(asked, done);
+                     },
+                     {}};
+        if (!self->audits_.waiting.empty() && self->writes_.defers(again)) return;
         done(self->parts_.audits->find(asked));
     });
 }

@@ -34,10 +34,10 @@ void earlier_writes::pass(const waiting_record& one) {
 }
 
 void earlier_writes::drop(const record& what) {
-    const auto* message = std::get_if<1>(&what);
-    if (message == nullptr) return; // a later step replaces a step
+    const auto* published = std::get_if<1>(&what);
+    if (published == nullptr) return; // a later step replaces a step
     messages_.count_dropped();
-    turn_.report_seldom(severity::warning, "messages.dropped", (*message)->member,
+    turn_.report_seldom(severity::warning, "messages.dropped", (*published)->member,
                         "its messages are dropped, because the changes that it made before them "
                         "have not come. 'weft status' shows its link");
 }

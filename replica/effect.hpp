@@ -22,7 +22,7 @@ namespace weft {
 
 struct persist_identity {
     replica_identity who;
-    // Runs that are appended after this effect wait for it. Removals wait for every identity.
+    // Runs that are appended or sent after this effect wait for it. Removals wait for every identity.
     bool before_runs = false;
 };
 struct append_log { // `runs` are the log's next ones

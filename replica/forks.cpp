@@ -172,7 +172,11 @@ bool forks::check_hello(session& s, const hello_message& hello) {
             lost_tail(s, theirs.counter);
             return false;
         }
-        if (findings[i] == finding::same) continue;
+        if (findings[i] == finding::same) {
+            // A power cut can take an area's note that these have left.
+            ids_.note_given({theirs.origin, theirs.counter}, s.name);
+            continue;
+        }
         std::ranges::copy(void_runs_of(history_.state(), theirs.origin),
                           std::back_inserter(void_runs.points));
         if (findings[i] != finding::dropped) continue;

@@ -139,11 +139,33 @@ const version_vector& frozen_state::applied() const& { return content_->applied;
 result<frozen_state> replica::freeze() const {
     if (auto whole = check_whole(); !whole) return fail(whole.error());
     if (auto alone = check_alone(); !alone) return fail(alone.error());
-    return driver_->with_open_core([](core& c) -> result<frozen_state> {
-        state_view now = c.view();
-        return frozen_state(std::make_shared<frozen_state::content>(
-            now.objects, now.self, now.conflicts.of_same_rules(), now.rights,
-            c.data.history.seen()));
+    return driver_->with_open_core([](core& c) -> result<frozen_state> { return frozen(c); });
+}
+
+frozen_state replica::frozen(core& of) {
+    state_view now = of.view();
+    return frozen_state(std::make_shared<frozen_state::content>(
+        now.objects, now.self, now.conflicts.of_same_rules(), now.rights, of.data.history.seen()));
+}
+
+result<std::vector<frozen_state>>
+replica::freeze_together(std::span<const std::shared_ptr<replica>> areas) {
+    WEFT_CHECK(std::ranges::is_sorted(areas, {}, &replica::area_name)); // as transactions lock them
+    for (const auto& one : areas) {
+        if (auto whole = one->check_whole(); !whole) return fail(whole.error());
+        if (auto alone = one->check_alone(); !alone) return fail(alone.error());
+    }
+    std::vector<frozen_state> out;
+    if (auto done = freeze_rest(areas, out); !done) return fail(done.error());
+    return out;
+}
+
+result<void> replica::freeze_rest(std::span<const std::shared_ptr<replica>> areas,
+                                  std::vector<frozen_state>& into) {
+    if (into.size() == areas.size()) return {};
+    return areas[into.size()]->driver_->with_open_core([&](core& c) {
+        into.push_back(frozen(c));
+        return freeze_rest(areas, into);
     });
 }
 

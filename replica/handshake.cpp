@@ -260,6 +260,7 @@ void handshake::open(session& s, const hello_message& hello) {
     if (s.dialed) entry.dialing.connecting = false;
     if (s.dialed && s.url == entry.url) entry.dialing.misleads = false;
     entry.ever_open = true;
+    entry.stopped = false;
     entry.dialing.failures = 0;
     peers_.note_away(entry, false);
     if (hello.joins && !membership_.listed().exists) membership_.begin_list();

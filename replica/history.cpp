@@ -126,7 +126,9 @@ incarnation history::own_incarnation() const {
 void history::hide_expired() {
     read_gate::change meanwhile(readers_);
     std::vector<std::string> keys;
+    bool expire = true; // else the clock was set back
     state_.hide_upto(now_ms_, [&](std::string_view key, bool hidden) {
+        expire = hidden;
         arbiter_.touch_key(state_, key, hidden);
         subscribers_.following().note(key, {});
         if (subscribers_.of_changes()) keys.emplace_back(key);
@@ -134,7 +136,8 @@ void history::hide_expired() {
     if (subscribers_.following().has_news()) turn_.again();
     if (arbiter_.is_touched()) arbiter_.settle_unrecorded(state_, turn_.wall_ms);
     if (keys.empty()) return;
-    subscribers_.add_state({}, std::move(keys));
+    expire ? subscribers_.add_expired(turn_, std::move(keys))
+           : subscribers_.add_state({}, std::move(keys));
     turn_.again();
 }
 

@@ -59,8 +59,12 @@ void inbox::deliver(session& s, const Message& said) {
 }
 
 void inbox::on_notice(session& s, const notice_message& notice) {
-    // The peer refuses an origin that we hold: show that in our status too.
     peer_entry* entry = sessions_.entry_of(s);
+    if (notice.code == errc::closed && notice.detail == stop_notice) {
+        if (entry != nullptr) entry->stopped = true;
+        return;
+    }
+    // The peer refuses an origin that we hold: show that in our status too.
     if (notice.code == errc::dot_reused && entry != nullptr)
         entry->blocked = error{notice.code, "it says: " + notice.detail};
     // One peer's opinion of our clock is not reported: heartbeats tell what most members think of it.

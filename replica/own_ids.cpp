@@ -77,12 +77,13 @@ void own_ids::report_fork() {
 
 // ---- what has left
 
-// The stored identity says only whether anything has left, so it changes once.
+// The stored identity says only whether anything has left, so it changes once. Nothing leaves before it is
+// stored: after a crash, a peer that has such a run would else prove a fork.
 void own_ids::give(unsent_part& of, std::uint64_t last, std::string_view to) {
     if (last < of.at_start) return;
     if (of.now == of.at_start) {
         of.given_to = to;
-        turn_.store_identity();
+        turn_.store_identity_before_runs();
     } else if (of.given_to != to) {
         of.given_to.clear();
     }

@@ -10,6 +10,9 @@
 
 namespace weft {
 
+// The text of the Notice by which a member says that it stops cleanly.
+inline constexpr std::string_view stop_notice = "it stops";
+
 // What the plan says of a peer. Owned by `neighbours`.
 struct peer_plan {
     bool dialable = false;    // the list of members has a URL for it
@@ -98,6 +101,7 @@ struct peer_entry {
     bool paused = false;
     bool ever_open = false;
     bool met = false;                  // it said Hello once, perhaps to an earlier process
+    bool stopped = false;              // it said so before its last link ended
     bool too_old = false;              // its release cannot read what is here
     std::optional<session_id> session; // the open one
     instant heard;                     // last, on a link that has ended

@@ -151,7 +151,7 @@ void receiver::on_brought(const brought_runs& brought) {
             out.changes += header->changes;
             history_.retry_soon();
         } else if (taken->what == run_outcome::duplicate) {
-            out.known += header->changes;
+            if (!from.since.covers({header->origin, header->end - 1})) out.known += header->changes;
         } else {
             std::string whose = history_.member_of(taken->missing.replica);
             out.missing = taken->missing;

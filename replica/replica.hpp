@@ -187,6 +187,12 @@ public:
     void release(std::string_view area, std::int64_t timeout_ms,
                  std::function<void(result<void>)> done);
     result<void> release(std::string_view area, std::int64_t timeout_ms = 30'000);
+    // Ends an area at all members: deletes its objects, and takes it off the list. Partial members release
+    // it. What others write there concurrently or later stays, and the area is then listed again. Bounded
+    // counters cannot be deleted; they show again in that case. Blocks, so it is not for the loop.
+    //
+    //   not_found   there is no such area         not_held; not_here_yet
+    result<commit> remove_area(std::string_view name);
     // Calls back when an area's state has come, when it is released, and when it stops.
     [[nodiscard]] result<subscription_id> on_area(area_callback whom);
 
@@ -216,6 +222,10 @@ public:
 
     // The whole state as it is now, to be read at leisure while others write.
     [[nodiscard]] result<frozen_state> freeze() const;
+    // The states of these areas of one member at one moment: a change in several of them is in all or in
+    // none. The areas must be sorted by name.
+    [[nodiscard]] static result<std::vector<frozen_state>>
+    freeze_together(std::span<const std::shared_ptr<replica>> areas);
     // The keys with that prefix, in order, each once. O(answer).
     [[nodiscard]] result<std::vector<std::string>> keys(std::string_view prefix = "") const;
     template <std::size_t N>
@@ -511,6 +521,10 @@ private:
     // The driver of the common area. Once that is gone: this replica's own driver, which is closed by then.
     [[nodiscard]] std::shared_ptr<driver> member() const;
     [[nodiscard]] result<void> check_alone() const;
+    // Freezes the areas that `into` lacks, each under the locks of all before it.
+    [[nodiscard]] static result<void> freeze_rest(std::span<const std::shared_ptr<replica>> areas,
+                                                  std::vector<frozen_state>& into);
+    [[nodiscard]] static frozen_state frozen(core& of);
     [[nodiscard]] result<void> may_write();
     // Runs `use` with the locked core. With `sends` it is refused inside a transaction.
     result<void> with_presence(bool sends, const std::function<result<void>(core&)>& use) const;

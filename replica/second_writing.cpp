@@ -24,6 +24,19 @@ std::vector<dot> dots_at(const object& there, const operation& op) {
     return out;
 }
 
+// Whether a flag, or an element of a remove-wins set, has a concurrent mark that wins over the operation.
+bool loses_to_unseen(const operation& op, const object* there,
+                     const std::function<bool(dot)>& was_seen) {
+    if (there == nullptr) return false;
+    const auto* marks = std::get_if<flag_store>(&there->data());
+    if (const auto* set = std::get_if<remove_wins_elements>(&there->data()))
+        marks = set->marks().find(op.argument);
+    bool winner = op.type.kind == type_kind::enable_wins_flag;
+    return marks != nullptr && winner == (op.what == action::disable) &&
+           std::ranges::any_of(
+               *marks, [&](const auto& one) { return one.payload == winner && !was_seen(one.at); });
+}
+
 bool takes_away(action what) {
     return what == action::remove || what == action::remove_element || what == action::reset ||
            what == action::retract || what == action::erase;
@@ -85,8 +98,8 @@ second_writing::outcome second_writing::retry(set_aside& all, const std::set<dot
 second_writing::outcome second_writing::write_some(set_aside& all, const std::set<dot>* which,
                                                    std::uint64_t wall_ms) {
     outcome out;
-    std::optional<dot> retries_after;
-    if (which != nullptr) retries_after = history_.last_operation();
+    void_order order(all, history_.state());
+    std::set<std::string, std::less<>> held_keys; // of changes that wait
     last_moments moments;
     for_each_void_change(all, [&](const old_change& old) {
         for (const operation& op : old.change.operations) {
@@ -100,10 +113,23 @@ second_writing::outcome second_writing::write_some(set_aside& all, const std::se
         bool wanted = which != nullptr ? which->contains(old.id())
                                        : old.branch.own && old.change.first >= old.branch.proved &&
                                              !all.refused.contains(old.id());
-        if (wanted && !all.dropped.contains(old.id())) {
-            auto done = changes_.make(
-                wall_ms, [&] { return write_again({all, old, moments, retries_after}); });
-            if (done) return (void)++out.written;
+        wanted = wanted && !all.dropped.contains(old.id());
+        auto is_held = [&](const operation& op) { return held_keys.contains(op.path.front()); };
+        if (wanted && which == nullptr &&
+            (order.waits_for(old) != nullptr ||
+             std::ranges::any_of(old.change.operations, is_held))) {
+            for (const operation& op : old.change.operations) held_keys.emplace(op.path.front());
+            ++out.waiting;
+        } else if (wanted) {
+            dot first{ids_.id(), history_.own().next_counter()};
+            auto done = changes_.make(wall_ms, [&] {
+                return write_again({all, old, moments, order, first, which != nullptr});
+            });
+            if (done) {
+                order.note_span(old.branch, {order.span_for(old.branch, first),
+                                             history_.last_operation().counter});
+                return (void)++out.written;
+            }
             bool oversold = done.error().code == errc::bound_exceeded;
             all.refused[old.id()] = (oversold ? "oversold: " : "refused: ") + done.error().detail;
         }
@@ -130,6 +156,7 @@ std::vector<void_change> second_writing::listed(const set_aside& all) {
             return;
         auto refused = all.refused.find(old.id());
         std::string why = "another member made it, and writes it again if it still has it";
+        if (old.branch.own) why = "it waits for a void change of another member that it builds on";
         if (old.change.first < old.branch.proved)
             why = "no log reaches back to the fork: the history that stays may have it";
         if (refused != all.refused.end()) why = refused->second;
@@ -157,17 +184,41 @@ result<void> second_writing::write_again(const attempt& at) {
     }
     written_changes own(history_.state(), old.branch.name(), options_.name);
     own.add(old.before, old.change.stamp);
-    return changes_.write_reserved(forks_key, own.write_of(old.branch.name(), options_.name));
+    auto noted = changes_.write_reserved(forks_key, own.write_of(old.branch.name(), options_.name));
+    if (!noted) return noted;
+    return changes_.write_reserved(forks_key, write_of_span(old.branch.name(),
+                                                            at.order.span_for(old.branch, at.first),
+                                                            old.branch.first, old.change.end - 1));
 }
 
-// What this replica wrote since it started afresh stands for the earlier void changes.
-bool second_writing::was_seen(const attempt& at, dot operation) const {
-    if (at.old.seen.covers(operation)) return true;
-    if (at.retries_after)
-        return operation.replica == ids_.id() && operation.counter > at.retries_after->counter;
-    return operation.replica == ids_.id() ||
-           (at.all.had.at(operation.replica) == 0 &&
-            std::ranges::find(ids_.past(), operation.replica) != ids_.past().end());
+bool second_writing::was_seen(const attempt& at, std::string_view key, dot operation) const {
+    return at.old.seen.covers(operation) ||
+           (operation.replica == at.first.replica && operation.counter >= at.first.counter) ||
+           at.order.of(operation, key, at.old) == void_order::standing::seen;
+}
+
+// A new write replaces all that a register holds. False if a later write stays instead. An error if a merge
+// would have kept both.
+result<bool> second_writing::may_replace(const attempt& at, const operation& op,
+                                         const object* there) const {
+    if (there == nullptr) return true;
+    auto is_unseen = [&](dot one) { return !was_seen(at, op.path.front(), one); };
+    const summed_register* sums = there->summed();
+    const register_store<value>& writes = sums != nullptr ? sums->writes() : *there->writes();
+    bool keeps_siblings = op.type.kind == type_kind::mv_register ||
+                          options_.conflict_rules.find(op.path, op.type) != nullptr;
+    if (keeps_siblings && at.is_retry) return true;
+    if (keeps_siblings && std::ranges::any_of(writes, [&](auto& one) { return is_unseen(one.at); }))
+        return fail(errc::outdated, "it would replace a concurrent value");
+    const auto* newest = latest(writes);
+    if (newest != nullptr && is_unseen(newest->at) && newest->payload.at > at.old.change.stamp)
+        return false;
+    auto adds_unseen = [&](const sum_row& row) {
+        return row.live() && is_unseen({row.replica, row.last_op});
+    };
+    if (sums != nullptr && !at.is_retry && std::ranges::any_of(sums->rows(), adds_unseen))
+        return fail(errc::outdated, "it would replace concurrent increments");
+    return true;
 }
 
 // An object must not expire between two changes that are written again, if a later one renews it.
@@ -184,7 +235,7 @@ result<void> second_writing::expire_again(const attempt& at, const operation& op
     std::string_view key = op.path.front();
     expiry_store moments = state.moments_of(key);
     bool newer = std::ranges::any_of(
-        moments, [&](const auto& one) { return !was_seen(at, one.at) && one.payload > 0; });
+        moments, [&](const auto& one) { return !was_seen(at, key, one.at) && one.payload > 0; });
     if (op.what != action::write) {
         if (newer || state.is_hidden(key)) return {};
         return changes_.apply(operation_at(op.path, type_kind::expiry, action::remove));
@@ -208,7 +259,8 @@ result<void> second_writing::apply_reserved(const attempt& at, const operation& 
     const auto* newest = writes == nullptr ? nullptr : latest(*writes);
     bool is_write = op.what == action::write;
     if (newest == nullptr ? !is_write
-                          : !was_seen(at, newest->at) && newest->payload.at > at.old.change.stamp)
+                          : !was_seen(at, op.path.front(), newest->at) &&
+                                newest->payload.at > at.old.change.stamp)
         return {};
     catalogue_write again{{op.path.begin() + 1, op.path.end()}, {}};
     if (is_write) again.content = op.argument;
@@ -239,18 +291,25 @@ result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
     if (state.is_hidden(path.front())) {
         if (takes_away(op.what)) return {};
         bool is_whole = op.what == action::write && path.size() == 1;
-        if (!is_whole && !at.retries_after) return refuse("it has expired meanwhile");
+        if (!is_whole && !at.is_retry) return refuse("it has expired meanwhile");
     }
     const creation_store* document = state.creations_of(path.front());
-    if (op.in_document && document != nullptr && !at.retries_after &&
+    if (op.in_document && document != nullptr && !at.is_retry &&
         std::ranges::none_of(document->all(),
-                             [&](const auto& one) { return was_seen(at, one.at); }))
+                             [&](const auto& one) { return was_seen(at, path.front(), one.at); }))
         return refuse("the document was deleted and made anew meanwhile");
     const object* there =
         state.is_hidden(path.front()) ? nullptr : state.find_record(path, op.type);
     std::vector<dot> dots = there == nullptr ? std::vector<dot>() : dots_at(*there, op);
-    auto seen = std::ranges::count_if(dots, [&](dot one) { return was_seen(at, one); });
+    auto seen =
+        std::ranges::count_if(dots, [&](dot one) { return was_seen(at, path.front(), one); });
     bool newer = std::cmp_less(seen, dots.size());
+    auto is_doubted = [&](dot one) {
+        return at.order.of(one, path.front(), at.old) == void_order::standing::not_known;
+    };
+    bool replaces_any = takes_away(op.what) ? op.what != action::erase : op.what == action::write;
+    if (replaces_any && !at.is_retry && std::ranges::any_of(dots, is_doubted))
+        return refuse("another member has written it again, and it is not known which was first");
 
     operation again;
     again.path = path;
@@ -268,16 +327,19 @@ result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
         case action::resolve: {
             if (!is_register(op.type.kind) || op.argument.is_absent())
                 return refuse("it settles a conflict that may be another one now");
-            const auto* newest = there == nullptr ? nullptr : latest(*there->writes());
-            bool is_later = newest != nullptr && !was_seen(at, newest->at) &&
-                            newest->payload.at > at.old.change.stamp;
-            if (is_later) return {};
+            auto replaces = may_replace(at, op, there);
+            if (!replaces) return refuse(replaces.error().detail);
+            if (!*replaces) return {};
             again.what = action::write;
             break;
         }
         case action::enable:
         case action::disable:
-        case action::add: break;
+        case action::add:
+            if (loses_to_unseen(op, there,
+                                [&](dot one) { return was_seen(at, path.front(), one); }))
+                return {};
+            break;
         case action::increment:
             if (is_register(op.type.kind))
                 again.argument = describe(op).argument; // a fraction, if any
@@ -294,7 +356,7 @@ result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
         case action::retract: {
             if (op.what == action::retract) again.what = action::remove;
             if (there == nullptr) return {};
-            if (!newer || at.retries_after) break;
+            if (!newer || at.is_retry) break;
             // The erase before it has taken what was seen of a text or list.
             bool has_parts = is_container(op.type.kind) || is_set(op.type.kind);
             if (op.what != action::reset && !(has_parts && seen > 0)) return {};

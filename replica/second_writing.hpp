@@ -1,6 +1,6 @@
 #pragma once
 #include "crdt/sequence/edits_again.hpp"
-#include "replica/afresh/void_runs.hpp"
+#include "replica/afresh/void_order.hpp"
 #include "replica/history.hpp"
 #include "replica/local_changes.hpp"
 #include "replica/options.hpp"
@@ -18,7 +18,8 @@ namespace weft {
 //
 // Later work of others stays, as in a merge: a register keeps the later of two writes, and a remove takes
 // nothing that its writer had not seen. A change is refused if it cannot be written so, or if it breaks a
-// limit now, as one does that spends rights on a bounded counter.
+// limit now, as one does that spends rights on a bounded counter. A change waits for the void changes of
+// other members that it has seen in its keys, so that they keep their order.
 class second_writing {
 public:
     second_writing(const replica_options& options, const own_ids& ids, history& history,
@@ -26,7 +27,8 @@ public:
 
     struct outcome {
         std::uint64_t written = 0;
-        bool left_own = false; // some change of this member was not written
+        std::uint64_t waiting = 0; // for changes of other members; `write_own` tries them again
+        bool left_own = false;     // some change of this member was not written
     };
     // Writes the changes of this member that are proved to be void. Notes in `all` which were refused.
     outcome write_own(set_aside& all, std::uint64_t wall_ms);
@@ -42,12 +44,15 @@ private:
         const set_aside& all;
         const old_change& old;
         const last_moments& moments;
-        // Of a retry: this replica's newest operation before it. Later ones are of the retry itself.
-        std::optional<dot> retries_after;
+        const void_order& order;
+        dot first; // of the new change
+        bool is_retry = false;
     };
     outcome write_some(set_aside& all, const std::set<dot>* which, std::uint64_t wall_ms);
     [[nodiscard]] result<void> write_again(const attempt& at);
-    [[nodiscard]] bool was_seen(const attempt& at, dot operation) const;
+    [[nodiscard]] bool was_seen(const attempt& at, std::string_view key, dot operation) const;
+    [[nodiscard]] result<bool> may_replace(const attempt& at, const operation& op,
+                                           const object* there) const;
     [[nodiscard]] result<void> apply_again(const attempt& at, std::size_t index);
     [[nodiscard]] result<void> expire_again(const attempt& at, const operation& op);
     [[nodiscard]] std::int64_t moment_again(const attempt& at, std::string_view key,

@@ -88,6 +88,7 @@ struct peer_status {
     bool other_rules = false; // it settles conflicts by other rules, so it may read other values
     std::uint64_t state_bytes_sent = 0;  // of a state transfer to it that is under way
     std::uint64_t state_bytes_total = 0; // the size of that state; 0 if none is under way
+    bool stopped = false; // the state is `failed` because the peer has stopped cleanly
 };
 
 // The outcome of comparing two states at one version vector.

@@ -67,6 +67,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     } else {
         peer.state = p.was_tried() ? peer_state::failed : peer_state::initializing;
         if (p.last_error) peer.error = to_string(*p.last_error);
+        peer.stopped = p.stopped && !p.blocked && !p.paused;
     }
     if (p.blocked) {
         peer.state = peer_state::blocked;

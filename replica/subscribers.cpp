@@ -110,6 +110,20 @@ void subscribers::add_state(std::string member, std::optional<std::vector<std::s
     changed_states_.push_back({std::move(member), std::move(keys), 0, {}});
 }
 
+void subscribers::add_expired(turn& step, std::vector<std::string> keys) {
+    if (keys.size() > limits::state_keys_told_max || !changed_states_.empty() || !is_calm())
+        return changed_states_.push_back({{}, std::move(keys), 0, {}, true});
+    std::vector<object_change> gone(keys.size());
+    for (std::size_t at = 0; at < keys.size(); ++at) {
+        gone[at].key = std::move(keys[at]);
+        gone[at].what = "state";
+    }
+    change_event what;
+    what.objects = object_changes(std::move(gone));
+    what.expired = true;
+    tell(step, what);
+}
+
 // Adds an entry for each type that the key has; one without a type if it holds nothing any more.
 void subscribers::add_types(const state_view& state, std::string_view key,
                             std::vector<object_change>& to) {
@@ -234,6 +248,7 @@ void subscribers::tell_states(turn& step, const state_view& state) {
     }
     change_event what;
     what.member = from.member;
+    what.expired = from.expired;
     what.objects = object_changes(std::move(keys));
     tell(step, what);
     if (!more) changed_states_.pop_front();

@@ -52,6 +52,8 @@ public:
 
     // These keys changed when the state of that member was joined with ours; without a list, all did.
     void add_state(std::string member, std::optional<std::vector<std::string>> keys);
+    // A few are told at once, and so before the next write to them.
+    void add_expired(turn& step, std::vector<std::string> keys);
     void tell_states(turn& step, const state_view& state);
     // When the next slice of them is due.
     [[nodiscard]] instant due() const;
@@ -69,6 +71,7 @@ private:
         std::optional<std::vector<std::string>> keys;
         std::size_t next = 0; // of `keys`
         std::string after;    // without `keys`: the newest key that was told
+        bool expired = false;
     };
     struct beginning { // of a subscription that begins with the state
         std::shared_ptr<const subscriber> whom;

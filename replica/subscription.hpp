@@ -85,6 +85,8 @@ struct change_event {
     // long. Those events cover changes that came before this one.
     bool state_follows = false;
     object_changes objects;
+    // These keys have expired. `now` shows what has been written there since.
+    bool expired = false;
 };
 
 // Called in log order, without any lock held, so it may call the replica. The callbacks of a replica run one

@@ -32,7 +32,7 @@ public:
     // A fact of the replica's identity changed. The effect keeps its place among the others, and gets the
     // whole identity when the step ends.
     void store_identity() { ask_for_identity(false); }
-    // The same; runs that are appended later wait until the identity is stored.
+    // The same; runs that are appended or sent later wait until the identity is stored.
     void store_identity_before_runs() { ask_for_identity(true); }
     [[nodiscard]] bool wants_identity() const { return wants_identity_; }
     void give_identity(const replica_identity& who);

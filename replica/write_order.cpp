@@ -57,6 +57,7 @@ void write_order::on_identity_stored(const result<void>& stored) {
     // On a full disk, files are removed even without the new identity, to make space.
     if (!unpersisted_ || disk_full_) perform_behind_identity();
     if (stored) write_pending();
+    if (!stopped_) send_withheld();
 }
 
 void write_order::perform_behind_identity() {
@@ -115,10 +116,7 @@ void write_order::on_written(const result<void>& done) {
     } else if (runs) {
         unlogged_.clear();
         waiting_bytes_ = 0;
-        for (send_message& what : std::exchange(withheld_, {})) {
-            effect sent = std::move(what);
-            listener_.perform(sent);
-        }
+        send_withheld();
     }
     listener_.tried(runs);
     if (std::exchange(sync_waits_, false)) sync_now();
@@ -147,8 +145,21 @@ void write_order::sync_now() {
     });
 }
 
+// Each is judged again.
+void write_order::send_withheld() {
+    for (send_message& what : std::exchange(withheld_, {})) {
+        effect sent = std::move(what);
+        listener_.perform(sent);
+    }
+}
+
 bool write_order::may_send(send_message& what) {
     auto* batch = std::get_if<runs_message>(&what.what);
+    bool has_data = batch != nullptr || std::holds_alternative<state_chunk>(what.what);
+    if (has_data && runs_need_identity_ && !disk_full_) {
+        withheld_.push_back(std::move(what));
+        return false;
+    }
     if (batch == nullptr || unlogged_.empty()) return true;
     auto unlogged = [this](const shared_bytes& run) {
         return std::any_of(unlogged_.begin(), unlogged_.end(), [&](const shared_bytes& waiting) {

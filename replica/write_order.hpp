@@ -21,7 +21,8 @@ namespace weft {
 //              next. Effects that remove files wait for it, because the previous identity still lists these
 //              files
 //   runs       wait for an identity that they need, or for space. Then they are appended, all at once
-//   behind     syncs wait for runs that wait for an identity. Peers get no run that is not in the log
+//   behind     syncs wait for runs that wait for an identity. Peers get no run that is not in the log, and
+//              neither runs nor a state while runs need an identity for which there is space
 //   full disk  everything that waits is tried again every second
 //
 // Loop thread only, but for waiting_bytes.
@@ -68,7 +69,7 @@ public:
     }
     // Whether `defers` has queued an effect that still waits.
     [[nodiscard]] bool has_deferred() const { return !behind_identity_.empty(); }
-    // Keeps back runs that are not in the log yet, and what is behind them. False if nothing is left to send.
+    // Keeps back what peers may not get yet, and what is behind it. False if nothing is left to send.
     [[nodiscard]] bool may_send(send_message& what);
 
     [[nodiscard]] bool is_idle() const {
@@ -87,6 +88,7 @@ private:
     [[nodiscard]] result<void> append_unlogged();
     void on_written(const result<void>& done);
     void sync_now();
+    void send_withheld();
 
     run_log& log_;
     identity_store& identities_;
@@ -102,7 +104,7 @@ private:
     std::vector<shared_bytes> unlogged_; // runs that wait for an identity, or found no space
     std::atomic<std::size_t> waiting_bytes_{0};
     bool sync_waits_ = false;            // a sync waits for `unlogged_`
-    std::vector<send_message> withheld_; // runs for peers that wait for `unlogged_`
+    std::vector<send_message> withheld_; // they wait for `unlogged_`, or for the identity
     bool disk_full_ = false;
     std::unique_ptr<timer> space_timer_;
 };

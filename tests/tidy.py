@@ -69,6 +69,7 @@ FOREIGN = [
     (r"boost/(asio|beast)", ["transport/*.cpp", "transport/name_lookup.hpp", "transport/sockets.hpp",
                              "transport/*stream*.hpp", "node/*.cpp", "node/http/*.hpp",
                              "recovery/stores/s3_connection.cpp"]),
+    (r"boost/version", ["node/http/reader.hpp"]),
     (r"boost/url", ["transport/*.cpp", "node/*.cpp", "recovery/stores/s3_settings.cpp"]),
     (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "node/*"]),
     (r"boost/crc", ["base/frame.cpp"]),

@@ -1,6 +1,7 @@
 // Runs a prepared query, and gathers its answer.
+#include "base/plain_text.hpp"
 #include "find/sql.hpp"
-#include "find/sqlite/statements.hpp"
+#include "find/sqlite/notes.hpp"
 
 #include <algorithm>
 #include <sqlite3.h>
@@ -89,35 +90,6 @@ void format_plan(sql_answer& plan) {
     plan.columns = {"plan"};
 }
 
-std::string note_on_empty(const sql_table& table, const frozen_state& of, std::string_view scope) {
-    constexpr std::size_t named_max = 10;
-    std::string out = "no key begins with '" + table.prefix + "'";
-    if (!scope.empty()) out += " among those that begin with '" + std::string(scope) + "'";
-    std::vector<std::string> others = table_names(of, scope, limits::sql_tables_searched);
-    for (std::size_t at = 0; at < std::min(others.size(), named_max); ++at)
-        out += (at == 0 ? "; tables with rows: " : ", ") + others[at];
-    return out + (others.size() > named_max ? " and more" : "");
-}
-
-void add_notes(sql_answer& to, const prepared_statements::statement& asked, const frozen_state& of,
-               const query_run& run) {
-    for (const sql_table* table : asked.tables) {
-        if (table->is_function()) continue;
-        if (!table->has_rows) to.notes.push_back(note_on_empty(*table, of, run.scope));
-        if (!table->twin.empty()) {
-            to.notes.push_back("in this query " + table->name + " has the keys that begin with '" +
-                               table->prefix + "'; weft('" + table->twin + ":') has those of " +
-                               table->twin);
-        }
-        for (const auto& [column, is_met] : run.met) {
-            if (column.first != table || is_met) continue;
-            to.notes.push_back("no object of " + table->name + " that was read has a field '" +
-                               table->field_at(column.second) +
-                               "', so it is null; a text stands in single quotes");
-        }
-    }
-}
-
 // The prefix of all keys that the answer depends on. That of a table without rows does not count: rows may
 // appear under the same name with other capitals.
 std::string prefix_of(const prepared_statements::statement& asked, std::string_view scope) {
@@ -126,11 +98,18 @@ std::string prefix_of(const prepared_statements::statement& asked, std::string_v
     return is_narrower ? only->prefix : std::string(scope);
 }
 
-result<sql_answer> answer_query(const std::string& text, const sql_options& how,
-                                const frozen_state& of, query_run& run) {
+bool depends_on_more(const prepared_statements::statement& asked, const query_run& run,
+                     const std::vector<value>& parameters) {
+    auto is_now = [](const value& one) { return lower_case(one.as_text().value_or("")) == "now"; };
+    return asked.traits.uses_time || std::ranges::any_of(parameters, is_now) ||
+           run.sources.shows_areas || run.common.has_value();
+}
+
+result<sql_answer> answer_query(const std::string& text, const sql_options& how, query_run& run) {
     thread_local prepared_statements prepared;
-    auto asked = prepared.prepare(text, of, run);
-    if (!asked) return fail(asked.error());
+    auto asked = prepared.prepare(text, run);
+    if (!asked) return fail(with_hint(asked.error(), text));
+    run.shows_all_columns = (*asked)->traits.shows_all_columns;
     // The statement lets go of the state, however this function ends.
     auto let_go = [](sqlite3_stmt* code) {
         sqlite3_reset(code);
@@ -142,14 +121,16 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
     auto out = gather_rows(code.get(), run.bounds);
     if (!out) return out;
     if (how.plan) format_plan(*out);
-    add_notes(*out, **asked, of, run);
+    add_notes(*out, **asked, run, how.parameters);
+    out->depends_on_more = depends_on_more(**asked, run, how.parameters);
     out->prefix = prefix_of(**asked, how.prefix);
     return out;
 }
 
 } // namespace
 
-result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql_options& how) {
+result<sql_answer> sql(const sql_sources& of, std::string_view query, const sql_options& how) {
+    if (of.areas.empty()) return fail(errc::invalid_argument, "a query needs an area");
     if (query.size() > limits::sql_bytes_max) {
         return fail(errc::over_limit, "a query of " + std::to_string(query.size()) +
                                           " bytes, limit " + std::to_string(limits::sql_bytes_max) +
@@ -158,10 +139,9 @@ result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql
     if (!is_utf8(query) || query.find('\0') != query.npos)
         return fail(errc::invalid_argument, "the query is not UTF-8; convert it with iconv");
     query_bounds bounds(how);
-    const state_view state = of.view();
-    query_run run{state, how.prefix, bounds};
-    auto out =
-        answer_query((how.plan ? "explain query plan " : "") + std::string(query), how, of, run);
+    query_run run(of, how.prefix, bounds);
+    std::string text = with_common_tables_quoted(query, is_sql_keyword);
+    auto out = answer_query((how.plan ? "explain query plan " : "") + text, how, run);
     if (!out && !bounds.may_go_on()) return fail(*bounds.crossed());
     return out;
 }

@@ -1,5 +1,7 @@
 #include "find/sqlite/query_bounds.hpp"
 
+#include "find/sqlite/functions.hpp"
+
 #include <array>
 #include <sqlite3.h>
 #include <string>
@@ -38,98 +40,6 @@ bool counts_allocations() {
     return counts;
 }
 
-// ---- functions whose time is the product of two lengths
-
-// SQLite cannot interrupt a function. So a guard replaces each of these functions, and checks the lengths
-// first. It then calls SQLite's own function in a second database, which has no guards.
-struct guarded_function {
-    const char* name;
-    int arguments;
-    database_pointer database = nullptr;
-    sqlite3_stmt* call = nullptr;
-
-    guarded_function(const char* of, int count) : name(of), arguments(count) {}
-    guarded_function(const guarded_function&) = delete;
-    guarded_function& operator=(const guarded_function&) = delete;
-    ~guarded_function() { sqlite3_finalize(call); }
-};
-
-database_pointer open_in_memory() {
-    (void)counts_allocations();
-    sqlite3* opened = nullptr;
-    int status =
-        sqlite3_open_v2(":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
-    database_pointer out(opened);
-    if (status != SQLITE_OK) return nullptr;
-    sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(limits::sql_value_bytes_max));
-    sqlite3_limit(opened, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limits::sql_pattern_bytes_max);
-    return out;
-}
-
-std::int64_t length_of(sqlite3_value* argument) {
-    int type = sqlite3_value_type(argument);
-    return type == SQLITE_TEXT || type == SQLITE_BLOB ? sqlite3_value_bytes(argument) : 0;
-}
-
-void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments) {
-    constexpr std::int64_t product_max = 200'000'000;
-    auto& function = *static_cast<guarded_function*>(sqlite3_user_data(context));
-    if (length_of(arguments[0]) * length_of(arguments[1]) > product_max) {
-        std::string why =
-            std::string(function.name) + "() of two such long texts would take too long";
-        return sqlite3_result_error(context, why.c_str(), -1);
-    }
-    if (length_of(arguments[0]) * length_of(arguments[1]) > product_max / 10'000 &&
-        running_query != nullptr && !running_query->may_go_on())
-        return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
-    if (count == 2 && function.name == std::string_view("like") &&
-        sqlite3_value_type(arguments[0]) == SQLITE_TEXT &&
-        sqlite3_value_type(arguments[1]) == SQLITE_TEXT &&
-        length_of(arguments[0]) <=
-            limits::sql_pattern_bytes_max) { // the common case, without the detour
-        auto text_of = [](sqlite3_value* of) {
-            return reinterpret_cast<const char*>(sqlite3_value_text(of));
-        };
-        return sqlite3_result_int(
-            context, sqlite3_strlike(text_of(arguments[0]), text_of(arguments[1]), 0) == 0 ? 1 : 0);
-    }
-    if (function.call == nullptr) {
-        function.database = open_in_memory();
-        std::string text =
-            std::string("select ") + function.name + (count == 2 ? "(?,?)" : "(?,?,?)");
-        sqlite3_prepare_v2(function.database.get(), text.c_str(), -1, &function.call, nullptr);
-        if (function.call == nullptr) return sqlite3_result_error_nomem(context);
-    }
-    int status = SQLITE_OK;
-    for (int at = 0; at < count && status == SQLITE_OK; ++at)
-        status = sqlite3_bind_value(function.call, at + 1, arguments[at]);
-    if (status == SQLITE_OK && sqlite3_step(function.call) == SQLITE_ROW) {
-        sqlite3_result_value(context, sqlite3_column_value(function.call, 0));
-    } else {
-        sqlite3_result_error(context, sqlite3_errmsg(function.database.get()), -1);
-    }
-    sqlite3_reset(function.call);
-    sqlite3_clear_bindings(function.call);
-}
-
-bool guard_functions(sqlite3* database) {
-    constexpr std::array<std::pair<const char*, int>, 9> all{{{"instr", 2},
-                                                              {"replace", 3},
-                                                              {"trim", 2},
-                                                              {"ltrim", 2},
-                                                              {"rtrim", 2},
-                                                              {"json_patch", 2},
-                                                              {"like", 2},
-                                                              {"like", 3},
-                                                              {"glob", 2}}};
-    return std::ranges::all_of(all, [&](const auto& one) {
-        return sqlite3_create_function_v2(
-                   database, one.first, one.second, SQLITE_UTF8 | SQLITE_DETERMINISTIC,
-                   new guarded_function(one.first, one.second), call_guarded, nullptr, nullptr,
-                   [](void* own) { delete static_cast<guarded_function*>(own); }) == SQLITE_OK;
-    });
-}
-
 // ---- what a query may do
 
 // Writes are allowed here, because declaring a table asks for them, too. Statements that write are refused
@@ -155,10 +65,22 @@ int authorize(void* /*own*/, int action, const char* /*first*/, const char* seco
 
 void close_database::operator()(sqlite3* database) const { sqlite3_close_v2(database); }
 
+database_pointer open_plain_database() {
+    (void)counts_allocations();
+    sqlite3* opened = nullptr;
+    int status =
+        sqlite3_open_v2(":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
+    database_pointer out(opened);
+    if (status != SQLITE_OK) return nullptr;
+    sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(limits::sql_value_bytes_max));
+    sqlite3_limit(opened, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limits::sql_pattern_bytes_max);
+    return out;
+}
+
 database_pointer open_sandboxed_database() {
-    database_pointer out = open_in_memory();
+    database_pointer out = open_plain_database();
     sqlite3* database = out.get();
-    if (!out || !guard_functions(database) ||
+    if (!out || !replace_functions(database) ||
         sqlite3_exec(database, "pragma temp_store = memory", nullptr, nullptr, nullptr) !=
             SQLITE_OK)
         return nullptr;
@@ -173,8 +95,7 @@ database_pointer open_sandboxed_database() {
     constexpr int steps_between_looks = 200;
     sqlite3_progress_handler(
         database, steps_between_looks,
-        [](void*) { return running_query == nullptr || running_query->may_go_on() ? 0 : 1; },
-        nullptr);
+        [](void*) { return query_bounds::running_may_go_on() ? 0 : 1; }, nullptr);
     return out;
 }
 
@@ -188,8 +109,17 @@ query_bounds::query_bounds(const sql_options& given)
 
 query_bounds::~query_bounds() { running_query = nullptr; }
 
-// SQLite holds its own lock when it calls this, so `may_go_on` makes the error later.
+bool query_bounds::running_may_go_on() {
+    return running_query == nullptr || running_query->may_go_on();
+}
+
+// SQLite holds its own lock when it calls this, so `may_go_on` makes the error later. SQLite looks at the
+// time only between rows, and one row may call many functions on large values. These fail here.
 bool query_bounds::take(std::int64_t size) {
+    constexpr std::int64_t large_bytes = 100'000;
+    if (size > large_bytes &&
+        (given_.stop.stop_requested() || std::chrono::steady_clock::now() > end_))
+        return false;
     bool fits = size <= 0 || std::cmp_less_equal(taken_ + size, given_.memory_bytes_max);
     taken_ += fits ? size : 0;
     is_full_ = is_full_ || !fits;

@@ -15,6 +15,8 @@ struct close_database {
 };
 using database_pointer = std::unique_ptr<sqlite3, close_database>;
 
+// A database in memory, with SQLite's own functions. Null if there is no memory for it.
+[[nodiscard]] database_pointer open_plain_database();
 // A database in memory that reaches nothing else: no file, extension, pragma or other database. Its only
 // tables are json_each and json_tree. Null if there is no memory for it.
 [[nodiscard]] database_pointer open_sandboxed_database();
@@ -34,6 +36,8 @@ public:
     [[nodiscard]] bool take(std::int64_t size);
     // False once a bound is crossed.
     [[nodiscard]] bool may_go_on();
+    // The same of this thread's query; true if there is none.
+    [[nodiscard]] static bool running_may_go_on();
     [[nodiscard]] const std::optional<error>& crossed() const { return crossed_; }
 
 private:

@@ -21,35 +21,16 @@ std::optional<std::string_view> named_in(const error& why, std::string_view befo
     return text.substr(before.size(), text.size() - before.size() - behind.size());
 }
 
-bool may_take_all_columns(const std::string& text) {
-    for (std::size_t at = text.find('*'); at != text.npos; at = text.find('*', at + 1)) {
-        if (at == 0 || text[at - 1] != '(') return true; // count(*) takes none
-    }
-    return lower_case(text).find("natural") != text.npos;
-}
-
 bool some_row_has(const sql_table& table, std::string_view field, const query_run& run) {
     key_range keys;
     keys.only_prefix(table.prefix);
     keys.only_prefix(run.scope);
-    row_reader rows;
-    rows.begin(run.state.objects.root(), std::move(keys), false);
-    while (rows.row() != nullptr && field_in(*rows.row(), field) == nullptr) rows.next();
-    return rows.row() != nullptr;
-}
-
-bool has_cast(const std::string& words) {
-    for (std::size_t at = words.find("cast"); at != words.npos; at = words.find("cast", at + 1)) {
-        std::size_t next = words.find_first_not_of(" \t\r\n\f", at + 4);
-        if (next != words.npos && std::string_view("(/-").find(words[next]) != words.npos)
-            return true;
-    }
-    return false;
-}
-
-bool may_have_subquery(const std::string& text) {
-    std::string words = lower_case(text);
-    return words.find("select") != words.rfind("select");
+    return std::ranges::any_of(run.parts_of(table), [&](const table_part& part) {
+        row_reader rows;
+        rows.begin(part.state.objects.root(), keys, false);
+        while (rows.row() != nullptr && field_in(*rows.row(), field) == nullptr) rows.next();
+        return rows.row() != nullptr;
+    });
 }
 
 error only_reads() {
@@ -74,17 +55,20 @@ void prepared_statements::forget() {
     tables_.clear();
 }
 
-bool prepared_statements::is_current(const sql_table& table, const frozen_state& of, bool exactly) {
+// Only the state of one area is followed. A table that depends on other areas is found anew for each query.
+bool prepared_statements::is_current(const sql_table& table, bool exactly) {
     if (table.is_function()) return true;
-    const keyspace& state = run_->state.objects;
+    if (table.is_common || (!table.has_rows && run_->sources.common)) return false;
+    const keyspace& state = run_->areas.front().state.objects;
     if (table.indexed != sql_table::indexed_fields(state, table.prefix)) return false;
     known_table& known = *std::ranges::find(tables_, &table, [](auto& one) { return &one.table; });
     if (known.digest == state.digest() && known.objects == state.objects()) return true;
     auto now = std::chrono::steady_clock::now();
     if (!exactly && table.has_rows && now < known.found_at + columns_trusted) return true;
-    sql_table fresh = sql_table::find(of, table.name, scope_);
+    sql_table fresh = sql_table::find(*run_, table.name, false).value_or(sql_table{});
     if (fresh.prefix != table.prefix || fresh.has_rows != table.has_rows ||
-        fresh.twin != table.twin || fresh.has_more_rows != table.has_more_rows ||
+        fresh.twin != table.twin || fresh.shadowed != table.shadowed ||
+        fresh.has_more_rows != table.has_more_rows ||
         !std::ranges::equal(fresh.fields, std::span(table.fields).first(table.found_fields)))
         return false;
     known.digest = state.digest();
@@ -93,18 +77,19 @@ bool prepared_statements::is_current(const sql_table& table, const frozen_state&
     return true;
 }
 
-result<const prepared_statements::statement*>
-prepared_statements::prepare(const std::string& text, const frozen_state& of, query_run& run) {
+result<const prepared_statements::statement*> prepared_statements::prepare(const std::string& text,
+                                                                           query_run& run) {
     run_ = &run;
-    if (of_replica_ != run.state.self || scope_ != run.scope) forget();
-    of_replica_ = run.state.self;
+    replica_id self = run.sources.shows_areas ? replica_id{} : run.areas.front().state.self;
+    if (self == replica_id{} || of_replica_ != self || scope_ != run.scope) forget();
+    of_replica_ = self;
     scope_ = run.scope;
     auto fits = [&](const statement& one, bool exactly) {
         return std::ranges::all_of(one.tables,
-                                   [&](const sql_table* t) { return is_current(*t, of, exactly); });
+                                   [&](const sql_table* t) { return is_current(*t, exactly); });
     };
     if (auto kept = statements_.find(text); kept != statements_.end()) {
-        if (fits(kept->second, kept->second.takes_all_columns)) return &kept->second;
+        if (fits(kept->second, kept->second.traits.takes_all_columns)) return &kept->second;
         forget();
     }
     // The names that one query has added would change the meaning of another.
@@ -113,23 +98,24 @@ prepared_statements::prepare(const std::string& text, const frozen_state& of, qu
     };
     if (std::ranges::any_of(tables_, has_added_names) || tables_.size() > tables_kept) forget();
     if (statements_.size() == statements_kept) statements_.clear();
+    traits_ = query_traits::of(text);
     auto made = compile(text);
-    if (!made || may_have_subquery(text) || !fits(*made, made->takes_all_columns)) {
+    if (!made || traits_.has_subquery || !fits(*made, traits_.takes_all_columns)) {
         made = fail(errc::outdated, {}); // its code goes before its database
-        made = prepare_anew(text, of);
+        made = prepare_anew(text);
     }
     if (!made) return fail(made.error());
+    made->traits = std::move(traits_);
     return &(statements_[text] = std::move(*made));
 }
 
-result<prepared_statements::statement> prepared_statements::prepare_anew(const std::string& text,
-                                                                         const frozen_state& of) {
+result<prepared_statements::statement> prepared_statements::prepare_anew(const std::string& text) {
     bool are_current = std::ranges::all_of(
-        tables_, [&](const known_table& one) { return is_current(one.table, of, true); });
+        tables_, [&](const known_table& one) { return is_current(one.table, true); });
     if (!are_current) forget();
     for (;;) {
         auto made = compile(text);
-        if (made && may_have_subquery(text) && learn_shadowed(made->tables, text)) {
+        if (made && traits_.has_subquery && learn_shadowed(made->tables)) {
             made = fail(errc::outdated, {}); // its code goes before its database
             close();
             continue;
@@ -138,7 +124,9 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
         const error& why = made.error();
         bool learned = false;
         if (auto table = named_in(why, "no such table: ")) {
-            learned = learn_table(*table, of);
+            auto found = learn_table(*table);
+            if (!found) return fail(found.error());
+            learned = *found;
         } else if (auto column = named_in(why, "no such column: ")) {
             learned = learn_column(*column, text, why);
         } else if (auto shared = named_in(why, "cannot join using column ",
@@ -156,16 +144,14 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
 
 // If a subquery's table seems to lack a name, SQLite takes the column of the outer query and reports no
 // error. So fields that only rows beyond the sample have must be looked for here.
-bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& used,
-                                         const std::string& text) {
-    std::string words = lower_case(text);
+bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& used) {
     bool learned = false;
     for (known_table& known : tables_) {
         sql_table& own = known.table;
         if (!own.has_more_rows || std::ranges::count(used, &own) == 0) continue;
         for (const sql_table* other : used) {
             for (const std::string& field : other->fields) {
-                if (own.has_column(field) || words.find(lower_case(field)) == words.npos ||
+                if (own.has_column(field) || !traits_.has_name(field) ||
                     !some_row_has(own, field, *run_))
                     continue;
                 own.fields.push_back(field);
@@ -176,15 +162,17 @@ bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& us
     return learned;
 }
 
-bool prepared_statements::learn_table(std::string_view name, const frozen_state& of) {
-    if (name.starts_with("main.") && learn_table(name.substr(5), of)) return true;
+result<bool> prepared_statements::learn_table(std::string_view name) {
+    if (name.starts_with("main.") && learn_table(name.substr(5)).value_or(false)) return true;
     auto is_it = [&](const known_table& one) {
         return lower_case(one.table.name) == lower_case(name);
     };
     if (std::ranges::any_of(tables_, is_it)) return false;
-    const keyspace& state = run_->state.objects;
-    tables_.push_back({sql_table::find(of, std::string(name), scope_), state.digest(),
-                       state.objects(), std::chrono::steady_clock::now()});
+    auto found = sql_table::find(*run_, std::string(name), traits_.reads_several_tables);
+    if (!found) return fail(found.error());
+    const keyspace& state = run_->areas.front().state.objects;
+    tables_.push_back(
+        {std::move(*found), state.digest(), state.objects(), std::chrono::steady_clock::now()});
     return add_table(database_.get(), tables_.back().table, &run_);
 }
 
@@ -226,11 +214,11 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
         }
         if (!database_) return fail(errc::over_limit, "no memory for SQLite");
     }
-    std::string words = lower_case(text);
     for (known_table& one : tables_) {
         one.table.is_planned = false;
-        one.table.narrows_by_patterns = words.find("join") == words.npos;
-        one.table.narrows_by_fields = !has_cast(words);
+        one.table.narrows_by_patterns = !traits_.has_join;
+        one.table.narrows_by_keys = !traits_.has_collation;
+        one.table.narrows_by_fields = !traits_.has_cast && !traits_.has_collation;
     }
     statement out;
     for (const char* rest = text.c_str(); *rest != '\0';) {
@@ -250,7 +238,6 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
     for (const known_table& one : tables_) {
         if (one.table.is_planned) out.tables.push_back(&one.table);
     }
-    out.takes_all_columns = may_take_all_columns(text);
     return out;
 }
 

@@ -22,13 +22,11 @@ public:
     struct statement {
         std::unique_ptr<sqlite3_stmt, finalize_statement> code;
         std::vector<const sql_table*> tables = {};
-        // Its answer depends on which fields the tables have, and not only on the fields that it names.
-        bool takes_all_columns = false;
+        query_traits traits = {};
     };
 
     // Valid until the next call. `run` has to outlive each step of the statement.
-    [[nodiscard]] result<const statement*> prepare(const std::string& text, const frozen_state& of,
-                                                   query_run& run);
+    [[nodiscard]] result<const statement*> prepare(const std::string& text, query_run& run);
 
 private:
     struct known_table {
@@ -39,12 +37,11 @@ private:
         std::chrono::steady_clock::time_point found_at;
     };
 
-    [[nodiscard]] bool is_current(const sql_table& table, const frozen_state& of, bool exactly);
-    [[nodiscard]] result<statement> prepare_anew(const std::string& text, const frozen_state& of);
+    [[nodiscard]] bool is_current(const sql_table& table, bool exactly);
+    [[nodiscard]] result<statement> prepare_anew(const std::string& text);
     [[nodiscard]] result<statement> compile(const std::string& text);
-    [[nodiscard]] bool learn_shadowed(const std::vector<const sql_table*>& used,
-                                      const std::string& text);
-    [[nodiscard]] bool learn_table(std::string_view name, const frozen_state& of);
+    [[nodiscard]] bool learn_shadowed(const std::vector<const sql_table*>& used);
+    [[nodiscard]] result<bool> learn_table(std::string_view name);
     [[nodiscard]] bool learn_column(std::string_view name, const std::string& text,
                                     const error& why);
     void close();
@@ -53,6 +50,7 @@ private:
     replica_id of_replica_{};
     std::string scope_;
     query_run* run_ = nullptr;
+    query_traits traits_; // of the query that is being prepared
     std::list<known_table> tables_;
     database_pointer database_;
     std::map<std::string, statement> statements_;

@@ -13,39 +13,96 @@ std::string quoted_name(std::string_view name) {
     return out + '"';
 }
 
-// Collects the fields of the first rows. Leaves out those that SQL could not tell from another column.
-void find_fields(sql_table& table, const map_store& root, std::string_view scope) {
-    key_range keys;
-    keys.only_prefix(table.prefix);
-    keys.only_prefix(scope);
-    std::set<std::string_view> seen;
-    std::set<std::string> taken{"key", "json"};
-    const map_store* before = nullptr;
-    auto same_field = [](const child_entry& a, const child_entry& b) {
-        return a.key == b.key && a.value.live();
-    };
-    row_reader rows;
-    rows.begin(root, std::move(keys), false);
-    table.has_rows = rows.row() != nullptr;
-    for (std::size_t left = limits::sql_objects_sampled; left > 0 && rows.row() != nullptr;
-         --left, rows.next()) {
-        const auto* map = std::get_if<map_store>(&rows.row()->value.data());
-        if (map == nullptr) continue;
-        if (map->children().size() <= limits::sql_columns_max && before != nullptr &&
-            std::ranges::equal(before->children(), map->children(), same_field))
-            continue;
-        before = map;
+// Collects the fields of the first rows. Sets aside those that SQL could not tell from another column.
+class field_sampler {
+public:
+    explicit field_sampler(sql_table& table) : table_(table) {
+        for (const std::string& name : table.fields) taken_.insert(name);
+    }
+
+    void look_into(const map_store& root, std::string_view scope, std::size_t rows_max) {
+        key_range keys;
+        keys.only_prefix(table_.prefix);
+        keys.only_prefix(scope);
+        row_reader rows;
+        rows.begin(root, std::move(keys), false);
+        table_.has_rows = table_.has_rows || rows.row() != nullptr;
+        for (; rows_max > 0 && rows.row() != nullptr; --rows_max, rows.next()) {
+            if (const auto* map = std::get_if<map_store>(&rows.row()->value.data())) look_at(*map);
+        }
+        table_.has_more_rows = table_.has_more_rows || rows.row() != nullptr;
+    }
+
+private:
+    void look_at(const map_store& row) {
+        auto same_field = [](const child_entry& a, const child_entry& b) {
+            return a.key == b.key && a.value.live();
+        };
+        if (row.children().size() <= limits::sql_columns_max && before_ != nullptr &&
+            std::ranges::equal(before_->children(), row.children(), same_field))
+            return;
+        before_ = &row;
         std::size_t looked_at = 0;
-        for (const auto& field : map->children()) {
-            if (table.fields.size() == limits::sql_columns_max) return;
-            if (++looked_at > limits::sql_columns_max) break;
+        for (const auto& field : row.children()) {
+            if (seen_.size() == limits::sql_columns_max || ++looked_at > limits::sql_columns_max) {
+                table_.has_more_rows = true;
+                return;
+            }
             std::string_view name = field.key.name();
-            if (field.value.live() && seen.insert(name).second && name.find('\0') == name.npos &&
-                taken.insert(lower_case(name)).second)
-                table.fields.emplace_back(name);
+            if (!field.value.live() || name.find('\0') != name.npos || !seen_.insert(name).second)
+                continue;
+            bool is_new = taken_.insert(lower_case(name)).second;
+            (is_new ? table_.fields : table_.shadowed).emplace_back(name);
         }
     }
-    table.has_more_rows = rows.row() != nullptr;
+
+    sql_table& table_;
+    std::set<std::string_view> seen_;
+    std::set<std::string> taken_{"key", "json"};
+    const map_store* before_ = nullptr;
+};
+
+void find_fields(sql_table& table, const query_run& in) {
+    constexpr std::size_t rows_min = 10; // of each area
+    std::span<const table_part> parts = in.parts_of(table);
+    field_sampler sampler(table);
+    for (const table_part& one : parts) {
+        sampler.look_into(one.state.objects.root(), in.scope,
+                          std::max(limits::sql_objects_sampled / parts.size(), rows_min));
+    }
+}
+
+sql_table find_table(const query_run& in, std::string name, const std::string& of_keys,
+                     bool is_common) {
+    sql_table out{.name = std::move(name), .prefix = of_keys + ':', .is_common = is_common};
+    if (in.sources.shows_areas && !is_common) {
+        out.area_column = sql_table::first_field;
+        out.fields = {"area"};
+    }
+    find_fields(out, in);
+    std::span<const table_part> parts = in.parts_of(out);
+    std::set<std::string> others;
+    for (const table_part& one : parts) {
+        for (std::string& other : table_names(one.frozen, in.scope, limits::sql_tables_searched)) {
+            if (other != of_keys && lower_case(other) == lower_case(of_keys))
+                others.insert(std::move(other));
+        }
+    }
+    for (const std::string& other : others) {
+        if (out.has_rows) {
+            out.twin = other;
+        } else { // SQL knows no capitals
+            out.prefix = other + ':';
+            find_fields(out, in);
+        }
+    }
+    out.found_fields = out.fields.size();
+    out.indexed = sql_table::indexed_fields(parts.front().state.objects, out.prefix);
+    for (const table_part& one : parts.subspan(1)) {
+        std::vector<std::string> there = sql_table::indexed_fields(one.state.objects, out.prefix);
+        std::erase_if(out.indexed, [&](auto& field) { return !std::ranges::count(there, field); });
+    }
+    return out;
 }
 
 bool is_equality(int relation) {
@@ -70,7 +127,8 @@ std::map<int, table_access::condition> usable_conditions(const sql_table& table,
         bool compares = (is_equality(one.op) || is_order(one.op)) &&
                         sqlite3_stricmp(sqlite3_vtab_collation(&asked, at), "BINARY") == 0;
         bool is_key = one.iColumn == sql_table::key_column;
-        if (compares ? is_key || table.is_function() || table.narrows_by_fields
+        bool is_argument = table.is_function() && one.iColumn == sql_table::prefix_column;
+        if (compares ? is_argument || (is_key ? table.narrows_by_keys : table.narrows_by_fields)
                      : is_key && is_pattern(one.op) && table.narrows_by_patterns)
             out[at] = {one.iColumn, one.op};
     }
@@ -95,7 +153,9 @@ offer best_offer(const sql_table& table, const std::map<int, table_access::condi
     for (const auto& [number, one] : usable) {
         offer next{{}, is_equality(one.relation) ? 1 : rows_in_range};
         if (one.column != sql_table::key_column) {
-            if (table.is_function() || one.column < sql_table::first_field) continue;
+            if (table.is_function() || one.column < sql_table::first_field ||
+                one.column == table.area_column)
+                continue;
             if (std::ranges::count(table.indexed, table.field_at(one.column)) > 0) {
                 next = {{way::by_index, one.column},
                         is_equality(one.relation) ? rows_of_value : 2 * rows_in_range};
@@ -113,7 +173,7 @@ offer best_offer(const sql_table& table, const std::map<int, table_access::condi
 // Whether the rows can come in the order that the query asks for. Changes the access so that they do.
 bool serve_order(const sql_table& table, sqlite3_index_info& asked, offer& chosen) {
     using way = table_access::way;
-    if (asked.nOrderBy != 1) return false;
+    if (asked.nOrderBy != 1 || table.area_column != sql_table::no_column) return false;
     const auto& by = asked.aOrderBy[0];
     table_access& access = chosen.access;
     bool has_one_rank = access.how == way::by_index && chosen.rows == rows_of_value;
@@ -134,24 +194,44 @@ bool serve_order(const sql_table& table, sqlite3_index_info& asked, offer& chose
 
 } // namespace
 
-sql_table sql_table::find(const frozen_state& in, std::string name, std::string_view scope) {
-    const keyspace& state = in.view().objects;
-    sql_table out{.name = std::move(name), .prefix = {}};
-    if (lower_case(out.name) == "weft") return out;
-    out.prefix = out.name + ':';
-    find_fields(out, state.root(), scope);
-    for (const std::string& other : table_names(in, scope, limits::sql_tables_searched)) {
-        if (other == out.name || lower_case(other) != lower_case(out.name)) continue;
-        if (out.has_rows) {
-            out.twin = other;
-        } else { // SQL knows no capitals
-            out.prefix = other + ':';
-            find_fields(out, state.root(), scope);
-        }
+query_run::query_run(const sql_sources& of, std::string_view scope_given,
+                     query_bounds& bounds_given)
+    : sources(of), scope(scope_given), bounds(bounds_given) {
+    for (const auto& one : of.areas) areas.push_back({one.name, one.state, one.state.view()});
+}
+
+result<void> query_run::freeze_common() {
+    if (common) return {};
+    auto state = sources.common ? sources.common() : sources.areas.front().state;
+    if (!state) return fail(state.error());
+    common_state = std::move(*state);
+    common.emplace(table_part{"", *common_state, common_state->view()});
+    return {};
+}
+
+void column_findings::note(const value& content) {
+    has_field = true;
+    if (content.kind() == value_kind::integer || content.kind() == value_kind::real) {
+        has_number = true;
+    } else if (auto text = content.as_text();
+               text && number_as_text.empty() && looks_like_number(*text)) {
+        number_as_text = text->substr(0, 40);
     }
-    out.found_fields = out.fields.size();
-    out.indexed = indexed_fields(state, out.prefix);
-    return out;
+}
+
+result<sql_table> sql_table::find(query_run& in, std::string name, bool may_be_common) {
+    if (lower_case(name) == "weft") {
+        return sql_table{.name = std::move(name),
+                         .prefix = {},
+                         .area_column = in.sources.shows_areas ? prefix_column + 1 : no_column};
+    }
+    sql_table own = find_table(in, name, name, false);
+    bool names_common = name.starts_with(common_table_prefix);
+    if (own.has_rows || !(names_common || (may_be_common && in.sources.common))) return own;
+    if (auto frozen = in.freeze_common(); !frozen) return fail(frozen.error());
+    sql_table common =
+        find_table(in, name, name.substr(names_common ? common_table_prefix.size() : 0), true);
+    return common.has_rows || names_common ? common : own;
 }
 
 std::vector<std::string> sql_table::indexed_fields(const keyspace& in, std::string_view prefix) {
@@ -169,14 +249,13 @@ bool sql_table::has_column(std::string_view column) const {
 }
 
 std::string sql_table::declaration() const {
-    if (is_function()) {
-        return "create table x(key text, type text, json text, prefix hidden, "
-               "primary key(key, type)) without rowid";
-    }
-    std::string out = "create table x(key text primary key, json text";
+    std::string out = "create table x(key text, json text";
+    if (is_function()) out = "create table x(key text, type text, json text, prefix hidden";
     for (std::size_t at = 0; at < fields.size(); ++at)
         out += ", " + quoted_name(fields[at]) + (at < found_fields ? "" : " blob hidden");
-    return out + ") without rowid";
+    bool has_area = area_column != no_column;
+    return out + (is_function() && has_area ? ", area" : "") + ", primary key(key" +
+           (is_function() ? ", type" : "") + (has_area ? ", area" : "") + ")) without rowid";
 }
 
 int sql_table::plan(sqlite3_index_info& asked) {
@@ -195,7 +274,10 @@ int sql_table::plan(sqlite3_index_info& asked) {
     table_access& access = chosen.access;
     for (const auto& [number, one] : usable) {
         bool is_argument = is_prefix(one.column, one.relation);
-        if (one.column != key_column && one.column != access.column && !is_argument) continue;
+        bool names_area = one.column == area_column && one.relation == SQLITE_INDEX_CONSTRAINT_EQ;
+        if (one.column != key_column && one.column != access.column && !is_argument && !names_area)
+            continue;
+        if (names_area) chosen.rows = std::max(chosen.rows / 10, 0.5);
         access.conditions.push_back(one);
         asked.aConstraintUsage[number].argvIndex = static_cast<int>(access.conditions.size());
         asked.aConstraintUsage[number].omit = is_argument ? 1 : 0;
@@ -213,7 +295,8 @@ int sql_table::plan(sqlite3_index_info& asked) {
 std::string sql_table::describe(const table_access& access) const {
     std::string keys = "all keys";
     for (const auto& one : access.conditions) {
-        if (one.column == access.column && one.column != key_column) continue;
+        if (one.column == area_column || (one.column == access.column && one.column != key_column))
+            continue;
         if (keys != "one key")
             keys = one.column == key_column && is_equality(one.relation) ? "one key"
                                                                          : "a range of keys";

@@ -1,5 +1,6 @@
 #pragma once
 #include "find/sqlite/query_bounds.hpp"
+#include "find/sqlite/query_text.hpp"
 #include "find/sqlite/table_rows.hpp"
 
 #include <map>
@@ -32,15 +33,21 @@ struct table_access {
     bool operator==(const table_access&) const = default;
 };
 
+struct query_run;
+
 // The keys with one prefix as a table; or the function weft(PREFIX).
 struct sql_table {
     static constexpr int key_column = 0;
     static constexpr int first_field = 2; // a table has `key`, `json`, and then its fields
     static constexpr int type_column = 1; // the function has `key`, `type`, `json` and `prefix`
     static constexpr int prefix_column = 3;
+    static constexpr int no_column = -2;
 
-    std::string name;   // as the query spells it
-    std::string prefix; // empty for the function
+    std::string name;       // as the query spells it
+    std::string prefix;     // empty for the function
+    bool is_common = false; // it is read from the common area, and the query from another
+    // In a table it takes the place of the first field; in the function it follows `prefix`.
+    int area_column = no_column;
     bool has_rows = false;
     bool has_more_rows = false; // than were sampled for their fields
     std::string twin = {};      // a table with rows whose name differs only in its capitals
@@ -48,18 +55,21 @@ struct sql_table {
     // and `select *` does not show them.
     std::vector<std::string> fields = {};
     std::size_t found_fields = 0;
+    std::vector<std::string> shadowed = {};  // sampled fields whose name another column has
     std::vector<std::string> indexed = {};   // fields
     std::vector<table_access> accesses = {}; // offered to SQLite; idxNum is the position
     // Which conditions of the query that is being prepared may narrow a range. SQLite 3.40 offers a pattern
     // of an outer join for the wrong table. It also does not say that a cast makes it compare texts as
-    // numbers.
+    // numbers, nor that the values of an `in` have a collation.
     bool narrows_by_patterns = true;
+    bool narrows_by_keys = true;
     bool narrows_by_fields = true;
     bool is_planned = false; // `plan` was called since this was reset
 
-    // Finds the table's prefix, fields and indexes in that state. `scope` is as sql_options::prefix.
-    [[nodiscard]] static sql_table find(const frozen_state& in, std::string name,
-                                        std::string_view scope);
+    // Finds the table's prefix, fields and indexes. With `may_be_common`, a table that has rows only in the
+    // common area is that one.
+    [[nodiscard]] static result<sql_table> find(query_run& in, std::string name,
+                                                bool may_be_common);
     [[nodiscard]] static std::vector<std::string> indexed_fields(const keyspace& in,
                                                                  std::string_view prefix);
     [[nodiscard]] bool is_function() const { return prefix.empty(); }
@@ -77,20 +87,51 @@ struct sql_table {
     [[nodiscard]] std::string describe(const table_access& access) const;
 };
 
+// One area that a query reads.
+struct table_part {
+    std::string_view area;
+    const frozen_state& frozen;
+    state_view state;
+};
+
+// What a query has met in one column.
+struct column_findings {
+    bool is_read = false;
+    bool has_field = false;
+    bool has_number = false;
+    std::string number_as_text = {}; // an example
+    std::string other_spelling = {}; // of the field, in a row that lacks it
+
+    void note(const value& content);
+};
+
 // What the tables share while one query runs.
 struct query_run {
-    using column_of = std::pair<const sql_table*, int>;
     struct field_order {
         int loops = 0;
         std::optional<ranked_keys> keys;
     };
+    struct table_findings {
+        std::vector<column_findings> fields;
+        std::set<std::string, std::less<>> left_out; // some fields that `select *` does not show
+    };
 
-    const state_view& state;
+    query_run(const sql_sources& of, std::string_view scope_given, query_bounds& bounds_given);
+    [[nodiscard]] std::span<const table_part> parts_of(const sql_table& table) const {
+        return table.is_common ? std::span(&*common, 1) : std::span(areas);
+    }
+    // Sets `common`.
+    [[nodiscard]] result<void> freeze_common();
+
+    const sql_sources& sources;
     std::string_view scope;
     query_bounds& bounds;
-    std::map<column_of, field_order> orders = {};
-    // For fields that the sample lacked: whether a row that was read had the field.
-    std::map<column_of, bool> met = {};
+    std::vector<table_part> areas;
+    std::optional<frozen_state> common_state;
+    std::optional<table_part> common;
+    bool shows_all_columns = false;
+    std::map<std::tuple<const sql_table*, const table_part*, int>, field_order> orders; // by column
+    std::map<const sql_table*, table_findings> found;
 };
 
 // Makes `table` known to SQLite. It reads `*run`. The table and `run` must outlive the database.

@@ -1,6 +1,9 @@
 // The functions through which SQLite reads a table.
+#include "base/plain_text.hpp"
 #include "find/sqlite/table.hpp"
 
+#include <algorithm>
+#include <cmath>
 #include <new>
 #include <sqlite3.h>
 
@@ -20,8 +23,14 @@ struct virtual_table : sqlite3_vtab {
 struct table_cursor : sqlite3_vtab_cursor {
     const sql_table& table;
     query_run& run;
+    query_run::table_findings& found;
     row_reader rows = {};
     std::string argument = {}; // of the function
+    // Of the loop that is under way.
+    std::span<const table_part> parts = {}; // the first is being read
+    const table_access* access = nullptr;
+    key_range keys = {};
+    rank_range ranks = {};
 };
 
 // No exception may pass through SQLite.
@@ -54,13 +63,15 @@ value rank_of(sqlite3_value* given) {
     }
 }
 
-// Narrows to the keys that begin with the pattern's text before its first wildcard. LIKE ignores capitals.
+// Narrows to the keys that begin with the pattern's text before its first wildcard. LIKE ignores capitals, so
+// its text ends before the first letter beyond ASCII.
 void narrow_by_pattern(key_range& keys, std::string_view pattern, bool is_like,
                        const std::string& prefix) {
     std::string_view begin = pattern.substr(0, pattern.find_first_of(is_like ? "%_" : "*?["));
     begin = begin.substr(0, begin.find('\0'));
     if (!is_like) return keys.only_prefix(begin);
-    std::string highest = lower_case(begin);
+    auto is_beyond_ascii = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
+    std::string highest = lower_case({begin.begin(), std::ranges::find_if(begin, is_beyond_ascii)});
     std::string lowest = highest;
     for (char& c : lowest) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     if (highest.starts_with(lower_case(prefix))) {
@@ -106,48 +117,91 @@ void narrow(rank_range& ranks, int relation, sqlite3_value* given) {
         ranks.only_below({rank, relation != SQLITE_INDEX_CONSTRAINT_LT});
 }
 
-// The index for that access; null if it goes by key.
-const ranked_keys* order_for(table_cursor& at, const table_access& access, const key_range& whole) {
+key_range all_keys(const table_cursor& at) {
+    key_range out;
+    out.only_prefix(at.table.prefix);
+    out.only_prefix(at.run.scope);
+    return out;
+}
+
+column_findings& findings_of(table_cursor& at, int column) {
+    return at.found.fields[static_cast<std::size_t>(column - sql_table::first_field)];
+}
+
+// An index hides the rows of the other kind. Numbers come first in it, and then the texts that begin like
+// one.
+void note_kinds(column_findings& into, const ranked_keys& index) {
+    constexpr int looked_at_max = 8;
+    for (const value& from : {value(-HUGE_VAL), value("-"), value("0")}) {
+        auto one = index.lower_bound(rank_probe{from, {}, false});
+        for (int left = looked_at_max; left > 0 && one != index.end(); --left, ++one)
+            into.note(one->key.rank);
+    }
+}
+
+// The index for the access in the area that is being read; null if it goes by key.
+const ranked_keys* order_for(table_cursor& at) {
+    const table_access& access = *at.access;
     if (access.how == table_access::way::by_key) return nullptr;
-    query_run::field_order& order = at.run.orders[{&at.table, access.column}];
+    const table_part& part = at.parts.front();
+    query_run::field_order& order = at.run.orders[{&at.table, &part, access.column}];
     if (order.keys) return &*order.keys;
     const std::string& field = at.table.field_at(access.column);
-    const cell_reader cells{at.run.state};
+    const cell_reader cells{part.state};
+    auto may_grow = [&bounds = at.run.bounds](const value& rank) {
+        return bounds.take(std::int64_t(field_index::entry_bytes + rank.allocated_bytes())) &&
+               bounds.may_go_on();
+    };
     if (access.how == table_access::way::by_index) {
-        order.keys =
-            cells.complete(*index_for(at.run.state.objects.indexes(), at.table.prefix, field));
+        order.keys = cells.complete(
+            *index_for(part.state.objects.indexes(), at.table.prefix, field), may_grow);
+        note_kinds(findings_of(at, access.column), *order.keys);
     } else if (++order.loops > loops_without_index) {
-        order.keys = cells.order_by(whole, field);
-        (void)at.run.bounds.take(
-            static_cast<std::int64_t>(order.keys->size() * field_index::entry_bytes));
+        order.keys = cells.order_by(all_keys(at), field, may_grow);
     }
     return order.keys ? &*order.keys : nullptr;
 }
 
+// Goes to the first row of the first area that has one.
+int begin_part(table_cursor& at) {
+    for (; !at.parts.empty(); at.parts = at.parts.subspan(1)) {
+        const map_store& root = at.parts.front().state.objects.root();
+        if (const ranked_keys* order = order_for(at)) {
+            at.rows.begin(root, at.keys, at.access->backwards, *order, at.ranks);
+        } else {
+            at.rows.begin(root, at.keys, at.access->backwards, at.table.is_function());
+        }
+        if (at.rows.row() != nullptr) break;
+    }
+    return at.run.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
+}
+
 int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** given) {
-    key_range whole;
-    whole.only_prefix(at.table.prefix);
-    whole.only_prefix(at.run.scope);
-    key_range keys = whole;
-    rank_range ranks;
+    at.access = &access;
+    at.parts = at.run.parts_of(at.table);
+    at.keys = all_keys(at);
+    at.ranks = {};
     for (const auto& [column, relation] : access.conditions) {
         sqlite3_value* one = *given++;
         if (column == sql_table::key_column) {
-            narrow(keys, relation, one, at.table.prefix);
+            narrow(at.keys, relation, one, at.table.prefix);
+        } else if (column == at.table.area_column) {
+            at.parts = std::ranges::equal_range(at.parts, text_of(one), {}, &table_part::area);
         } else if (!at.table.is_function()) {
-            narrow(ranks, relation, one);
+            narrow(at.ranks, relation, one);
         } else {
             at.argument = text_of(one);
-            keys.only_prefix(sqlite3_value_type(one) == SQLITE_NULL ? "\xFF" : at.argument);
+            at.keys.only_prefix(sqlite3_value_type(one) == SQLITE_NULL ? "\xFF" : at.argument);
         }
     }
-    const map_store& root = at.run.state.objects.root();
-    if (const ranked_keys* order = order_for(at, access, whole)) {
-        at.rows.begin(root, std::move(keys), access.backwards, *order, std::move(ranks));
-    } else {
-        at.rows.begin(root, std::move(keys), access.backwards, at.table.is_function());
-    }
-    return at.run.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
+    return begin_part(at);
+}
+
+int next_row(table_cursor& at) {
+    at.rows.next();
+    if (at.rows.row() != nullptr) return SQLITE_OK;
+    at.parts = at.parts.subspan(1);
+    return begin_part(at);
 }
 
 void give_text(sqlite3_context* to, std::string_view text, bool stays) {
@@ -170,32 +224,70 @@ void give(sqlite3_context* to, const value& content, bool stays) {
     }
 }
 
-const child_entry* field_for(table_cursor& at, const child_entry& row, int column) {
-    const child_entry* out = field_in(row, at.table.field_at(column));
-    if (at.table.is_found(column)) return out;
-    bool& met = at.run.met[{&at.table, column}];
-    met = met || out != nullptr;
-    return out;
+// Calls `visit` with the names of the first fields of a row.
+template <class Visit>
+void each_field(const child_entry& row, Visit visit) {
+    const auto* map = std::get_if<map_store>(&row.value.data());
+    if (map == nullptr) return;
+    std::size_t left = 2 * limits::sql_columns_max;
+    for (auto at = map->children().begin(); at != map->children().end() && left-- > 0; ++at) {
+        if (at->value.live()) visit(at->key.name());
+    }
+}
+
+void note_other_spelling(column_findings& into, const child_entry& row, std::string_view field) {
+    auto same_letter = [](char a, char b) { return small_letter(a) == small_letter(b); };
+    each_field(row, [&](std::string_view name) {
+        if (std::ranges::equal(name, field, same_letter)) into.other_spelling = name;
+    });
+}
+
+void note_left_out(table_cursor& at, const child_entry& row) {
+    constexpr std::size_t named_max = 10;
+    std::span shown = std::span(at.table.fields).first(at.table.found_fields);
+    auto next = shown.begin(); // rows mostly have their fields in the order of the columns
+    each_field(row, [&](std::string_view name) {
+        if (at.found.left_out.size() > named_max) return;
+        next = std::find(next, shown.end(), name);
+        if (next == shown.end()) next = std::ranges::find(shown, name);
+        if (next == shown.end() && std::ranges::count(at.table.shadowed, name) == 0)
+            at.found.left_out.emplace(name);
+    });
+}
+
+const value* field_content(table_cursor& at, const child_entry& row, int column, value& made) {
+    column_findings& found = findings_of(at, column);
+    found.is_read = true;
+    const std::string& name = at.table.field_at(column);
+    const child_entry* field = field_in(row, name);
+    if (field == nullptr) {
+        if (found.other_spelling.empty()) note_other_spelling(found, row, name);
+        return &made;
+    }
+    const value* content = cell_reader{at.parts.front().state}.content(row, *field, made);
+    if (content != nullptr) found.note(*content);
+    return content;
 }
 
 int give_cell(table_cursor& at, sqlite3_context* to, int column) {
     const child_entry& row = *at.rows.row();
-    const cell_reader cells{at.run.state};
     value made;
     const value* content = &made;
-    if (column == sql_table::key_column) {
-        give_text(to, row.key.name(), true);
+    if (column == sql_table::key_column || column == at.table.area_column) {
+        give_text(to, column == sql_table::key_column ? row.key.name() : at.parts.front().area,
+                  true);
         return SQLITE_OK;
     }
     if (!at.table.is_function() && column >= sql_table::first_field) {
-        if (const child_entry* field = field_for(at, row, column))
-            content = cells.content(row, *field, made);
+        content = field_content(at, row, column, made);
     } else if (at.table.is_function() && column == sql_table::type_column) {
         made = to_string(shown_type(row.key.type(), row.value));
     } else if (column == sql_table::prefix_column) {
         made = at.argument;
     } else {
-        content = cells.json(row, made);
+        if (at.run.shows_all_columns && at.table.has_more_rows) note_left_out(at, row);
+        content = cell_reader{at.parts.front().state}.json(row, made);
+        if (!at.run.bounds.may_go_on()) return SQLITE_INTERRUPT;
     }
     if (content != nullptr) {
         give(to, *content, content != &made);
@@ -231,7 +323,10 @@ sqlite3_module table_module() {
     };
     out.xOpen = [](sqlite3_vtab* table, sqlite3_vtab_cursor** made) {
         return guarded([&] {
-            *made = new table_cursor{{}, source_of(table).table, **source_of(table).run};
+            const table_source& of = source_of(table);
+            query_run::table_findings& found = (*of.run)->found[&of.table];
+            found.fields.resize(of.table.fields.size());
+            *made = new table_cursor{{}, of.table, **of.run, found};
             return SQLITE_OK;
         });
     };
@@ -245,10 +340,9 @@ sqlite3_module table_module() {
         return guarded([&] { return begin_loop(cursor, access, given); });
     };
     out.xNext = [](sqlite3_vtab_cursor* at) {
-        cursor_of(at).rows.next();
-        return SQLITE_OK;
+        return guarded([&] { return next_row(cursor_of(at)); });
     };
-    out.xEof = [](sqlite3_vtab_cursor* at) { return cursor_of(at).rows.row() == nullptr ? 1 : 0; };
+    out.xEof = [](sqlite3_vtab_cursor* at) { return cursor_of(at).parts.empty() ? 1 : 0; };
     out.xColumn = [](sqlite3_vtab_cursor* at, sqlite3_context* to, int column) {
         return guarded([&] { return give_cell(cursor_of(at), to, column); });
     };

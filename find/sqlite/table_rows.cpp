@@ -165,23 +165,28 @@ value cell_reader::rank_of(const child_entry& row, std::string_view field) const
     return found == nullptr ? value() : comparable(*found);
 }
 
-ranked_keys cell_reader::order_by(const key_range& keys, std::string_view field) const {
+ranked_keys cell_reader::order_by(const key_range& keys, std::string_view field,
+                                  const growth& may_grow) const {
     ranked_keys out;
     row_reader rows;
     for (rows.begin(state.objects.root(), keys, false); rows.row() != nullptr; rows.next()) {
-        (void)out.find_or_insert(ranked_key{rank_of(*rows.row(), field), rows.row()->key},
+        value rank = rank_of(*rows.row(), field);
+        if (!may_grow(rank)) break;
+        (void)out.find_or_insert(ranked_key{std::move(rank), rows.row()->key},
                                  [] { return no_payload{}; });
     }
     return out;
 }
 
-ranked_keys cell_reader::complete(const field_index& index) const {
+ranked_keys cell_reader::complete(const field_index& index, const growth& may_grow) const {
     ranked_keys out = index.keys();
     for (const auto& unknown : index.keys()) {
         if (!unknown.key.rank.is_absent()) break;
         const child_entry* row = row_at(state.objects.root(), unknown.key.key.name());
         if (row == nullptr) continue;
-        (void)out.find_or_insert(ranked_key{rank_of(*row, index.field()), row->key},
+        value rank = rank_of(*row, index.field());
+        if (!may_grow(rank)) break;
+        (void)out.find_or_insert(ranked_key{std::move(rank), row->key},
                                  [] { return no_payload{}; });
     }
     return out;

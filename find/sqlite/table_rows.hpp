@@ -2,6 +2,7 @@
 #include "replica/state/conflicts.hpp"
 #include "replica/state/field_index.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -73,10 +74,13 @@ struct cell_reader {
     // `field` is a child of the row's map.
     [[nodiscard]] const value* content(const child_entry& row, const child_entry& field,
                                        value& made) const;
-    // Orders the rows in that range by one field. Every rank in the result is known.
-    [[nodiscard]] ranked_keys order_by(const key_range& keys, std::string_view field) const;
+    // Orders the rows in that range by one field. Every rank in the result is known. `may_grow` is asked
+    // before each entry; if it refuses, the result is not whole.
+    using growth = std::function<bool(const value& rank)>;
+    [[nodiscard]] ranked_keys order_by(const key_range& keys, std::string_view field,
+                                       const growth& may_grow) const;
     // The same, starting from an index. Only the entries whose ranks the index does not know are read.
-    [[nodiscard]] ranked_keys complete(const field_index& index) const;
+    [[nodiscard]] ranked_keys complete(const field_index& index, const growth& may_grow) const;
 
 private:
     [[nodiscard]] value rank_of(const child_entry& row, std::string_view field) const;
@@ -84,6 +88,5 @@ private:
 
 // Null if the row is no map, or lacks the field.
 [[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
-// Changes only ASCII letters, as SQL does.
 
 } // namespace weft

@@ -7,6 +7,7 @@
 #include "node/wait_notice.hpp"
 
 #include <chrono>
+#include <filesystem>
 #include <future>
 
 namespace weft {
@@ -59,6 +60,25 @@ void print(const json::object& made) {
         plain(made.at("moment")) + ", " + size);
 }
 
+// A node with its own /tmp, or in a container, writes where the caller does not look.
+result<void> check_visible(const backup_command& given, const std::string& name) {
+    namespace fs = std::filesystem;
+    if (given.url.find("://") != given.url.npos || given.dir.find("://") != given.dir.npos)
+        return {};
+    std::error_code failure;
+    bool is_whole = given.area.empty();
+    for (fs::directory_iterator at(fs::path(given.url) / (is_whole ? "backups" : ""), failure);
+         !failure && at != fs::directory_iterator(); at.increment(failure)) {
+        if (!is_whole || at->path().filename().string().find(name) != std::string::npos) return {};
+    }
+    if (failure == std::errc::permission_denied) return {};
+    return fail(errc::not_found,
+                "the node has written backup '" + name + "' to its " + given.url +
+                    ", and it is not there for this command. The node sees other files, as with "
+                    "systemd's PrivateTmp or in a container, and the backup may vanish with it. "
+                    "Name a folder that both see");
+}
+
 } // namespace
 
 int run(const backup_command& given) {
@@ -88,6 +108,8 @@ int run(const backup_command& given) {
     line.clear();
     auto made = asked.get();
     if (!made) return complain(made.error());
+    if (auto seen = check_visible(given, plain(made->at("name"))); !seen)
+        return complain(seen.error());
     if (given.json) {
         say_content(to_text(*made));
     } else {

@@ -91,10 +91,16 @@ private:
     std::optional<error> each_page(std::uint64_t all) {
         std::string limit = std::to_string(deleted_at_once);
         for (std::string after;;) {
-            auto page = node_.ask(
-                "GET", target_of({"keys"},
-                                 {{"prefix", *given_.prefix}, {"after", after}, {"limit", limit}}));
+            auto page =
+                node_.ask("GET", target_of({"keys"}, {{"prefix", *given_.prefix},
+                                                      {"after", after},
+                                                      {"limit", limit},
+                                                      {"bounded", given_.dry_run ? "true" : ""}}));
             if (!page) return page.error();
+            bounded_.clear();
+            if (const json::value* named = page->as_object().if_contains("bounded")) {
+                for (const json::value& key : named->as_array()) bounded_.emplace(key.as_string());
+            }
             std::vector<std::string> keys;
             for (const json::value& key : page->at("keys").as_array())
                 keys.emplace_back(key.as_string());
@@ -114,7 +120,8 @@ private:
     std::optional<error> look_at(std::span<const std::string> keys) {
         for (const std::string& key : keys) {
             // A key that was just listed is there. Asking for each one would take long.
-            bool is_listed = given_.prefix && given_.to.type.empty() && given_.to.fields.empty();
+            bool is_listed = given_.prefix && given_.to.type.empty() && given_.to.fields.empty() &&
+                             !bounded_.contains(key);
             if (auto refusal = is_listed ? std::nullopt : refusal_of(key)) {
                 if (!concerns_one_key(refusal->code)) return refusal;
                 refuse(key, *refusal);
@@ -208,6 +215,7 @@ private:
     std::string first_change_; // of these changes
     std::vector<std::string> shown_;
     json::array refused_;
+    std::set<std::string> bounded_; // the keys of this page that hold a bounded counter
 };
 
 } // namespace

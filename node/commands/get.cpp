@@ -4,7 +4,10 @@
 #include "node/terminal.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <optional>
+#include <unistd.h>
 
 namespace weft {
 namespace json = boost::json;
@@ -18,6 +21,12 @@ std::optional<json::object> nested_map(const json::value& content) {
     auto fields = parse_json(*text, verbatim::parts);
     if (!fields || to_text(*fields) != *text) return std::nullopt;
     return fields->as_object();
+}
+
+std::optional<bytes> bytes_in(const json::value& content) {
+    auto held = value_of(content);
+    auto data = held ? held->as_binary() : std::nullopt;
+    return data ? std::optional(bytes(data->begin(), data->end())) : std::nullopt;
 }
 
 // A map's fields in two columns, what is nested indented below.
@@ -44,6 +53,7 @@ int run(const get_command& given) {
         "GET", target_of({"objects", given.key}, {{"type", given.type},
                                                   {"siblings", given.siblings ? "true" : ""},
                                                   {"field", field_parameter(given.fields)}}));
+    if (!text && text.error().code == errc::not_found) note_missing_area(*node, given.area);
     if (!text) return complain(text.error());
     auto answer = parse_json(*text, verbatim::values);
     if (!answer) return complain(answer.error());
@@ -78,6 +88,9 @@ int run(const get_command& given) {
         print_fields(*map, 0);
     } else if (const json::array* items = parts->if_array()) {
         for (const json::value& item : *items) say_content(plain(item));
+    } else if (auto data = bytes_in(content); data && ::isatty(STDOUT_FILENO) != 1) {
+        if (std::fwrite(data->data(), 1, data->size(), stdout) != data->size())
+            throw output_lost(errno);
     } else {
         say_content(plain(content));
     }

@@ -54,6 +54,7 @@ void explain(const import_outcome& outcome, const import_command& given, const k
                   ": lines with the same key became one record, in which the later line has the "
                   "last word. If these are different things, name a field with --key that tells "
                   "them apart");
+    for (const std::string& note : outcome.notes) say_error("weft: " + given.file + ": " + note);
     if (outcome.text_columns.empty()) return;
     std::string columns;
     for (const text_column& one : outcome.text_columns)
@@ -125,6 +126,7 @@ int run(const import_command& given) {
         progress.clear();
         all.keys_repeated = source->keys().keys_repeated();
         all.text_columns = source->text_columns();
+        all.notes = source->notes();
         if (given.json)
             say_as_is(to_text(json_of(all, true)));
         else

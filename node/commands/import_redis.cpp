@@ -51,17 +51,28 @@ public:
         left_out_ += keys;
     }
 
+    void leave_out_shard(const std::string& address) {
+        say_error("weft: this is one server of a Redis Cluster, and the keys of " + address +
+                  " are left out: import redis://" + address + ", too");
+        shards_left_out_.emplace_back(address);
+    }
+
     // Gives the exit status.
     int summary() {
         progress_.clear();
         if (given_.json) {
-            say_as_is(to_text(json::object{
-                {"imported", imported_}, {"left_out", left_out_}, {"errors", errors_}}));
+            say_as_is(to_text(json::object{{"imported", imported_},
+                                           {"left_out", left_out_},
+                                           {"servers_left_out", shards_left_out_},
+                                           {"errors", errors_}}));
         } else {
             say(counted(imported_, "key") + " imported, " + std::to_string(left_out_) +
-                " left out");
+                " left out" +
+                (shards_left_out_.empty()
+                     ? ""
+                     : "; not read: " + counted(shards_left_out_.size(), "other server")));
         }
-        return left_out_ == 0 ? done : data_problem;
+        return left_out_ == 0 && shards_left_out_.empty() ? done : data_problem;
     }
 
 private:
@@ -131,6 +142,7 @@ private:
     std::uint64_t imported_ = 0;
     std::uint64_t left_out_ = 0;
     json::array errors_;
+    json::array shards_left_out_;
 };
 
 } // namespace
@@ -144,9 +156,12 @@ int import_from_redis(const import_command& given) {
     if (!databases) return complain(databases.error());
     std::uint64_t all_keys = 0;
     for (auto [database, keys] : *databases) all_keys += keys;
+    auto shards = other_shards_of(*from);
+    if (!shards) return complain(shards.error());
     redis_import work(given, *node, all_keys);
+    for (const std::string& one : *shards) work.leave_out_shard(one);
     for (auto [database, keys] : *databases) {
-        bool is_named = !given.area.empty() && database == from->database().value_or(0);
+        bool is_named = given.names_area && database == from->database().value_or(0);
         if (!is_named && database >= redis_bounds::databases) {
             work.leave_out_database(database, keys);
             continue;

@@ -33,7 +33,9 @@ int show_presence(client& node, bool as_json) {
 result<json::value> put_presence(client& node, const presence_command& given) {
     auto content = value_given(given.value, given.to);
     if (!content) return content;
-    std::string body = to_text(json::object{{"value", std::move(*content)}});
+    json::object entry{{"value", std::move(*content)}};
+    if (given.to.expire_ms > 0) entry["expire_ms"] = given.to.expire_ms;
+    std::string body = to_text(entry);
     if (!is_utf8(body)) {
         return fail(errc::invalid_argument, "the value is not UTF-8: set the terminal to UTF-8, or "
                                             "give its bytes with --file");

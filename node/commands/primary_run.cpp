@@ -286,7 +286,10 @@ int run(const primary_run_command& given) {
                 continue;
             }
         } else if (leaving) {
-            return done;
+            if (!job) return done;
+            say_error("weft: stopped while it waited for '" + given.job +
+                      "', which may not have run");
+            return data_problem;
         } else {
             named_run::turn turn;
             turn.begins = may_run;

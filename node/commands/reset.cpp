@@ -100,6 +100,13 @@ int run(const void_command& given) {
         auto count = print_void(*node, given.json);
         if (!count) return complain(count.error());
         if (*count == 0 && !given.json) say("no void changes are listed");
+        if (!given.area.empty()) return done;
+        (void)each_area(*node, "", [](const json::object& one) {
+            const json::value* listed = one.if_contains("void_changes");
+            if (listed == nullptr || *listed == 0) return;
+            say_error("weft: note: there are " + plain(*listed) + " more with" +
+                      area_option(plain(one.at("name"))));
+        });
         return done;
     }
     if (drops && !given.yes && !given.json &&

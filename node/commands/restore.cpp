@@ -33,6 +33,10 @@ void print(const restore_command& given, const restore_report& r) {
                                   (r.areas == 0 ? ": all that members did up to then is in it"
                                                 : ": all that full members had by then is in it")));
     for (const std::string& member : r.open) say("missing?   later changes of " + member);
+    for (const std::string& member : r.by_own_clock) {
+        say("too new?   changes of " + member +
+            ": no other member had them at that time, so only its own clock dates them");
+    }
     if (r.left_out_operations > 0) {
         say("left out   " + std::to_string(r.left_out_operations) +
             " later operations, for others before them are missing; 'weft backups repair' has "
@@ -80,6 +84,7 @@ json::object json_of(const restore_report& r) {
             {"changes_since_compared", r.unchecked},
             {"version_vector", json_of(r.upto)},
             {"open", json::array(r.open.begin(), r.open.end())},
+            {"by_own_clock", json::array(r.by_own_clock.begin(), r.by_own_clock.end())},
             {"left_out_operations", r.left_out_operations},
             {"replica_ids", std::move(writers)},
             {"readable_ms", r.readable_ms},

@@ -72,6 +72,12 @@ void print_end(const json::object& done, const revert_request& asked) {
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
                      : asked.change.empty()       ? " as of that moment"
                                                   : " as without that change";
+    if (const json::value* others = done.if_contains("other_areas");
+        others != nullptr && *others != 0) {
+        say_error("weft: warning: that change wrote in " +
+                  counted(number_in(done, "other_areas"), "more area") +
+                  ", where it stays; 'weft revert --area AREA' undoes it there");
+    }
     if (keys == 0 && asked.deleted) return say("nothing to do: nothing was deleted since");
     if (keys == 0) return say("nothing to do: all keys look" + to);
     std::string operations = counted(number_in(done, "operations"), "operation");

@@ -51,13 +51,22 @@ std::string in_double_quotes(std::string_view text) {
     return out + '"';
 }
 
+// Whether a spreadsheet would compute the cell.
+bool is_formula(const json::value& cell) {
+    std::string_view text = cell.is_string() ? std::string_view(cell.get_string()) : "";
+    std::size_t first = text.find_first_not_of(' ');
+    return first != text.npos && std::string_view("=+-@\t\r").find(text[first]) != text.npos &&
+           (text[first] == '=' || text[first] == '@' ||
+            text.find_first_not_of(".0123456789", first + 1) != text.npos);
+}
+
 // Null is nothing, and an empty text stands in quotes.
-std::string csv_line(const json::array& cells) {
+std::string csv_line(const json::array& cells, bool escapes_formulas) {
     std::string out;
     for (const json::value& one : cells) {
         if (&one != cells.begin()) out += ',';
         if (one.is_null()) continue;
-        std::string text = plain(one);
+        std::string text = (escapes_formulas && is_formula(one) ? "'" : "") + plain(one);
         bool is_plain = !text.empty() && text.find_first_of(",\"\r\n") == text.npos &&
                         without_blanks(text) == text;
         out += is_plain ? text : in_double_quotes(text);
@@ -81,7 +90,9 @@ void print_rows(const json::array& columns, const json::array& rows) {
 
 class sql_talk {
 public:
-    sql_talk(client& node, sql_command given) : node_(node), given_(std::move(given)) {}
+    sql_talk(client& node, sql_command given) : node_(node), given_(std::move(given)) {
+        given_.csv = given_.csv || given_.spreadsheet;
+    }
 
     int ask(std::string_view query, bool plan) {
         if (!is_utf8(query))
@@ -166,8 +177,7 @@ private:
         if (plan) {
             for (const json::value& row : rows) say(plain(row.at(0)));
         } else if (given_.csv) {
-            say_content(csv_line(columns));
-            for (const json::value& row : rows) say_content(csv_line(row.as_array()));
+            print_csv(columns, rows);
         } else {
             print_rows(columns, rows);
         }
@@ -175,9 +185,23 @@ private:
         for (const json::value& note : answer.at("notes").as_array()) {
             std::string text = plain(note);
             if (text.starts_with("no key begins with") && text.find(';') == text.npos)
-                text += "; a query reads one area: 'weft areas' lists them, --area names one";
+                text += "; 'weft areas' lists the areas, and --area names one or several";
             say_error("weft: note: " + text);
         }
+    }
+
+    void print_csv(const json::array& columns, const json::array& rows) const {
+        std::uint64_t formulas = 0;
+        auto print_line = [&](const json::array& cells) {
+            formulas += static_cast<std::uint64_t>(std::ranges::count_if(cells, is_formula));
+            say_content(csv_line(cells, given_.spreadsheet));
+        };
+        print_line(columns);
+        for (const json::value& row : rows) print_line(row.as_array());
+        if (formulas == 0 || given_.spreadsheet) return;
+        flush_output();
+        say_error("weft: note: a spreadsheet would read " + counted(formulas, "text") +
+                  " as a formula; --spreadsheet escapes them");
     }
 
     // Asks the statements that have their ';', and leaves the rest in `text`.
@@ -217,7 +241,8 @@ private:
         auto answer = node_.ask("POST", target_of({"sql"}),
                                 "select * from " + in_double_quotes(table) + " limit 0");
         if (!answer) return complain(answer.error());
-        if (const json::array& notes = answer->at("notes").as_array(); !notes.empty())
+        const json::array& notes = answer->at("notes").as_array();
+        if (!notes.empty() && plain(notes.front()).starts_with("no key begins with"))
             return complain({errc::not_found, plain(notes.front())});
         std::string columns = plain_list(answer->at("columns"));
         say(table + " (" + columns + ")");

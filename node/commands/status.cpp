@@ -246,6 +246,34 @@ void add_memory(const json::object& status, std::vector<std::pair<std::string, s
         to.emplace_back("WARNING", "expired objects wait: " + plain(status.at("expiry_waits")));
 }
 
+std::string state_of_peer(const json::object& peer) {
+    const json::value* stopped = peer.if_contains("stopped"); // an older node does not say it
+    return stopped != nullptr && *stopped == true ? "stopped" : plain_or_dash(peer.at("state"));
+}
+
+bool is_unreachable(const json::object& peer) {
+    return state_of_peer(peer) == "failed" || state_of_peer(peer) == "blocked";
+}
+
+std::string verdict_of(const json::object& status,
+                       const std::vector<std::pair<std::string, std::string>>& lines) {
+    auto warnings = static_cast<std::uint64_t>(
+        std::ranges::count_if(lines, [](const auto& one) { return one.first == "WARNING"; }));
+    std::uint64_t away = 0;
+    std::uint64_t behind = 0;
+    for (const json::value& one : status.at("peers").as_array()) {
+        const json::object& peer = one.as_object();
+        bool has_all = state_of_peer(peer) == "stopped" && peer.at("lag_ops") == 0;
+        away += is_unreachable(peer) ? 1 : 0;
+        behind += !is_unreachable(peer) && !has_all && peer.at("lag") != "normal" ? 1 : 0;
+    }
+    std::string out;
+    if (warnings > 0) out += ", " + counted(warnings, "warning");
+    if (away > 0) out += ", " + counted(away, "peer") + " away or blocked";
+    if (behind > 0) out += ", " + counted(behind, "peer") + " far behind";
+    return out.empty() ? "all is well" : "see below: " + out.substr(2);
+}
+
 void print_status(const json::object& status) {
     const json::value* version = status.if_contains("version");
     std::vector<std::pair<std::string, std::string>> lines{
@@ -374,6 +402,7 @@ void print_status(const json::object& status) {
                                           " differ though they saw the same changes" +
                                           (keys.empty() ? "" : "; in: " + keys));
     }
+    lines.emplace(lines.begin(), "status", verdict_of(status, lines));
     for (const auto& [name, content] : lines) say(padded(name, 9) + "  " + content);
 
     const json::array& peers = status.at("peers").as_array();
@@ -382,17 +411,16 @@ void print_status(const json::object& status) {
         {"PEER", "STATE", "LAG ms", "LAG ops", "RTT us", "IN", "OUT", "CHANGES IN", "OUT"}};
     for (const json::value& one : peers) {
         const json::object& p = one.as_object();
-        table.push_back({peer_label(p), plain_or_dash(p.at("state")), lag_of(p),
-                         plain_or_dash(p.at("lag_ops")), plain_or_dash(p.at("rtt_us")),
-                         bytes_of(p.at("bytes_in")), bytes_of(p.at("bytes_out")),
-                         plain_or_dash(p.at("changes_in")), plain_or_dash(p.at("changes_out"))});
+        table.push_back({peer_label(p), state_of_peer(p), lag_of(p), plain_or_dash(p.at("lag_ops")),
+                         plain_or_dash(p.at("rtt_us")), bytes_of(p.at("bytes_in")),
+                         bytes_of(p.at("bytes_out")), plain_or_dash(p.at("changes_in")),
+                         plain_or_dash(p.at("changes_out"))});
     }
     say("");
     print_table(table);
     for (std::size_t at = 0; at < peers.size(); ++at) {
         const json::object& p = peers[at].as_object();
-        bool away = p.at("state") == "failed" || p.at("state") == "blocked";
-        if (away && !p.at("error").is_null()) {
+        if (is_unreachable(p) && !p.at("error").is_null()) {
             say(table[at + 1][0] + ": " + plain_or_dash(p.at("error")));
         }
     }

@@ -52,15 +52,6 @@ result<std::optional<type_id>> asked_type(const http_request& request) {
     return fail(errc::invalid_argument, "no type '" + std::string(name) + "'; see docs/types.md");
 }
 
-// What a bounded counter has beside its value.
-void describe_bound(json::object& out, const object& there, const own_rights& rights) {
-    const auto& chosen = *there.as<bounded_store>().chosen();
-    out[chosen.spec.at_most ? "at_most" : "at_least"] = chosen.spec.bound;
-    out["rights"] = chosen.rights_of(rights.spendable());
-    if (std::uint64_t unclaimed = chosen.rights_of(rights.unclaimed()); unclaimed > 0)
-        out["unclaimed_rights"] = unclaimed;
-}
-
 // Registers at and below a place, and the fields on the way there.
 using visit_register =
     std::function<void(std::vector<std::string_view>&, type_id, const register_store<value>&)>;
@@ -228,14 +219,17 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     const auto& path = request.path;
     if (path[1] == "status") return reply(status(request));
     if (path[1] == "areas" && path.size() == 2) return reply(areas(request));
+    if (path[1] == "areas" && request.method == "DELETE") return remove_area(request, reply);
     if (path[1] == "areas") return area_at(request, reply);
     if (path[1] == "hold") return hold(request, reply);
     if (path[1] == "release") return release(request, reply);
     if (path[1] == "move") return move(request, reply);
-    if (path[1] == "presence") return reply(answer_presence(area_of(request), request));
+    if (path[1] == "presence")
+        return reply(answer_presence(area_of(request), request, presence_expiries_));
     if (path[1] == "messages") return reply(answer_publish(area_of(request), request));
     if (path[1] == "keys") return reply(keys(request));
-    if (path[1] == "sql") return reply(answer_sql(area_of(request), request, queries_.get_token()));
+    if (path[1] == "sql")
+        return reply(answer_sql(area_of(request), request, queries_.get_token(), sql_turns_));
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
     if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "link") return reply(link(request));
@@ -307,6 +301,8 @@ http_response api::keys(const http_request& request) const {
     if (!most) return refusal(most.error());
     auto count_only = flag(request, "count");
     if (!count_only) return refusal(count_only.error());
+    auto names_bounded = flag(request, "bounded");
+    if (!names_bounded) return refusal(names_bounded.error());
     std::string_view prefix = request.parameter("prefix");
     std::string_view after = request.parameter("after");
 
@@ -315,6 +311,7 @@ http_response api::keys(const http_request& request) const {
         return count ? ok(json::object{{"count", *count}}) : refusal(count.error());
     }
     json::array found;
+    json::array bounded;
     std::size_t found_bytes = 0;
     bool more = false;
     auto read = area_of(request).read([&](const keyspace& state) {
@@ -323,15 +320,20 @@ http_response api::keys(const http_request& request) const {
             if (more) return false;
             found_bytes += key.size();
             found.push_back(json::string(key));
+            if (*names_bounded && holds_bounded_counter(state, key))
+                bounded.push_back(found.back());
             return true;
         });
     });
     if (!read) return refusal(read.error());
     json::value next = more ? found.back() : json::value();
-    return ok(json::object{{"keys", std::move(found)}, {"next", std::move(next)}});
+    json::object out{{"keys", std::move(found)}, {"next", std::move(next)}};
+    if (*names_bounded) out["bounded"] = std::move(bounded);
+    return ok(out);
 }
 
 bool api::reads_long(const http_request& request) {
+    if (request.path.size() == 3) return request.path[1] == "areas" && request.method == "DELETE";
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
     return name == "sql" || name == "tables" || (name == "keys" && request.query.contains("count"));
@@ -572,7 +574,8 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
     http_request& request = *allowed;
     if (request.path[1] == "primary") return watching{run_on_primary(request, tell_line), nullptr};
     std::string area(request.parameter("area"));
-    if (area.empty()) return watch_area(request, std::move(tell), std::move(tell_line), tell_end);
+    if (area.empty() || !area_pattern_of(request).empty())
+        return watch_area(request, std::move(tell), std::move(tell_line), tell_end);
     // Subscribes before the area is opened, so that a release between the two is not missed.
     auto ends = on_end_of(std::move(area), tell_end);
     if (!ends) return fail(ends.error());
@@ -613,7 +616,7 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
             return fail(errc::over_limit, std::to_string(limits::sql_watches_max) +
                                               " queries are watched here already: end one first");
         }
-        auto end = watch_sql(area, request, std::move(tell_line), tell_end);
+        auto end = watch_sql(area, request, sql_turns_, std::move(tell_line), tell_end);
         if (!end) return fail(end.error());
         return watching{[end = std::move(*end), counted = sql_watches_] { end(); }, nullptr,
                         *alive_s};

@@ -1,8 +1,10 @@
 #pragma once
+#include "find/sql.hpp"
 #include "health/health.hpp"
 #include "node/config.hpp"
 #include "node/http/change_feed.hpp"
 #include "node/http/job_runs.hpp"
+#include "node/http/presence_expiries.hpp"
 #include "node/http/request.hpp"
 #include "node/http/write_history.hpp"
 #include "replica/replica.hpp"
@@ -93,8 +95,8 @@ public:
     // /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys or asks in SQL. That may take seconds, so `answer` may be called from
-    // another thread.
+    // Whether the request counts keys, asks in SQL or removes an area. That may take seconds, so `answer` may
+    // be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.
     [[nodiscard]] static bool is_supervisor(const http_request& request);
@@ -148,6 +150,7 @@ private:
     void area_at(const http_request& request, const reply_function& reply) const;
     void hold(const http_request& request, const reply_function& reply);
     void release(const http_request& request, const reply_function& reply);
+    void remove_area(const http_request& request, const reply_function& reply);
     void move(const http_request& request, const reply_function& reply);
     [[nodiscard]] http_response status(const http_request& request) const;
     [[nodiscard]] http_response keys(const http_request& request) const;
@@ -206,6 +209,8 @@ private:
     health* health_ = nullptr;
     dr_settings dr_;
     std::stop_source queries_;
+    presence_expiries presence_expiries_;
+    std::shared_ptr<sql_turns> sql_turns_ = std::make_shared<sql_turns>(limits::http_readers);
     // Each watch of SQL holds a copy, which counts them.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
     std::shared_ptr<job_runs> job_runs_ = std::make_shared<job_runs>();

@@ -170,6 +170,7 @@ json::object json_of(const revert_report& done) {
             {"keys", done.keys},
             {"returning", done.returning},
             {"going", done.going},
+            {"other_areas", done.other_areas},
             {"list", std::move(list)},
             {"who", std::move(deeds)},
             {"to", done.to},

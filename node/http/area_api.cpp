@@ -1,5 +1,6 @@
 // The routes about areas, and how other routes come to the area that they name.
 #include "node/http/api.hpp"
+#include "node/http/sql_api.hpp"
 #include "node/http/status_json.hpp"
 #include "replica/area_move.hpp"
 
@@ -29,7 +30,7 @@ http_response one_area(const replica& node, const std::string& name) {
 
 result<void> api::enter_area(http_request& request, bool whole) const {
     std::string_view name = request.parameter("area");
-    if (name.empty()) return {};
+    if (name.empty() || !area_pattern_of(request).empty()) return {};
     auto opened = node_.open_area(name);
     if (!opened) return fail(opened.error());
     request.area = std::move(*opened);
@@ -94,6 +95,18 @@ void api::release(const http_request& request, const reply_function& reply) {
     node_.release(name, *timeout_ms, [name, reply](const result<void>& done) {
         reply(done ? ok(json::object{{"name", name}, {"state", to_string(area_state::released)}})
                    : refusal(done.error()));
+    });
+}
+
+void api::remove_area(const http_request& request, const reply_function& reply) {
+    auto wanted = awaited_by(request);
+    if (!wanted) return reply(refusal(wanted.error()));
+    const std::string& name = request.path[2];
+    auto made = node_.remove_area(name);
+    if (!made) return reply(refusal(made.error()));
+    made->when(wanted->level, wanted->timeout_ms, [name, reply](const result<void>& safe) {
+        reply(safe ? ok(json::object{{"name", name}, {"state", "removed"}})
+                   : refusal(safe.error()));
     });
 }
 

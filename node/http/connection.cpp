@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <poll.h>
 #include <utility>
 
 // One client's requests, one after the other.
@@ -125,8 +126,15 @@ net::awaitable<bool> http_connection::read() {
         auto [unsent, size] = co_await net::async_write(*stream_, text, no_throw);
         if (unsent) co_return false;
     }
-    // A slow sender may take as long as it likes, if only something comes.
+    // A slow sender may take as long as it likes, if only something comes. But a large body takes one of few
+    // places, and has to come at some rate while all are taken.
+    constexpr std::size_t bytes_a_second_min = 8'000;
+    auto due = std::chrono::steady_clock::now() + http_idle +
+               std::chrono::seconds(body_bytes_ / bytes_a_second_min);
     while (!reader_->is_whole() && !reader_->refused()) {
+        if (large_body_ && buffers_->large_bodies >= buffers_->large_bodies_max() &&
+            std::chrono::steady_clock::now() > due)
+            co_return false;
         stream_->expires_after(http_idle);
         bool lives = co_await read_some();
         if (!lives) co_return false;
@@ -252,6 +260,46 @@ void http_connection::done_with_answer() {
     buffers_->answer_bytes -= std::exchange(answer_bytes_, 0);
 }
 
+namespace {
+
+// Notices that a client has closed its connection while it waits for an answer. A client that closes only its
+// sending side has not left. TCP shows the difference only after a write, so such a client is sent one urgent
+// byte: that is no part of the stream, and a closed socket answers it with a reset.
+class leave_watch : public std::enable_shared_from_this<leave_watch> {
+public:
+    leave_watch(net::io_context& context, byte_stream::socket_type& socket)
+        : pause_(context), socket_(socket) {}
+
+    std::stop_token begin() {
+        pause_.expires_after(std::chrono::milliseconds(250));
+        pause_.async_wait([weak = weak_from_this()](const boost::system::error_code&) {
+            if (auto self = weak.lock()) self->look();
+        });
+        return left_.get_token();
+    }
+
+private:
+    void look() {
+        pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
+        ::poll(&asked, 1, 0);
+        if ((asked.revents & (POLLHUP | POLLERR)) != 0) return (void)left_.request_stop();
+        if (asked.revents != 0 && !std::exchange(is_probed_, true) && is_tcp())
+            ::send(asked.fd, "\n", 1, MSG_OOB | MSG_NOSIGNAL | MSG_DONTWAIT);
+        (void)begin();
+    }
+    [[nodiscard]] bool is_tcp() const {
+        boost::system::error_code ignored;
+        return socket_.local_endpoint(ignored).protocol().family() != AF_UNIX;
+    }
+
+    net::steady_timer pause_;
+    byte_stream::socket_type& socket_;
+    std::stop_source left_;
+    bool is_probed_ = false;
+};
+
+} // namespace
+
 net::awaitable<http_response> http_connection::answer(http_request request, bool probe) {
     rented<answer_box> box(context_);
     auto promised = std::make_shared<promised_answer>(box.shared());
@@ -260,7 +308,10 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
     };
     // Probes may wait for the loop, and counting and SQL take time; the others are answered meanwhile.
     auto& elsewhere = probe ? server_.probe_pool : server_.readers;
+    std::shared_ptr<leave_watch> watch;
     if (elsewhere && (probe || api::reads_long(request))) {
+        watch = std::make_shared<leave_watch>(context_, stream_->below().socket());
+        request.left = watch->begin();
         net::post(*elsewhere, [&server = server_, request, reply, probe] {
             try {
                 if (probe) {

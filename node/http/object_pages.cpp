@@ -10,6 +10,14 @@
 namespace weft {
 namespace json = boost::json;
 
+void describe_bound(json::object& out, const object& there, const own_rights& rights) {
+    const auto& chosen = *there.as<bounded_store>().chosen();
+    out[chosen.spec.at_most ? "at_most" : "at_least"] = chosen.spec.bound;
+    out["rights"] = chosen.rights_of(rights.spendable());
+    if (std::uint64_t unclaimed = chosen.rights_of(rights.unclaimed()); unclaimed > 0)
+        out["unclaimed_rights"] = unclaimed;
+}
+
 std::optional<json::object> list_object(const state_view& state, std::string_view key, type_id type,
                                         const object& there, listed_as how) {
     json::object out{{"key", key}, {"type", to_string(type)}};
@@ -25,8 +33,14 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
     out["value"] = std::move(*content);
     if (type.kind == type_kind::map) add_creation(out, state.objects, key);
     add_expiry(out, all, key, type);
+    if (type.kind == type_kind::bounded_counter) describe_bound(out, there, state.rights);
     if (auto names = object_names(there, type)) out["objects"] = std::move(*names);
     return out;
+}
+
+bool holds_bounded_counter(const keyspace& state, std::string_view key) {
+    return std::ranges::any_of(state.types_at({&key, 1}),
+                               [](type_id one) { return one.kind == type_kind::bounded_counter; });
 }
 
 error too_large(std::string_view key, type_id type, const object& there) {

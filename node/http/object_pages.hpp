@@ -20,6 +20,9 @@ enum class listed_as : std::uint8_t { read, exported };
                                                              const object& there,
                                                              listed_as how = listed_as::read);
 
+// Adds what a bounded counter has beside its value.
+void describe_bound(boost::json::object& out, const object& there, const own_rights& rights);
+
 struct object_page {
     boost::json::array objects; // in the order of keys; {"key", "type", "value"} or as exported
     std::optional<std::string> next; // the key behind which the next page begins
@@ -47,6 +50,8 @@ void each_key(const keyspace& state, std::string_view prefix, std::string_view a
         if (!take(key)) return;
     }
 }
+
+[[nodiscard]] bool holds_bounded_counter(const keyspace& state, std::string_view key);
 
 // The error for an object that is too large for an answer.
 [[nodiscard]] error too_large(std::string_view key, type_id type, const object& there);

@@ -2,6 +2,7 @@
 
 #include "json/fields.hpp"
 #include "json/values.hpp"
+#include "node/redis/door_messages.hpp"
 
 namespace weft {
 namespace json = boost::json;
@@ -16,28 +17,42 @@ json::object json_of_present(const member_presence& one) {
             {"age_ms", one.age_ms}};
 }
 
-result<value> entry_in_body(std::string_view body) {
-    auto parsed = parse_json(body, verbatim::values);
+result<void> put_entry(const replica& area, const http_request& request,
+                       presence_expiries& expiries) {
+    constexpr std::int64_t life_ms_max = 365 * 86'400'000LL;
+    auto parsed = parse_json(request.body, verbatim::values);
     if (!parsed) return fail(parsed.error());
     const json::object* fields = parsed->if_object();
-    if (fields == nullptr || fields->size() != 1 || !fields->contains("value"))
-        return fail(errc::invalid_argument, R"(the body is an object with one field: {"value":…})");
-    return value_of(fields->at("value"));
+    const json::value* life = fields == nullptr ? nullptr : fields->if_contains("expire_ms");
+    if (fields == nullptr || fields->size() != (life == nullptr ? 1U : 2U) ||
+        !fields->contains("value")) {
+        return fail(
+            errc::invalid_argument,
+            R"(the body is an object with one field: {"value":…}; or with "expire_ms", too)");
+    }
+    if (life != nullptr &&
+        (!life->is_int64() || life->get_int64() < 1 || life->get_int64() > life_ms_max))
+        return fail(wrong_field("expire_ms", "a whole number of milliseconds, up to a year"));
+    auto content = value_of(fields->at("value"));
+    if (!content) return fail(content.error());
+    std::optional<std::chrono::milliseconds> ends;
+    if (life != nullptr) ends.emplace(life->get_int64());
+    return expiries.put(area, request.path[2], *content, ends);
 }
 
-result<void> change_presence(const presence_handle& own, const http_request& request) {
-    if (request.path.size() == 2) return own.clear();
-    if (request.method == "DELETE") return own.remove(request.path[2]);
-    auto content = entry_in_body(request.body);
-    if (!content) return fail(content.error());
-    return own.put(request.path[2], *content);
+result<void> change_presence(const replica& area, const http_request& request,
+                             presence_expiries& expiries) {
+    if (request.path.size() == 2) return area.presence().clear();
+    if (request.method == "DELETE") return area.presence().remove(request.path[2]);
+    return put_entry(area, request, expiries);
 }
 
 } // namespace
 
-http_response answer_presence(replica& area, const http_request& request) {
+http_response answer_presence(replica& area, const http_request& request,
+                              presence_expiries& expiries) {
     if (request.method != "GET") {
-        auto changed = change_presence(area.presence(), request);
+        auto changed = change_presence(area, request, expiries);
         return changed ? ok(json::object{{"member", area.name()}}) : refusal(changed.error());
     }
     auto all = area.presence().everybody();
@@ -83,6 +98,7 @@ result<scoped_subscription> watch_messages(replica& area, const http_request& re
                                            line_callback tell) {
     std::string topic(request.given("topic").value_or("*"));
     return area.on_message(std::move(topic), [tell = std::move(tell)](const message_event& one) {
+        if (one.topic == redis_door_topic) return;
         tell(to_text(json::object{{"member", one.member},
                                   {"topic", one.topic},
                                   {"text", one.text},

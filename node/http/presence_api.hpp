@@ -8,7 +8,8 @@
 namespace weft {
 
 // /v1/presence and /v1/presence/NAME, with every method.
-[[nodiscard]] http_response answer_presence(replica& area, const http_request& request);
+[[nodiscard]] http_response answer_presence(replica& area, const http_request& request,
+                                            presence_expiries& expiries);
 // POST /v1/messages.
 [[nodiscard]] http_response answer_publish(replica& area, const http_request& request);
 

@@ -4,6 +4,7 @@
 #include "node/http/api.hpp"
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 #include <cstddef>
 #include <memory>
@@ -49,6 +50,11 @@ private:
                          error_code& failure) override;
     void on_response_impl(int status, text reason, int version, error_code& failure) override;
     void on_field_impl(field known, text name, text content, error_code& failure) override;
+#if BOOST_VERSION >= 109000
+    void on_trailer_field_impl(field known, text name, text content, error_code& failure) override {
+        on_field_impl(known, name, content, failure);
+    }
+#endif
     void on_header_impl(error_code& failure) override;
     void on_body_init_impl(const boost::optional<std::uint64_t>& length,
                            error_code& failure) override;

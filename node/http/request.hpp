@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,7 @@ struct http_request {
     grant by = {};
     // The area that the parameter `area` names, once the request is permitted. Null for the common one.
     std::shared_ptr<replica> area = {};
+    std::stop_token left = {}; // for a long read: its client has left
 
     [[nodiscard]] std::string_view parameter(std::string_view name) const; // empty if absent
     [[nodiscard]] std::optional<std::string_view> given(std::string_view name) const;

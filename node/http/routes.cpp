@@ -15,7 +15,12 @@ using as = access_role;
 const std::vector<route>& routes() {
     static const std::vector<route> all = {
         {"GET", "status", 2, as::read, about::cluster, {"area"}},
-        {"GET", "keys", 2, as::read, about::keys, {"prefix", "after", "limit", "count", "area"}},
+        {"GET",
+         "keys",
+         2,
+         as::read,
+         about::keys,
+         {"prefix", "after", "limit", "count", "bounded", "area"}},
         {"GET",
          "objects",
          2,
@@ -83,6 +88,7 @@ const std::vector<route>& routes() {
         {"DELETE", "void", 3, as::operate, about::cluster, {"area"}},
         {"GET", "areas", 2, as::read, about::cluster, {"prefix", "after", "limit"}},
         {"GET", "areas", 3, as::read, about::cluster, {"wait_ms"}},
+        {"DELETE", "areas", 3, as::operate, about::cluster, {"ack", "timeout_ms"}},
         {"POST", "hold", 3, as::operate, about::cluster, {"wait_ms"}},
         {"POST", "release", 3, as::operate, about::cluster, {"timeout_ms"}},
         {"POST",

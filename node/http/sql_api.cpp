@@ -4,6 +4,8 @@
 #include "json/fields.hpp"
 #include "json/values.hpp"
 
+#include <set>
+
 namespace weft {
 namespace json = boost::json;
 namespace {
@@ -16,6 +18,25 @@ result<void> read_parameters(const json::value& given, std::vector<value>& into)
         into.push_back(std::move(*content));
     }
     return {};
+}
+
+result<std::set<std::string>> tables_of(const replica& area, std::string_view pattern,
+                                        std::string_view prefix) {
+    std::vector<std::string> names{area.area_name()};
+    if (!pattern.empty()) {
+        names.clear();
+        for (const area_status& one : area.areas().value_or(std::vector<area_status>())) {
+            if (one.name.starts_with(pattern.substr(0, pattern.find('*'))))
+                names.push_back(one.name);
+        }
+    }
+    std::set<std::string> out;
+    for (const std::string& name : names) {
+        auto state = area.area(name).freeze();
+        if (!state) return fail(state.error());
+        for (std::string& one : table_names(*state, prefix)) out.insert(std::move(one));
+    }
+    return out;
 }
 
 result<std::string> line_of(const sql_answer& answer) {
@@ -45,8 +66,21 @@ result<std::string> line_of(const result<sql_answer>& answer) {
 
 } // namespace
 
-http_response answer_sql(const replica& area, const http_request& request, std::stop_token stop) {
-    sql_options how{.prefix = request.by.prefix, .stop = std::move(stop)};
+std::string_view area_pattern_of(const http_request& request) {
+    std::string_view name = request.parameter("area");
+    bool asks = request.path[1] == "sql" || request.path[1] == "tables" || request.given("sql");
+    return asks && name.find('*') != name.npos ? name : std::string_view();
+}
+
+http_response answer_sql(const replica& area, const http_request& request,
+                         const std::stop_token& stop, std::shared_ptr<sql_turns> turns) {
+    std::stop_source ends;
+    std::stop_callback with_node(stop, [&ends] { ends.request_stop(); });
+    std::stop_callback with_client(request.left, [&ends] { ends.request_stop(); });
+    sql_options how{.prefix = request.by.prefix,
+                    .stop = ends.get_token(),
+                    .areas = std::string(area_pattern_of(request)),
+                    .turns = std::move(turns)};
     std::string_view body = request.body;
     if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
     std::string query(body);
@@ -65,22 +99,24 @@ http_response answer_sql(const replica& area, const http_request& request, std::
 }
 
 http_response answer_tables(const replica& area, const http_request& request) {
-    auto state = area.freeze();
-    if (!state) return refusal(state.error());
-    std::vector<std::string> all = table_names(*state, request.parameter("prefix"));
+    auto found = tables_of(area, area_pattern_of(request), request.parameter("prefix"));
+    if (!found) return refusal(found.error());
+    std::vector<std::string> all(found->begin(), found->end());
     bool more = all.size() > limits::sql_tables_searched;
     if (more) all.resize(limits::sql_tables_searched);
     return ok(json::object{{"tables", json::array(all.begin(), all.end())}, {"more", more}});
 }
 
 result<std::function<void()>> watch_sql(replica& area, const http_request& request,
-                                        line_callback tell,
+                                        std::shared_ptr<sql_turns> turns, line_callback tell,
                                         std::function<void(error why)> tell_end) {
     for (const char* name : {"from", "conflicts", "presence"}) {
         if (request.given(name))
             return fail(errc::invalid_argument, std::string(name) + " is not for a watch of sql");
     }
-    sql_options how{.prefix = std::string(request.parameter("prefix"))};
+    sql_options how{.prefix = std::string(request.parameter("prefix")),
+                    .areas = std::string(area_pattern_of(request)),
+                    .turns = std::move(turns)};
     if (auto given = request.given("parameters")) {
         auto parsed = parse_json(*given);
         if (!parsed) return fail(parsed.error());

@@ -5,13 +5,18 @@
 // The routes that find objects: SQL, its tables, and indexes. docs/http.md describes them.
 namespace weft {
 
+// The pattern, if the request asks in SQL about several areas; else empty.
+[[nodiscard]] std::string_view area_pattern_of(const http_request& request);
+
 // POST /v1/sql and GET /v1/tables. Both may take seconds.
 [[nodiscard]] http_response answer_sql(const replica& area, const http_request& request,
-                                       std::stop_token stop);
+                                       const std::stop_token& stop,
+                                       std::shared_ptr<sql_turns> turns);
 [[nodiscard]] http_response answer_tables(const replica& area, const http_request& request);
 
 // GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Gives what ends the watch.
 [[nodiscard]] result<std::function<void()>> watch_sql(replica& area, const http_request& request,
+                                                      std::shared_ptr<sql_turns> turns,
                                                       line_callback tell,
                                                       std::function<void(error why)> tell_end);
 

@@ -36,6 +36,7 @@ json::object json_of(const peer_status& peer) {
         {"lag_ms", peer.lag_ms},
         {"lag_ops", peer.lag_ops},
         {"lag_changes", peer.lag_changes},
+        {"stopped", peer.stopped},
         {"lag_bytes", peer.lag_bytes},
         {"lag", to_string(peer.lag)},
         {"lag_over_ms", json::object{{"minute", json_of(peer.lag_minute)},

@@ -275,6 +275,7 @@ result<import_outcome> import_text(replica& into, import_batch batch, const reco
     for (auto& one : all->refused) out.refuse({one.line, std::move(one.why), {}});
     std::stable_sort(out.refused.begin(), out.refused.end(), by_line);
     out.text_columns = source->text_columns();
+    out.notes = source->notes();
     return out;
 }
 
@@ -303,6 +304,8 @@ json::object json_of(const import_outcome& outcome, bool whole) {
                            {"number", one.as_number},
                            {"option", one.decimal_comma ? "comma_numbers" : "numbers"}});
     if (whole || !columns.empty()) out["text_columns"] = std::move(columns);
+    if (!outcome.notes.empty())
+        out["notes"] = json::array(outcome.notes.begin(), outcome.notes.end());
     return out;
 }
 

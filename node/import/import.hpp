@@ -57,6 +57,7 @@ struct import_outcome {
     // Fields that held another kind of value before, such as null where an object comes now.
     std::uint64_t fields_replaced = 0;
     std::vector<text_column> text_columns; // of a table
+    std::vector<std::string> notes;        // the same
     std::vector<refused_line> refused;
     std::uint64_t refused_left_out = 0; // further ones
     std::optional<commit> last;         // of the changes that were made

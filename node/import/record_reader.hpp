@@ -61,6 +61,8 @@ public:
     virtual result<std::optional<found_record>> next() = 0;
     // As far as the text was read.
     [[nodiscard]] virtual std::vector<text_column> text_columns() const { return {}; }
+    // What else the user may not expect, for people.
+    [[nodiscard]] virtual std::vector<std::string> notes() const { return {}; }
 };
 [[nodiscard]] std::unique_ptr<record_reader> read_lines(text_window& from, const record_shape& how);
 [[nodiscard]] std::unique_ptr<record_reader> read_values(text_window& from,

@@ -38,6 +38,7 @@ public:
     // Of the lines that were given so far.
     [[nodiscard]] const key_counter& keys() const { return keys_; }
     [[nodiscard]] std::vector<text_column> text_columns() const { return reader_->text_columns(); }
+    [[nodiscard]] std::vector<std::string> notes() const { return reader_->notes(); }
 
     // The text is a record a line already.
     [[nodiscard]] bool is_lines() const { return shape_.what == record_shape::kind::lines; }

@@ -12,7 +12,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr const char* at_once = "200"; // keys of a database, and elements of a key
+constexpr const char* keys_at_once = "200"; // keys of a database, and elements of a key
 
 struct found_key {
     std::string name;
@@ -25,7 +25,7 @@ redis_link::command reading(const found_key& key, const std::string& cursor) {
     return {key.type == "hash"  ? "HSCAN"
             : key.type == "set" ? "SSCAN"
                                 : "ZSCAN",
-            key.name, cursor, "COUNT", at_once};
+            key.name, cursor, "COUNT", keys_at_once};
 }
 
 bool is_page(const redis_answer& answer) {
@@ -171,11 +171,36 @@ result<std::map<int, std::uint64_t>> redis_databases_of(redis_link& from) {
     return out;
 }
 
+result<std::vector<std::string>> other_shards_of(redis_link& from) {
+    std::vector<std::string> out;
+    auto info = from.ask({"INFO", "server"});
+    if (!info) return out; // this user may only read keys
+    if (info->text.find("_mode:sentinel") != std::string::npos) {
+        return fail(errc::invalid_argument,
+                    "that is a Sentinel, which has no keys: name the master "
+                    "that 'SENTINEL masters' shows");
+    }
+    if (info->text.find("_mode:cluster") == std::string::npos) return out;
+    auto nodes = from.ask({"CLUSTER", "NODES"});
+    if (!nodes) return fail(nodes.error());
+    std::istringstream lines(nodes->text);
+    // id 127.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-5460
+    for (std::string line; std::getline(lines, line);) {
+        std::string id;
+        std::string address;
+        std::string flags;
+        std::istringstream(line) >> id >> address >> flags;
+        if (flags.find("master") != std::string::npos && flags.find("myself") == std::string::npos)
+            out.push_back(address.substr(0, address.find('@')));
+    }
+    return out;
+}
+
 result<void> read_redis_database(redis_link& from, int database, const redis_record_sink& to) {
     if (auto chosen = from.ask({"SELECT", std::to_string(database)}); !chosen)
         return fail(chosen.error());
     for (std::string cursor = "0";;) {
-        auto page = from.ask({"SCAN", cursor, "COUNT", at_once});
+        auto page = from.ask({"SCAN", cursor, "COUNT", keys_at_once});
         if (!page) return fail(page.error());
         if (!is_page(*page))
             return fail(errc::bad_message, from.place() + " does not answer SCAN as Redis does");

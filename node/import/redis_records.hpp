@@ -18,6 +18,10 @@ struct redis_record_sink {
 // The databases that have keys, with the number of their keys.
 [[nodiscard]] result<std::map<int, std::uint64_t>> redis_databases_of(redis_link& from);
 
+// The addresses of the masters of a Redis Cluster whose keys this server lacks; none outside of a cluster.
+// invalid_argument for a Sentinel, which has no keys.
+[[nodiscard]] result<std::vector<std::string>> other_shards_of(redis_link& from);
+
 // Reads all keys of a database, while Redis goes on. A key that is there all the time comes at least once.
 [[nodiscard]] result<void> read_redis_database(redis_link& from, int database,
                                                const redis_record_sink& to);

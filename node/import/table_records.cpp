@@ -1,12 +1,15 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "json/text.hpp"
 #include "node/import/record_reader.hpp"
+#include "node/import/table_findings.hpp"
 #include "node/import/table_row.hpp"
 #include "node/import/written_number.hpp"
 
 #include <algorithm>
-#include <array>
+#include <charconv>
+#include <cmath>
 #include <vector>
 
 namespace weft {
@@ -40,12 +43,6 @@ bool is_whole(std::string_view field) {
     std::size_t point = std::min(field.find('.'), field.size());
     return field.substr(0, point).find_first_not_of("-0123456789") == std::string_view::npos &&
            field.substr(point).find_first_not_of(".0") == std::string_view::npos;
-}
-
-bool stands_for_nothing(std::string_view field) {
-    constexpr std::array<std::string_view, 9> words = {"-",    "n/a",  "N/A",  "NA", "null",
-                                                       "NULL", "None", "#N/A", "\\N"};
-    return std::find(words.begin(), words.end(), field) != words.end();
 }
 
 // What the values of a column that stayed text look like.
@@ -99,11 +96,13 @@ private:
 class table_records final : public record_reader {
 public:
     table_records(text_window& from, const record_shape& how)
-        : from_(from), how_(how), row_(how.delimiter), facts_(how.columns.size()) {
+        : from_(from), how_(how), row_(how.delimiter), facts_(how.columns.size()),
+          types_(how.columns.size()) {
         for (const table_column& one : how_.columns) {
             if (one.name == how_.key_field) key_at_ = names_.size();
             names_.push_back(json_text_of(presentable(one.name, one.name.size())));
         }
+        if (!how_.all_is_text) sample_columns();
     }
 
     result<std::optional<found_record>> next() override {
@@ -113,6 +112,10 @@ public:
             if (!more) return fail(more.error());
             if (!*more) return std::nullopt;
             if (row_.is_blank()) continue;
+            if (repeats_header()) {
+                if (repeated_headers_++ == 0) first_repeated_header_ = line;
+                continue;
+            }
             const auto& fields = row_.fields();
             auto beyond = fields.begin() +
                           static_cast<std::ptrdiff_t>(std::min(names_.size(), fields.size()));
@@ -132,7 +135,7 @@ public:
                           "a field is no UTF-8; if the file is of an older encoding, "
                           "iconv -f WINDOWS-1252 -t UTF-8 converts it"}};
             }
-            write_record();
+            write_record(line);
             return found_record{text_, line, std::nullopt};
         }
     }
@@ -147,7 +150,65 @@ public:
         return out;
     }
 
+    [[nodiscard]] std::vector<std::string> notes() const override {
+        std::vector<std::string> out;
+        for (std::size_t at = 0; at < types_.size(); ++at) {
+            bool is_told = facts_[at].as_numbers({}, all_quoted_, how_.decimal_comma).has_value();
+            std::string note = types_[at].note(how_.columns[at].name);
+            if (!note.empty() && !is_told) out.push_back(std::move(note));
+        }
+        if (repeated_headers_ > 0) {
+            out.push_back("line " + std::to_string(first_repeated_header_) +
+                          (repeated_headers_ == 1
+                               ? " repeats the header, and is no record"
+                               : " and " + std::to_string(repeated_headers_ - 1) +
+                                     " more repeat the header, and are no records"));
+        }
+        for (std::uint64_t line : totals_.lines()) {
+            out.push_back("line " + std::to_string(line) +
+                          " looks like a row of totals. As a record it counts twice in sums");
+        }
+        return out;
+    }
+
 private:
+    // Reads ahead, and takes nothing from the text.
+    void sample_columns() {
+        constexpr std::size_t typed_by_bytes = 4U << 20U;
+        while (from_.rest().size() < typed_by_bytes && from_.more()) {
+        }
+        bool is_all = from_.rest().size() < typed_by_bytes;
+        for (std::string_view rest = from_.rest(); !rest.empty();) {
+            row_.clear();
+            std::size_t end = row_.read(rest);
+            if (end == rest.npos && !is_all) break;
+            if (end == rest.npos) row_.end();
+            rest.remove_prefix(std::min(end, rest.size() - 1) + 1);
+            if (row_.is_blank() || repeats_header()) continue;
+            for (std::size_t at = 0; at < std::min(types_.size(), row_.fields().size()); ++at) {
+                const std::string& cell = row_.fields()[at];
+                if (!cell.empty())
+                    types_[at].sample(cell, scalar_at(at).has_value(),
+                                      how_.columns[at].decimal != '\0');
+            }
+        }
+    }
+
+    // A file that was joined to this one may begin with a byte order mark.
+    [[nodiscard]] bool repeats_header() const {
+        constexpr std::string_view mark = "\xEF\xBB\xBF";
+        const auto& cells = row_.fields();
+        if (cells.size() < how_.columns.size()) return false;
+        for (std::size_t at = 0; at < how_.columns.size(); ++at) {
+            std::string_view cell = cells[at];
+            if (cell.starts_with(mark)) cell = trimmed(cell.substr(mark.size()), "\"");
+            const std::string& name = how_.columns[at].name;
+            if (cell.empty() && name == "column " + std::to_string(at + 1)) continue;
+            if (cell.size() != name.size() || lower_case(cell) != lower_case(name)) return false;
+        }
+        return true;
+    }
+
     // A number, true or false; nothing for text.
     [[nodiscard]] std::optional<std::string> scalar_at(std::size_t at) const {
         const std::string& field = row_.fields()[at];
@@ -162,19 +223,26 @@ private:
         return at == key_at_ && !is_whole(field) ? std::nullopt : scalar_in(field);
     }
 
-    void write_record() {
+    void write_record(std::uint64_t line) {
         text_ = "{";
+        numbers_.assign(names_.size(), NAN);
         for (std::size_t at = 0; at < std::min(names_.size(), row_.fields().size()); ++at) {
             const std::string& field = row_.fields()[at];
             if (field.empty()) continue; // nothing stands there
             auto scalar = scalar_at(at);
+            bool is_text_for_column = scalar && types_[at].is_text();
+            if (is_text_for_column) scalar.reset();
+            if (!scalar && at != key_at_) types_[at].note_text(field, line);
+            if (scalar && at != key_at_)
+                std::from_chars(scalar->data(), scalar->data() + scalar->size(), numbers_[at]);
             text_ += (text_.size() > 1 ? "," : "") + names_[at] + ":" +
                      (scalar ? *scalar : json_text_of(field));
             all_quoted_ = all_quoted_ && row_.was_quoted(at);
-            if (!scalar && !how_.all_is_text && at != key_at_)
+            if (!scalar && !is_text_for_column && !how_.all_is_text && at != key_at_)
                 facts_[at].note(field, row_.was_quoted(at));
         }
         text_ += '}';
+        totals_.note(row_.fields(), numbers_, line);
     }
 
     // False at the end of the file.
@@ -220,8 +288,13 @@ private:
     table_row row_;
     std::vector<std::string> names_; // as JSON
     std::vector<text_facts> facts_;
-    std::size_t key_at_ = SIZE_MAX; // which field holds the key
-    bool all_quoted_ = true;        // every non-empty field so far was in quotes
+    std::vector<column_type> types_;
+    totals_watch totals_;
+    std::vector<double> numbers_; // of the row
+    std::uint64_t repeated_headers_ = 0;
+    std::uint64_t first_repeated_header_ = 0; // its line
+    std::size_t key_at_ = SIZE_MAX;           // which field holds the key
+    bool all_quoted_ = true;                  // every non-empty field so far was in quotes
     std::string text_;
 };
 

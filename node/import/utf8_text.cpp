@@ -81,6 +81,12 @@ result<void> utf8_text::recognise(std::string_view first) {
                     file_ + " is a spreadsheet or another office document: save it as CSV in "
                             "UTF-8, and import that file");
     }
+    if (first.starts_with("REDIS00")) {
+        return fail(errc::invalid_argument,
+                    file_ + " is an RDB file of Redis, which weft does not read. Start a Redis "
+                            "with it (redis-server --port 6390 --dir FOLDER --dbfilename NAME), "
+                            "and then: weft import redis://127.0.0.1:6390");
+    }
     for (const foreign_format& one : foreign_formats) {
         if (first.size() < one.at || !first.substr(one.at).starts_with(one.begins)) continue;
         return fail(errc::invalid_argument, file_ + " is " + std::string(one.what) + ": " +

@@ -13,7 +13,9 @@ let part = null;
 let changedAt = -Infinity;
 let opened = null; // the promise that `part` is made
 
-const isSame = one => one.key === object.key && one.type === object.type;
+// A list of objects calls a document a map, and an export does not.
+const kindOf = type => type === "remove_wins_map" ? "map" : type;
+const isSame = one => one.key === object.key && kindOf(one.type) === kindOf(object.type);
 
 async function readAgain(as = "") {
     const asked = new URLSearchParams({prefix: object.key, limit: 1, ...as ? {as} : {written: true}});
@@ -74,7 +76,8 @@ async function open(wanted) {
     say(byId("editor-problem"), "");
     dialog.showModal();
     try {
-        const [waits, described] = await Promise.all([hasConflict(), object.type === "map" && readAgain("exported")]);
+        const [waits, described] = await Promise.all([
+            hasConflict(), kindOf(object.type) === "map" && readAgain("exported")]);
         if (object !== wanted || !dialog.open) return;
         if (waits) return sendToConflicts();
         const fresh = partOf(object.key, [], object.value, described || object);

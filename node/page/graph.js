@@ -51,7 +51,7 @@ function place(members, links) {
 
 function label(member) {
     const late = member.link?.lag !== "normal" && member.link?.lag_ms > 0;
-    const more = member.self ? "this node" : member.level === "bad" ? member.state :
+    const more = member.self ? "this node" : member.level === "bad" || member.link?.stopped ? member.state :
         late ? `${duration(member.link.lag_ms)} behind` : member.level === "warn" ? member.state : "";
     const letters = [...name(member.name)];
     const room = letters_max - (more && more.length + 1);
@@ -89,7 +89,7 @@ export function show(members, cluster) {
         .map(([one, other]) => line(places.get(one), places.get(other))).join(""));
     planned.style.opacity = Math.min(1, 0.2 + 60 / links.length);
     const drawn = new Set(planned.getAttribute("d") ? ["planned"] : []);
-    keep(own, members.filter(one => one.link), one => one.name, () => draw("path"), (path, one) => {
+    keep(own, members.filter(one => one.link && !one.link.stopped), one => one.name, () => draw("path"), (path, one) => {
         path.setAttribute("d", line(places.get(here.name), places.get(one.name)));
         const busy = one.link.changes_in_per_s + one.link.changes_out_per_s > 0;
         path.setAttribute("class", `link ${one.level}${busy && one.level !== "bad" ? " busy" : ""}`);

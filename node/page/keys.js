@@ -52,12 +52,20 @@ function fillWritten(cell, {member, hlc}) {
     say(cell.lastChild, hlc ? moment(stampTime(hlc)) : member ? "long ago" : "");
 }
 
+// Of a bounded counter: what this member may spend without asking anybody.
+function rightsWords({rights, unclaimed_rights, at_least, at_most}) {
+    if (rights === undefined) return "";
+    const bound = at_most === undefined ? `at least ${json(at_least)}` : `at most ${json(at_most)}`;
+    const unclaimed = unclaimed_rights ? `, and ${json(unclaimed_rights)} to claim` : "";
+    return ` (${bound}; this member has rights on ${json(rights)}${unclaimed})`;
+}
+
 function fill(element, object) {
     const [, cell, written, {firstChild: button}] = element.children;
     element.object = object;
     fillWritten(written, object.written);
     button.hidden = Boolean(object.error);
-    const text = object.error ? object.error.detail : json(object.value);
+    const text = object.error ? object.error.detail : json(object.value) + rightsWords(object);
     if (cell.shown === text) return;
     if (cell.shown !== undefined && !matchMedia("(prefers-reduced-motion: reduce)").matches)
         cell.animate([{backgroundColor: "var(--fresh)"}, {}], 1500);

@@ -16,6 +16,7 @@ const states = {
     initializing: ["connecting", "warn"],
     paused: ["paused here", "warn"],
     blocked: ["blocked", "bad"],
+    stopped: ["stopped", "far"],
     failed: ["away", "bad"],
     away: ["away", "bad"],
 };
@@ -30,7 +31,8 @@ export function membersOf(status, cluster, primary) {
         // A link that the plan does not want any more is no trouble.
         const link = member?.state === "relayed" ? undefined : links.get(each);
         const self = each === status.name;
-        const [state, level] = states[self ? "self" : link?.state ?? member?.state] ?? [link?.state, "warn"];
+        const named = self ? "self" : link?.stopped ? "stopped" : link?.state ?? member?.state;
+        const [state, level] = states[named] ?? [link?.state, "warn"];
         const late = level === "good" && link && link.lag !== "normal";
         return {
             name: each, self, state, level: late ? "warn" : level, link, primary: each === primary?.primary,
@@ -56,7 +58,7 @@ function fill(element, member) {
     say(who.children[1], member.primary ? "primary" : "");
     say(who.children[2], member.region && name(member.region));
     say(state.children[1], member.state);
-    say(state.children[2], link?.error ?? "");
+    say(state.children[2], link?.stopped ? "" : link?.error ?? "");
     const waits = link && (link.lag_ms > 0 || link.lag_changes > 0);
     say(behind.children[0], waits ? (link.lag_ms > 0 ? duration(link.lag_ms) : "") : link ? "nothing" : "–");
     say(behind.children[1], waits && link.lag_changes > 0 ? count(link.lag_changes, "change") : "");
@@ -85,13 +87,22 @@ const plans = {
     links: "The links are those that were listed.",
 };
 
+// Partial members link only with full ones, whatever the plan.
+function planWords({plan, members}) {
+    const there = members.filter(one => one.state !== "removed");
+    const full = there.filter(one => !one.partial);
+    if (full.length === there.length) return plans[plan.kind];
+    if (full.length === 1) return `Each partial member has a link with ${name(full[0].name)} (star).`;
+    return `Partial members have links with full ones. Among the full ones: ${plans[plan.kind]}`;
+}
+
 export function show(members, status, cluster) {
     latest = [members, status, cluster];
     if (members.length === 1) {
         say(byId("members-state"), `${name(status.name)} is alone. Start another member with `,
             command(`weft serve --dir DIR --listen URL --join ${status.listen[0] ?? "URL"}`), ".");
     } else {
-        say(byId("members-state"), cluster?.members.length > 0 ? plans[cluster.plan.kind] : "");
+        say(byId("members-state"), cluster?.members.length > 0 ? planWords(cluster) : "");
     }
     showTable(members);
     showGraph(members, cluster);

@@ -7,6 +7,7 @@ import {byId, say} from "./elements.js";
 import * as keys from "./keys.js";
 import {membersOf, show as showMembers} from "./members.js";
 import {show as showOverview, showSilence} from "./overview.js";
+import * as presence from "./presence.js";
 import {Refusal, area, inArea, read, rest, tolerate} from "./request.js";
 import {showArchive, showDisk, showPrimary} from "./roles.js";
 import {moment, name} from "./wording.js";
@@ -71,6 +72,7 @@ function show({status, cluster, primary, health, refused}) {
         showDisk(status, health);
     }
     areas.show(status?.areas);
+    if (status) presence.look().catch(tolerate(() => {}));
     showArea(status).catch(tolerate(conflicts.showRefusal));
 }
 

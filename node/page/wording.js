@@ -8,9 +8,9 @@ export const count = (number, one, many = `${one}s`) =>
     grouped(number) + (one ? ` ${number === 1 ? one : many}` : "");
 
 export function bytes(number) {
-    const units = ["bytes", "KB", "MB", "GB", "TB"];
+    const units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
     let unit = 0;
-    for (; number >= 1000 && unit < units.length - 1; ++unit) number /= 1000;
+    for (; number >= 1000 && unit < units.length - 1; ++unit) number /= 1024;
     return `${inShort(number)}\u00a0${units[unit]}`; // they stay in one line
 }
 

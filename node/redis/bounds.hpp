@@ -33,11 +33,20 @@ inline constexpr std::size_t commands_at_once = 128;
 inline constexpr std::size_t answer_bytes_at_once = 1U << 20U;
 // A command that reads more elements runs in another thread, on a frozen state.
 inline constexpr std::size_t elements_at_once = 1'000;
-inline constexpr std::size_t readers = 2;         // those threads
+inline constexpr std::size_t readers = 2;                    // those threads
+inline constexpr std::size_t read_bytes_at_once = 4U << 20U; // the same for a larger answer
+// What one command may look at, and copy for its answer; both also in that other thread.
+inline constexpr std::size_t elements_max = 10'000'000;
+inline constexpr std::size_t gathered_bytes_max = 128U << 20U;
+// What a write may look at: all other clients wait for it.
+inline constexpr std::size_t elements_in_write_max = 2'000'000;
+// APPEND turns a longer string into a text, so that it writes only the new bytes.
+inline constexpr std::size_t rewritten_bytes_max = 4U << 10U;
+inline constexpr std::size_t message_bytes_max = 1U << 20U;
 inline constexpr std::size_t drawn_max = 1 << 20; // random members of one answer
 inline constexpr std::size_t pattern_bytes_max = 2'048;
 
-inline constexpr std::size_t cursors_max = 20'000;       // of SCAN; an older one begins again
+inline constexpr std::size_t cursors_max = 20'000;       // of SCAN; an older one is refused
 inline constexpr std::size_t subscriptions_max = 10'000; // of one client; also its watched keys
 inline constexpr int area_wait_s = 5;   // for the state of an area; then commands answer LOADING
 inline constexpr int token_check_s = 2; // how long a client outlives its token

@@ -86,6 +86,34 @@ bool redis_call::is_subcommand(std::string_view lower, std::size_t least, std::s
     refuse(wrong_count_of(std::string(command.name) + "|" + std::string(lower)));
 }
 
+// ---- bounds
+
+void redis_call::reads_many(std::size_t elements) const {
+    if (may_move_aside) throw too_much_at_once{};
+    std::size_t most = command.is(redis_command::writes) ? redis_bounds::elements_in_write_max
+                                                         : redis_bounds::elements_max;
+    if (elements <= most) return;
+    refuse("this command would look at more than " + std::to_string(most) +
+           " elements; name fewer keys");
+}
+
+void redis_call::gathers(std::size_t size) {
+    constexpr std::size_t beside_element = 64;
+    gathered_bytes += size + beside_element;
+    if (may_move_aside && gathered_bytes > redis_bounds::read_bytes_at_once)
+        throw too_much_at_once{};
+    if (gathered_bytes <= redis_bounds::gathered_bytes_max) return;
+    refuse("this command needs more than " +
+           std::to_string(redis_bounds::gathered_bytes_max >> 20U) +
+           " MiB for its elements; ask for fewer, or scan");
+}
+
+void redis_call::writes(std::size_t elements) const {
+    if (!command.is(redis_command::writes) || elements <= limits::change_operations_max) return;
+    refuse("over_limit: one command writes at most " +
+           std::to_string(limits::change_operations_max) + " elements");
+}
+
 // ---- words
 
 std::string_view redis_call::key(std::size_t at) {
@@ -147,7 +175,9 @@ int redis_call::database(std::size_t at) const {
 }
 
 std::string_view redis_call::pattern(std::size_t at) const {
+    constexpr std::size_t quick_bytes_max = 64; // a match costs the product of both lengths
     check_name_size(words[at], words[at], redis_bounds::pattern_bytes_max, "the pattern");
+    if (may_move_aside && words[at].size() > quick_bytes_max) throw too_much_at_once{};
     return words[at];
 }
 

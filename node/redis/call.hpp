@@ -54,8 +54,6 @@ struct redis_command {
 // By a name with any capitals; null if there is none.
 [[nodiscard]] const redis_command* find_redis_command(std::string_view name);
 
-// A command that reads many elements throws this. It then runs again in another thread, on a frozen state.
-struct too_much_at_once {};
 // A command outside of MULTI that has done nothing throws this, and runs again in a moment.
 struct not_just_now {};
 
@@ -73,6 +71,7 @@ struct redis_call {
     const redis_databases& databases;
     bool may_move_aside = false;                 // see `reads`
     std::forward_list<std::string> escapes = {}; // of names
+    std::size_t gathered_bytes = 0;              // see `gathers`
 
     [[nodiscard]] redis_database& db() const {
         return *databases.at(static_cast<std::size_t>(client.database));
@@ -104,8 +103,13 @@ struct redis_call {
     // Announces that the command is going to read so many elements. Throws too_much_at_once if it should move
     // to another thread.
     void reads(std::size_t elements) const {
-        if (may_move_aside && elements > redis_bounds::elements_at_once) throw too_much_at_once{};
+        if (elements > redis_bounds::elements_at_once) reads_many(elements);
     }
+    void reads_many(std::size_t elements) const;
+    // Announces that the command is going to copy an element of that size. Refuses too much.
+    void gathers(std::size_t size);
+    // Refuses more elements than one change takes. Call it before they are gathered.
+    void writes(std::size_t elements) const;
 
     [[noreturn]] void refuse_count() const; // of its words
     [[noreturn]] void refuse_subcommand() const;
@@ -119,8 +123,6 @@ struct redis_call {
 [[noreturn]] void refuse(std::string_view why); // with "ERR " in front
 [[nodiscard]] std::string wrong_count_of(std::string_view name);
 
-// What WATCH compares: the objects of a key, and when they expire.
-[[nodiscard]] state_digest digest_of_key(redis_database& in, std::string_view key);
 // Removes up to `most` keys with that prefix behind `after`, and advances `after`. True if there may be more.
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
                       std::size_t most);

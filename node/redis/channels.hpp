@@ -1,8 +1,10 @@
 #pragma once
 #include "node/redis/client_state.hpp"
+#include "node/redis/door_messages.hpp"
 #include "replica/replica.hpp"
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,7 +24,12 @@ class redis_channels {
 public:
     using subscribers = std::map<std::string, std::set<redis_client*>, std::less<>>;
 
-    redis_channels(replica& node, redis_post post);
+    // `later` runs a function in the door's thread, in some milliseconds.
+    redis_channels(replica& node, redis_post post, redis_post later);
+    // Tells the other doors that this one has no subscribers any more.
+    void leave();
+    // Every redis_bounds::token_check_s seconds.
+    void tend();
 
     void subscribe(redis_client& who, std::string_view name, bool is_pattern);
     void unsubscribe(redis_client& who, const std::string& name, bool is_pattern);
@@ -30,24 +37,49 @@ public:
     [[nodiscard]] const subscribers& of(bool patterns) const {
         return patterns ? patterns_ : channels_;
     }
+    [[nodiscard]] const subscriber_counts& elsewhere() const { return elsewhere_; }
 
     // Throws if the channel or the message is too long for weft. Gives how many subscriptions of this door
     // the message reaches.
     [[nodiscard]] std::size_t check(std::string_view channel, std::string_view text) const;
-    // Sends the message to all members. Not inside a transaction.
+    // Whether earlier messages still wait for the links. Publishers should wait then.
+    [[nodiscard]] bool is_held_up() const { return !unsent_.empty(); }
+    // Sends the message to all members, behind the changes in `written`. Not inside a transaction.
     [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text,
                                        std::span<const replica* const> written);
     // Gives the message to the subscribers of this door alone.
     void deliver(std::string_view channel, std::string_view text);
-    // The same from any thread. Drops the message where too many are on their way.
+    // The same from any thread. Where too many are on their way, the subscribers are closed instead.
     void deliver_soon(std::string channel, std::string text);
+    // Closes the subscribers that may have missed a message on a channel with that beginning. From any
+    // thread.
+    void close_subscribers_soon(std::string beginning);
 
 private:
+    struct outgoing {
+        std::string topic;
+        std::string text;
+        std::set<std::string> written = {}; // the areas whose changes it follows
+    };
+    [[nodiscard]] result<void> send(outgoing what, std::span<const replica* const> written = {});
+    [[nodiscard]] result<void> send_now(const outgoing& what,
+                                        std::span<const replica* const> written);
+    void send_unsent();
+    void send_notes(std::vector<std::string> all);
+    void note_count(std::string_view channel);
+    void take_note(const std::string& member, const std::string& note);
+    void post_counted(std::size_t size, std::function<void()> what);
     void take(const message_event& message);
     void update_has_subscribers() { has_subscribers_ = !channels_.empty() || !patterns_.empty(); }
 
     replica& node_;
     redis_post post_;
+    redis_post later_;
+    std::deque<outgoing> unsent_; // no link had room for them
+    message_parts parts_;
+    subscriber_counts elsewhere_;
+    subscriber_counts::counts untold_; // to the other doors
+    std::atomic<bool> closes_all_soon_ = false;
     subscribers channels_;
     subscribers patterns_;
     std::atomic<bool> has_subscribers_ = false;

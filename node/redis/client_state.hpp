@@ -1,8 +1,8 @@
 #pragma once
 #include "node/redis/bounds.hpp"
 #include "node/redis/reply_writer.hpp"
+#include "node/redis/watched_key.hpp"
 #include "replica/access.hpp"
-#include "replica/state/state_digest.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -44,7 +44,7 @@ struct redis_client {
     };
     std::optional<queue> queued = {};
     // By database and key: what the objects held at WATCH.
-    std::map<std::pair<int, std::string>, state_digest> watched = {};
+    std::map<std::pair<int, std::string>, watched_key> watched = {};
 
     std::set<std::string, std::less<>> channels = {};
     std::set<std::string, std::less<>> patterns = {};

@@ -183,8 +183,7 @@ void watch_keys(redis_call& c) {
                " keys");
     c.may_move_aside = false;
     for (std::string_view key : c.keys(1, c.size()))
-        c.client.watched.try_emplace({c.client.database, std::string(key)},
-                                     digest_of_key(c.db(), key));
+        c.client.watched.try_emplace({c.client.database, std::string(key)}, c.db(), key);
     c.out.ok();
 }
 

@@ -149,6 +149,14 @@ void redis_database::put_expiring(std::string_view key, value content, std::int6
     must(change().apply(std::move(op)));
 }
 
+bool redis_database::is_only_writer() const {
+    auto now = area_->status();
+    return now && now->older_members.empty() &&
+           std::ranges::all_of(now->vector.entries(), [&](const auto& one) {
+               return one.replica == now->id || one.replica == now->predecessor;
+           });
+}
+
 void redis_database::add(redis_path where, const child_entry* there, std::int64_t now,
                          std::int64_t by) {
     type_id type = there == nullptr ? type_id{type_kind::lww_register} : there->key.type();

@@ -30,7 +30,8 @@ std::size_t redis_elements::size() const {
 }
 
 void redis_elements::for_each(const std::optional<value>& after,
-                              const std::function<bool(const redis_element&)>& visit) const {
+                              const std::function<bool(const redis_element&)>& visit,
+                              const std::function<bool(std::string_view)>& pass) const {
     if (set_ != nullptr) {
         for (auto at = after ? set_->entries().lower_bound(*after) : set_->begin();
              at != set_->end(); ++at) {
@@ -39,20 +40,26 @@ void redis_elements::for_each(const std::optional<value>& after,
     }
     if (map_ == nullptr) return;
     std::string_view last = after ? after->as_text().value_or("") : "";
+    std::string_view passed; // its key may still have a live object of a later type
     const auto& children = map_->children();
     for (auto at = children.lower_bound(
              child_ref{std::max<std::string_view>(last, prefix_), before_all_types});
          at != children.end() && at->key.name().starts_with(prefix_); ++at) {
         std::string_view name = at->key.name();
-        if (!at->value.live() || name == last || (is_root_ && is_reserved(name))) continue;
+        if (pass && !passed.empty() && passed != name && !pass(std::exchange(passed, {}))) return;
+        if (name == last) continue;
+        bool is_shown = at->value.live() && !(is_root_ && is_reserved(name));
+        passed = is_shown ? std::string_view() : name;
+        if (!is_shown) continue;
         last = name;
         if (!visit({value::lent(value_kind::text, as_bytes(name)), &*at})) return;
     }
 }
 
-std::vector<redis_element> redis_elements::all() const {
+std::vector<redis_element> redis_elements::all(redis_call& c) const {
     std::vector<redis_element> out;
     for_each({}, [&](const redis_element& one) {
+        c.gathers(one.name.content_bytes());
         out.push_back(one);
         return true;
     });
@@ -83,7 +90,7 @@ void redis_elements::order_as_redis(std::vector<redis_element>& some) const {
     }
 }
 
-std::optional<redis_element> redis_elements::any(std::uint64_t chance) const {
+std::optional<redis_element> redis_elements::any(redis_call& c, std::uint64_t chance) const {
     if (size() == 0) return std::nullopt;
     if (set_ != nullptr) return redis_element{set_->entries().any(chance)->key, nullptr};
     std::optional<redis_element> out;
@@ -91,8 +98,13 @@ std::optional<redis_element> redis_elements::any(std::uint64_t chance) const {
         out = one;
         return false;
     };
-    for_each(value(map_->children().any(chance)->key.name()), take);
-    if (!out) for_each({}, take);
+    std::size_t passed = 0;
+    auto pass = [&](std::string_view) {
+        c.reads(++passed);
+        return true;
+    };
+    for_each(value(map_->children().any(chance)->key.name()), take, pass);
+    if (!out) for_each({}, take, pass);
     return out;
 }
 
@@ -103,10 +115,11 @@ std::vector<redis_element> redis_elements::draw(redis_call& c, std::int64_t coun
     std::size_t wanted = count < 0 ? static_cast<std::size_t>(-count)
                                    : std::min(static_cast<std::size_t>(count), size());
     c.reads(wanted);
+    c.writes(wanted);
     random_generator random(c.hub.chance());
     std::vector<redis_element> out;
     if (count > 0 && wanted > size() / 4) {
-        out = all();
+        out = all(c);
         wanted = std::min(wanted, out.size());
         for (std::size_t at = 0; at < wanted && wanted < out.size(); ++at)
             std::swap(out[at], out[at + random.below(out.size() - at)]);
@@ -115,7 +128,8 @@ std::vector<redis_element> redis_elements::draw(redis_call& c, std::int64_t coun
     }
     std::set<value> taken;
     while (out.size() < wanted) {
-        redis_element one = any(random.next()).value();
+        redis_element one = any(c, random.next()).value();
+        c.gathers(one.name.content_bytes());
         if (count < 0 || taken.insert(one.name).second) out.push_back(std::move(one));
     }
     return out;
@@ -142,6 +156,10 @@ redis_scan redis_scan::of(redis_call& c, std::size_t cursor_at) {
     redis_scan out{c.hub.cursor(number)};
     // For HSCAN, SSCAN and ZSCAN, Redis checks the options only if the key exists.
     if (cursor_at == 2 && c.db().find(c.key(1)) == nullptr) return out;
+    if (number != 0 && !out.after) {
+        refuse("invalid cursor: it is of another member or an earlier process, or it is too old. "
+               "Scan again from 0, and stay at one member");
+    }
     for (std::size_t at = cursor_at + 1; at < c.size(); at += 2) {
         if (at + 1 == c.size()) refuse_syntax();
         if (c.is(at, "count")) {
@@ -165,16 +183,24 @@ std::vector<redis_element> redis_scan::next(redis_call& c, const redis_elements&
     std::vector<redis_element> out;
     value last;
     bool has_more = false;
-    in.for_each(after, [&](const redis_element& one) {
+    std::size_t passed = 0;
+    auto pass = [&](std::string_view name) {
+        last = name;
+        has_more = ++passed > redis_bounds::elements_at_once;
+        return !has_more;
+    };
+    auto take = [&](const redis_element& one) {
         has_more = left-- == 0;
         if (has_more) return false;
         if (left == 0) last = one.name;
+        c.gathers(one.name.content_bytes());
         std::string store;
         if ((!pattern || matches_pattern(*pattern, bytes_of_name(one.name, store))) &&
             (!type || is_word(*type, to_string(redis_type_of(one.entry->key.type())))))
             out.push_back(one);
         return true;
-    });
+    };
+    in.for_each(after, take, pass);
     in.order_as_redis(out);
     c.out.array(2);
     c.out.bulk(std::to_string(has_more ? c.hub.new_cursor(std::move(last)) : 0));

@@ -23,15 +23,17 @@ public:
     redis_elements(const map_store& root, std::string prefix);
 
     [[nodiscard]] std::size_t size() const; // of keys: of all objects
-    // Visits the elements behind `after`, until `visit` returns false.
+    // Visits the elements behind `after`, until `visit` returns false. Keys that have expired still take
+    // time: `pass` gets their names, and may end the visit, too.
     void for_each(const std::optional<value>& after,
-                  const std::function<bool(const redis_element&)>& visit) const;
-    [[nodiscard]] std::vector<redis_element> all() const;
+                  const std::function<bool(const redis_element&)>& visit,
+                  const std::function<bool(std::string_view)>& pass = {}) const;
+    [[nodiscard]] std::vector<redis_element> all(redis_call& c) const;
     // Sorts elements of a small collection into the order that Redis happens to have, because programs rely
     // on it. A hash is in the order of its writes, a sorted set by score, and a set of integers by value.
     void order_as_redis(std::vector<redis_element>& some) const;
     // A random element, chosen by `chance`; nothing if there is none.
-    [[nodiscard]] std::optional<redis_element> any(std::uint64_t chance) const;
+    [[nodiscard]] std::optional<redis_element> any(redis_call& c, std::uint64_t chance) const;
     // Draws `count` different elements, as SRANDMEMBER does. With a negative count they may repeat.
     [[nodiscard]] std::vector<redis_element> draw(redis_call& c, std::int64_t count) const;
 

@@ -85,7 +85,7 @@ void list_fields(redis_call& c) {
     const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
     redis_elements fields(hash);
     c.reads(fields.size());
-    std::vector<redis_element> all = fields.all();
+    std::vector<redis_element> all = fields.all(c);
     (Names && Values) ? c.out.map(all.size()) : c.out.array(all.size());
     for (const redis_element& one : all) {
         if (Names) answer_name(c.out, one.name);

@@ -10,8 +10,8 @@ namespace weft {
 // Cursors begin at a random number, so that one of an earlier process is not known. JavaScript reads them
 // as doubles.
 redis_hub::redis_hub(replica& of, redis_settings given, threads where, std::uint64_t seed)
-    : node(of), settings(std::move(given)), run(std::move(where)), channels(node, run.own),
-      random_(seed) {
+    : node(of), settings(std::move(given)), run(std::move(where)),
+      channels(node, run.own, run.later), random_(seed) {
     first_cursor_ = 1 + random_.below(std::uint64_t{1} << 50U);
 }
 
@@ -121,10 +121,15 @@ void redis_hub::set_event_letters(std::string letters) {
 }
 
 void redis_hub::note_subscription(std::string_view name) {
-    if (!name.starts_with("__key")) return;
+    if (!name.starts_with("__key") &&
+        !std::string_view("__key").starts_with(beginning_of_pattern(name)))
+        return;
     std::string_view behind = name.substr(name.find('@') + 1);
-    if (auto number = database_in(behind.substr(0, behind.find('_'))))
-        databases_.at(static_cast<std::size_t>(*number)).is_asked_for = true;
+    auto number = database_in(behind.substr(0, behind.find('_'))); // nothing in a pattern for all
+    for (int database = 0; database < redis_bounds::databases; ++database) {
+        if (number.value_or(database) == database)
+            databases_.at(static_cast<std::size_t>(database)).is_asked_for = true;
+    }
     follows_changed_ = true;
 }
 
@@ -140,6 +145,9 @@ void redis_hub::follow(int database) {
 void redis_hub::tell(int database, const change_event& change) {
     std::string letters = event_letters();
     std::string place = "@" + std::to_string(database) + "__:";
+    // Only the changed keys are known, and not what was done to them.
+    if (change.first.counter == 0 && !change.expired)
+        return channels.close_subscribers_soon("__key");
     for (const auto& [name, what, group] : key_events_of(change)) {
         if (!wants_event(letters, group)) continue;
         std::string store;

@@ -21,8 +21,9 @@ class redis_hub {
 public:
     struct threads {
         redis_post own;
-        redis_post aside; // runs what takes long
-        redis_post later; // the door's own, in some milliseconds
+        redis_post aside;    // runs reads that take long
+        redis_post flushing; // the same for FLUSHDB, so that no read waits for it
+        redis_post later;    // the door's own, in some milliseconds
     };
     redis_hub(replica& node, redis_settings settings, threads run, std::uint64_t seed);
 

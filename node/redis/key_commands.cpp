@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "json/exported_object.hpp"
+#include "json/values.hpp"
 #include "node/redis/elements.hpp"
 #include "node/redis/hub.hpp"
 
@@ -74,6 +75,9 @@ void copy_object(redis_database& from, const child_entry& there, redis_database&
                  std::string_view key) {
     if (there.key.type().kind == type_kind::bounded_counter)
         refuse("a bounded counter is not copied");
+    constexpr std::size_t most = 3 * limits::change_bytes_max; // as JSON
+    if (text_bytes(from.root(), {there.key.name(), there.key.type()}, most) > most)
+        refuse("over_limit: the object is too large to be copied in one change");
     auto whole = exported(from.root(), there.value, there.key.type(), there.key.name(),
                           from.state().conflicts);
     (void)to.remove(key);
@@ -144,12 +148,19 @@ void list_keys(redis_call& c) {
     std::string_view pattern = c.pattern(1);
     std::vector<redis_element> found;
     std::size_t looked_at = 0;
-    keys_for(c, pattern).for_each({}, [&](const redis_element& one) {
+    auto look = [&](std::string_view) {
         c.reads(++looked_at);
-        std::string store;
-        if (matches_pattern(pattern, bytes_of_name(one.name, store))) found.push_back(one);
         return true;
-    });
+    };
+    auto take = [&](const redis_element& one) {
+        std::string store;
+        if (matches_pattern(pattern, bytes_of_name(one.name, store))) {
+            c.gathers(one.name.content_bytes());
+            found.push_back(one);
+        }
+        return look({});
+    };
+    keys_for(c, pattern).for_each({}, take, look);
     answer_names(c, found);
 }
 
@@ -159,17 +170,20 @@ void scan_keys(redis_call& c) {
 }
 
 void random_key(redis_call& c) {
-    auto found = keys_for(c).any(c.hub.chance());
+    if (c.db().size() == 0) return c.out.null();
+    auto found = keys_for(c).any(c, c.hub.chance());
     found ? c.out.name(found->name.as_text().value_or("")) : c.out.null();
 }
 
 void count_keys(redis_call& c) {
     if (c.client.prefix.empty()) return c.out.count(c.db().size());
     std::size_t count = 0;
-    keys_for(c).for_each({}, [&](const redis_element&) {
-        c.reads(++count);
+    std::size_t looked_at = 0;
+    auto look = [&](std::string_view) {
+        c.reads(++looked_at);
         return true;
-    });
+    };
+    keys_for(c).for_each({}, [&](const redis_element&) { return ++count > 0 && look({}); }, look);
     c.out.count(count);
 }
 
@@ -235,16 +249,6 @@ bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& 
     }
     for (const std::string& key : keys) (void)in.remove(key);
     return most == 0;
-}
-
-state_digest digest_of_key(redis_database& in, std::string_view key) {
-    state_digest out;
-    if (in.find(key) == nullptr) return out;
-    const auto& all = in.root().children();
-    for (auto at = all.lower_bound(child_ref{key, before_all_types});
-         at != all.end() && at->key.name() == key; ++at)
-        out.add(weigh(path_hash().child(key, at->key.type()), at->value).digest);
-    return out;
 }
 
 } // namespace weft

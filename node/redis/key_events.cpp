@@ -14,12 +14,8 @@ redis_key_event event_of(const object_change& one, const change_event& change) {
     auto told = [&](std::string_view what, char group) {
         return redis_key_event{one.key, what, group};
     };
-    bool is_gone = one.now.is_absent();
-    if (one.what == "state")
-        return told(!is_gone                ? ""
-                    : change.member.empty() ? "expired"
-                                            : "del",
-                    change.member.empty() ? 'x' : 'g');
+    if (change.expired) return told("expired", 'x');
+    if (one.what == "insert" && one.type.kind == type_kind::text) return told("set", '$');
     if (one.what == "expire" || one.what == "persist") return told(one.what, 'g');
     if (one.what == "reset" || one.what == "forget" || one.what == "create") return told("", 'g');
     bool removes = one.what == "remove" || one.what == "retract";
@@ -54,7 +50,9 @@ std::vector<redis_key_event> key_events_of(const change_event& change) {
         if (next.what == "del" && (last_is("hdel") || last_is("zrem") || last_is("persist")))
             out.pop_back();
         if (writes && (last_is("del") || last_is("persist"))) out.pop_back();
-        if (!last_is(next.what)) out.push_back(next);
+        bool is_one_operation =
+            next.what == "incrby" || (next.what == "set" && one.what == "write");
+        if (is_one_operation || !last_is(next.what)) out.push_back(next);
     }
     return out;
 }

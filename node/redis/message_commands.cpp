@@ -43,8 +43,9 @@ void publish_message(redis_call& c) {
     std::size_t reached = c.hub.channels.check(c.words[1], c.words[2]);
     if (c.hub.in_transaction) {
         c.hub.publish_later(c.words[1], c.words[2]);
+    } else if (c.hub.channels.is_held_up()) {
+        throw not_just_now{};
     } else if (auto sent = c.hub.publish(c.words[1], c.words[2]); !sent) {
-        if (sent.error().code == errc::over_budget) throw not_just_now{};
         refuse(to_string(sent.error()));
     }
     c.out.count(reached);
@@ -58,15 +59,18 @@ void describe_channels(redis_call& c) {
         for (std::string_view name : c.words.subspan(2)) {
             auto found = named.find(name);
             c.out.bulk(name);
-            c.out.count(found == named.end() ? 0 : found->second.size());
+            c.out.count((found == named.end() ? 0 : found->second.size()) +
+                        c.hub.channels.elsewhere().of(name));
         }
         return;
     }
     if (!c.is_subcommand("channels", 0, 1)) c.refuse_subcommand();
-    std::vector<std::string_view> names;
-    for (const auto& [name, all] : named) {
-        if (c.size() == 2 || matches_pattern(c.pattern(2), name)) names.push_back(name);
-    }
+    std::set<std::string_view> names;
+    auto take = [&](const std::string& name) {
+        if (c.size() == 2 || matches_pattern(c.pattern(2), name)) names.insert(name);
+    };
+    for (const auto& [name, all] : named) take(name);
+    c.hub.channels.elsewhere().each_channel(take);
     c.out.array(names.size());
     for (std::string_view name : names) c.out.bulk(name);
 }

@@ -12,10 +12,14 @@ struct redis_error {
     std::string text;
 };
 
+// A command that reads much throws this. It then runs again in another thread, on a frozen state.
+struct too_much_at_once {};
+
 // Appends answers in version 2 or 3 of the protocol of Redis.
 struct redis_reply_writer {
     std::string bytes;
     bool is_resp3 = false;
+    std::size_t size_at_once_max = SIZE_MAX; // beyond this size `bulk` throws too_much_at_once
 
     void ok() { bytes += "+OK\r\n"; }
     void status(std::string_view text);

@@ -125,6 +125,7 @@ struct range_options {
             ranks.end = ranks.first + taken;
         }
         c.reads(ranks.size());
+        c.writes(ranks.size());
         scored_members out = order.between(ranks.first, ranks.end);
         if (descends) std::ranges::reverse(out);
         return out;
@@ -155,10 +156,11 @@ void count_range(redis_call& c) {
 
 // Gives a copy of the members. The order must be released before the first write, or its pages would be
 // copied.
-scored_members members_in(redis_database& in, std::string_view key,
+scored_members members_in(redis_call& c, std::string_view key,
                           const std::function<rank_span(const score_order&)>& which) {
-    score_order order = order_at(in, key);
+    score_order order = order_at(c.db(), key);
     rank_span ranks = which(order);
+    c.writes(ranks.size());
     return order.between(ranks.first, ranks.end);
 }
 
@@ -166,21 +168,21 @@ template <range_by By>
 void remove_range(redis_call& c) {
     member_range range(c, By, 2, 3);
     scored_members gone =
-        members_in(c.db(), c.key(1), [&](const score_order& all) { return range.in(all); });
+        members_in(c, c.key(1), [&](const score_order& all) { return range.in(all); });
     remove_scored(c.db(), c.key(1), gone);
     c.out.count(gone.size());
 }
 
 // ---- the ends
 
-scored_members pop_members(redis_database& in, std::string_view key, std::int64_t count,
+scored_members pop_members(redis_call& c, std::string_view key, std::int64_t count,
                            bool from_highest) {
-    scored_members out = members_in(in, key, [&](const score_order& all) {
+    scored_members out = members_in(c, key, [&](const score_order& all) {
         std::size_t taken = std::min(static_cast<std::size_t>(count), all.size());
         return from_highest ? rank_span{all.size() - taken, all.size()} : rank_span{0, taken};
     });
     if (from_highest) std::ranges::reverse(out);
-    remove_scored(in, key, out);
+    remove_scored(c.db(), key, out);
     return out;
 }
 
@@ -195,7 +197,7 @@ void pop_end(redis_call& c) {
     if (c.size() > 3) refuse_syntax();
     std::int64_t count =
         c.size() == 3 ? c.integer(2, 0, "value is out of range, must be positive") : 1;
-    scored_members taken = pop_members(c.db(), c.key(1), count, FromHighest);
+    scored_members taken = pop_members(c, c.key(1), count, FromHighest);
     c.size() == 2 && !taken.empty() ? answer_pair(c.out, taken[0])
                                     : answer_members(c.out, taken, true);
 }
@@ -212,7 +214,7 @@ void pop_from_first(redis_call& c) {
         if (c.size() > end_at + 3) refuse_syntax();
     }
     for (std::string_view key : c.keys(2, end_at)) {
-        scored_members taken = pop_members(c.db(), key, count, c.is(end_at, "max"));
+        scored_members taken = pop_members(c, key, count, c.is(end_at, "max"));
         if (taken.empty()) continue;
         c.out.array(2);
         c.out.name(key);

@@ -11,7 +11,10 @@
 
 #include <random>
 #include <sstream>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <thread>
+#include <unistd.h>
 
 namespace weft {
 namespace net = boost::asio;
@@ -24,7 +27,10 @@ class redis_connection;
 struct redis_server::state {
     state(replica& node, places given, ack_level level);
 
-    net::awaitable<void> accept();
+    [[nodiscard]] result<void> listen_by_tcp();
+    [[nodiscard]] result<void> listen_at_path(const std::string& path);
+    template <class Acceptor>
+    net::awaitable<void> accept(Acceptor* from);
     net::awaitable<void> look_at_clients();
     void run();
 
@@ -38,8 +44,11 @@ struct redis_server::state {
     std::array<char, redis_bounds::own_bytes> arriving = {};
     net::io_context context{1};
     net::thread_pool aside{redis_bounds::readers};
+    net::thread_pool flushing{1};
     redis_hub hub;
     std::unique_ptr<net::ip::tcp::acceptor> listener;
+    std::unique_ptr<net::local::stream_protocol::acceptor> unix_listener; // instead of `listener`
+    std::string unix_path;
     std::map<redis_connection*, std::shared_ptr<redis_connection>> connections;
     std::thread thread;
 };
@@ -250,6 +259,7 @@ redis_server::state::state(replica& node, places given, ack_level level)
       hub(node, where.settings,
           {[this](std::function<void()> what) { net::post(context, std::move(what)); },
            [this](std::function<void()> what) { net::post(aside, std::move(what)); },
+           [this](std::function<void()> what) { net::post(flushing, std::move(what)); },
            [this](std::function<void()> what) {
                auto pause =
                    std::make_shared<net::steady_timer>(context, std::chrono::milliseconds(10));
@@ -257,10 +267,52 @@ redis_server::state::state(replica& node, places given, ack_level level)
            }},
           std::uint64_t{std::random_device()()} << 32U | std::random_device()()) {}
 
-net::awaitable<void> redis_server::state::accept() {
+result<void> redis_server::state::listen_by_tcp() {
+    auto listens = listen_at(context, door, where.settings.listen, where.keys || where.plain);
+    if (!listens) return fail(listens.error());
+    listener = std::move(*listens);
+    error_code ignored;
+    auto own = listener->local_endpoint(ignored);
+    std::ostringstream text;
+    text << (door.open && where.keys ? "rediss://" : "redis://") << own;
+    url = text.str();
+    hub.port = own.port();
+    net::co_spawn(context, accept(listener.get()), net::detached);
+    return {};
+}
+
+// The socket is for the node's user and group. One that a killed node has left is replaced.
+result<void> redis_server::state::listen_at_path(const std::string& path) {
+    if (path.empty() || path.size() >= sizeof(sockaddr_un::sun_path)) {
+        return fail(errc::invalid_argument, "--redis: the path of a socket has 1 to " +
+                                                std::to_string(sizeof(sockaddr_un::sun_path) - 1) +
+                                                " bytes");
+    }
+    error_code failure;
+    if (struct stat there{}; ::lstat(path.c_str(), &there) == 0 && S_ISSOCK(there.st_mode)) {
+        net::local::stream_protocol::socket trial(context);
+        trial.connect(path, failure);
+        if (failure == net::error::connection_refused) ::unlink(path.c_str());
+    }
+    auto made = std::make_unique<net::local::stream_protocol::acceptor>(context);
+    failure = open_socket(*made, net::local::stream_protocol());
+    if (!failure) made->bind(path, failure);
+    if (!failure && ::chmod(path.c_str(), S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP) != 0)
+        failure.assign(errno, boost::system::system_category());
+    if (!failure) made->listen(net::socket_base::max_listen_connections, failure);
+    if (failure) return fail(errc::io_failed, "--redis " + path + ": " + failure.message());
+    unix_listener = std::move(made);
+    unix_path = path;
+    url = "unix:" + path;
+    net::co_spawn(context, accept(unix_listener.get()), net::detached);
+    return {};
+}
+
+template <class Acceptor>
+net::awaitable<void> redis_server::state::accept(Acceptor* from) {
     for (;;) {
         byte_stream::socket_type socket(context);
-        error_code failure = co_await accept_socket(*listener, socket);
+        error_code failure = co_await accept_socket(*from, socket);
         if (failure) { // no descriptors left, most likely
             net::steady_timer pause(context, std::chrono::milliseconds(100));
             co_await pause.async_wait(no_throw);
@@ -278,7 +330,7 @@ net::awaitable<void> redis_server::state::accept() {
         }
         socket.set_option(net::ip::tcp::no_delay(true), failure);
         socket.set_option(net::socket_base::keep_alive(true), failure);
-        std::string address = address_of(socket);
+        std::string address = unix_listener ? unix_path + ":0" : address_of(socket);
         auto fresh =
             std::make_shared<redis_connection>(*this, std::move(socket), std::move(address));
         connections[fresh.get()] = fresh;
@@ -294,6 +346,7 @@ net::awaitable<void> redis_server::state::look_at_clients() {
         pause.expires_after(std::chrono::seconds(redis_bounds::token_check_s));
         co_await pause.async_wait(no_throw);
         for (const auto& [unused, one] : std::map(connections)) one->check_token();
+        hub.channels.tend();
     }
 }
 
@@ -323,21 +376,18 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
             return fail(errc::invalid_argument, "--redis-area " + given.area + " is database " +
                                                     std::to_string(database) + " already");
     }
-    auto listens = listen_at(owned->context, owned->door, given.listen,
-                             owned->where.keys || owned->where.plain);
+    std::string_view place = given.listen;
+    bool is_path = place.starts_with("unix:") || place.find('/') != place.npos;
+    for (std::string_view scheme : {"unix://", "unix:"})
+        place.remove_prefix(place.starts_with(scheme) ? scheme.size() : 0);
+    auto listens = is_path && place.find("://") == place.npos
+                       ? owned->listen_at_path(std::string(place))
+                       : owned->listen_by_tcp();
     if (!listens) return fail(listens.error());
-    owned->listener = std::move(*listens);
-    error_code ignored;
-    auto own = owned->listener->local_endpoint(ignored);
-    std::ostringstream url;
-    url << (owned->door.open && owned->where.keys ? "rediss://" : "redis://") << own;
-    owned->url = url.str();
-    owned->hub.port = own.port();
     if (auto ready = owned->hub.prepare_area(); !ready && owned->where.on_event) {
         owned->where.on_event({severity::warning, "redis.area",
                                "clients of Redis can do nothing: " + ready.error().detail});
     }
-    net::co_spawn(owned->context, owned->accept(), net::detached);
     net::co_spawn(owned->context, owned->look_at_clients(), net::detached);
     owned->thread = std::thread([of = owned.get()] { of->run(); });
     return std::unique_ptr<redis_server>(new redis_server(std::move(owned)));
@@ -361,8 +411,13 @@ void redis_server::stop() {
     state_->thread.join();
     state_->aside.stop();
     state_->aside.join();
+    state_->flushing.stop();
+    state_->flushing.join();
     state_->listener.reset();
+    if (state_->unix_listener) ::unlink(state_->unix_path.c_str());
+    state_->unix_listener.reset();
     for (const auto& [unused, one] : std::map(state_->connections)) one->close();
+    state_->hub.channels.leave();
 }
 
 } // namespace weft

@@ -186,6 +186,9 @@ void redis_session::queue(const request& one) {
 void redis_session::perform(const request& one, const redis_databases& with, bool may_move_aside) {
     redis_call call{*one.command, one.words, client.out, client, hub_, with, may_move_aside};
     std::size_t from = client.out.bytes.size();
+    auto lift = [](redis_reply_writer* out) { out->size_at_once_max = SIZE_MAX; };
+    std::unique_ptr<redis_reply_writer, decltype(lift)> bounded(&client.out, lift);
+    if (may_move_aside) bounded->size_at_once_max = from + redis_bounds::read_bytes_at_once;
     try {
         one.command->run(call);
     } catch (const redis_error& why) {

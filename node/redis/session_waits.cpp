@@ -9,20 +9,19 @@ namespace {
 constexpr std::int64_t acknowledgement_ms_max = 30'000;
 constexpr std::int64_t without_end_ms = 1'000'000'000'000;
 
-// Calls `done` once, with whether all changes have reached so many members in time.
-void when_all_reach(const std::vector<commit>& changes, std::uint32_t members,
-                    std::int64_t timeout_ms, const std::function<void(bool)>& done) {
+// Calls `done` once: with the first failure, or when all changes are as safe as that.
+void when_all_reach(const std::vector<commit>& changes, ack_level level, std::int64_t timeout_ms,
+                    const std::function<void(result<void>)>& done) {
+    if (changes.empty()) return done({});
     struct tally {
         std::atomic<std::size_t> left;
-        std::atomic<bool> all = true;
+        std::atomic<bool> has_failed = false;
     };
     auto counted = std::make_shared<tally>(changes.size());
     for (const commit& one : changes) {
-        one.when(ack_level::replicated(members), timeout_ms,
-                 [counted, done](const result<void>& reached) {
-                     if (!reached) counted->all = false;
-                     if (--counted->left == 0) done(counted->all);
-                 });
+        one.when(level, timeout_ms, [counted, done](const result<void>& reached) {
+            if (reached ? --counted->left == 0 : !counted->has_failed.exchange(true)) done(reached);
+        });
     }
 }
 
@@ -88,10 +87,15 @@ void redis_session::read_aside(const request& one) {
     redis_client reader{.database = client.database};
     reader.prefix = client.prefix;
     reader.out.is_resp3 = client.out.is_resp3;
-    auto done =
-        wait_then<std::string>([this](const std::string& answer) { client.out.bytes += answer; });
+    using shared_answer = std::shared_ptr<std::string>;
+    auto done = wait_then<shared_answer>([this](const shared_answer& answer) {
+        client.out.bytes.empty() ? client.out.bytes.swap(*answer)
+                                 : (void)client.out.bytes.append(*answer);
+    });
     hub_.run.aside([&hub = hub_, command = one.command, state = *state, now_ms, reader, done,
+                    asker = weak_from_this(),
                     kept = std::vector<std::string>(one.words.begin(), one.words.end())]() mutable {
+        if (asker.expired()) return;
         std::vector<std::string_view> words(kept.begin(), kept.end());
         redis_database db(state, now_ms);
         redis_databases with{};
@@ -100,10 +104,13 @@ void redis_session::read_aside(const request& one) {
         try {
             command->run(call);
         } catch (const redis_error& why) {
-            reader.out.bytes.clear();
+            std::string().swap(reader.out.bytes);
             reader.out.error(why.text);
+        } catch (const std::bad_alloc&) {
+            std::string().swap(reader.out.bytes);
+            reader.out.error("OOM the node has no memory for this answer");
         }
-        done(std::move(reader.out.bytes));
+        done(std::make_shared<std::string>(std::move(reader.out.bytes)));
     });
 }
 
@@ -113,6 +120,11 @@ void redis_session::pause() {
 
 void redis_session::exec() {
     if (!client.queued) refuse("EXEC without MULTI");
+    auto publishes = [](const auto& words) { return is_word(words[0], "publish"); };
+    if (hub_.channels.is_held_up() && std::ranges::any_of(client.queued->commands, publishes)) {
+        --next_;
+        return pause();
+    }
     redis_client::queue queued = *std::exchange(client.queued, std::nullopt);
     auto watched = std::exchange(client.watched, {});
     if (queued.is_spoiled)
@@ -137,8 +149,7 @@ void redis_session::exec() {
     hub_.in_transaction = true;
     auto made = locked(which, writes, [&](const redis_databases& with) {
         for (const auto& [place, held] : watched) {
-            if (digest_of_key(*with.at(static_cast<std::size_t>(place.first)), place.second) !=
-                held)
+            if (held.has_changed(*with.at(static_cast<std::size_t>(place.first)), place.second))
                 return client.out.null_array();
         }
         client.out.array(all.size());
@@ -171,13 +182,15 @@ void redis_session::flush(const request& one) {
         hub_.note_failure(removed.error());
         client.out.error(redis_words_for(removed.error()));
     });
-    hub_.run.aside([&stops = hub_.stops, areas, prefix = client.prefix, ack = ack_, done] {
+    hub_.run.flushing([&stops = hub_.stops, areas, prefix = client.prefix, ack = ack_, done] {
+        std::vector<commit> changes;
         for (const auto& area : areas) {
             auto removed = remove_all_keys(*area, prefix, stops);
             auto last = removed ? area->last_commit() : fail(removed.error());
-            if (auto safe = last ? last->wait(ack) : fail(last.error()); !safe) return done(safe);
+            if (!last) return done(fail(last.error()));
+            changes.push_back(*last);
         }
-        done({});
+        when_all_reach(changes, ack, acknowledgement_ms_max, done);
     });
 }
 
@@ -200,9 +213,9 @@ void redis_session::wait_for_members(const request& one) {
         changes.push_back(*last);
         while (members <= wanted && (*area)->check(ack_level::replicated(members + 1))) ++members;
     }
-    when_all_reach(changes, members,
+    when_all_reach(changes, ack_level::replicated(members),
                    timeout_ms == 0 ? without_end_ms : std::min(timeout_ms, without_end_ms),
-                   wait_then<bool>([this, changes, members](bool reached) {
+                   wait_then<result<void>>([this, changes, members](const auto& reached) {
                        count_members(changes, reached ? members : 1);
                    }));
     waits_for_others_ = true;
@@ -210,7 +223,8 @@ void redis_session::wait_for_members(const request& one) {
 
 // `known` members have the changes, this one among them.
 void redis_session::count_members(const std::vector<commit>& changes, std::uint32_t known) {
-    when_all_reach(changes, known + 1, 0, wait_then<bool>([this, changes, known](bool reached) {
+    when_all_reach(changes, ack_level::replicated(known + 1), 0,
+                   wait_then<result<void>>([this, changes, known](const auto& reached) {
                        reached ? count_members(changes, known + 1) : client.out.integer(known - 1);
                    }));
 }

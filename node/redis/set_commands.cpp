@@ -2,6 +2,7 @@
 #include "node/redis/elements.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
@@ -121,34 +122,63 @@ void draw_members(redis_call& c) {
 
 enum class set_algebra : std::uint8_t { common, all, only_first };
 
-std::vector<std::string> combine_sets(redis_call& c, std::size_t first, std::size_t end,
-                                      set_algebra how) {
-    std::vector<found_set> sets;
-    for (std::string_view key : c.keys(first, end)) sets.emplace_back(c.db(), key);
-    auto size_of = [](const found_set& one) { return one.elements().size(); };
-    std::span<const found_set> read = sets;
-    if (how == set_algebra::only_first) read = read.first(1);
-    if (how == set_algebra::common) read = {&*std::ranges::min_element(sets, {}, size_of), 1};
-    std::size_t work = 0;
-    for (const found_set& one : read)
-        work += size_of(one) * (how == set_algebra::all ? 1 : sets.size());
-    c.reads(work);
-
-    std::vector<std::string> out;
-    for (const found_set& source : read) {
-        source.elements().for_each({}, [&](const redis_element& element) {
-            std::string store;
-            std::string_view raw = bytes_of_name(element.name, store);
-            auto allows = [&](const found_set& other) {
-                return &other == &source || other.has(raw) == (how == set_algebra::common);
-            };
-            if (how == set_algebra::all || std::ranges::all_of(sets, allows)) out.emplace_back(raw);
-            return true;
-        });
-    }
-    std::ranges::sort(out);
-    out.erase(std::unique(out.begin(), out.end()), out.end());
+// The different sets among these keys; the first one stays first.
+std::vector<found_set> different_sets(redis_call& c, std::size_t first, std::size_t end) {
+    std::vector<std::string_view> keys = c.keys(first, end);
+    std::sort(keys.begin() + 1, keys.end());
+    keys.erase(std::unique(keys.begin() + 1, keys.end()), keys.end());
+    std::vector<found_set> out;
+    for (std::string_view key : keys) out.emplace_back(c.db(), key);
     return out;
+}
+
+// Gives at most `most` elements, sorted.
+//
+//   cost    an intersection: the smallest set times their number. A difference: the first set, and of each
+//           other set no more than that. A union: all sets
+std::vector<std::string> combine_sets(redis_call& c, std::size_t first, std::size_t end,
+                                      set_algebra how, std::size_t most = SIZE_MAX) {
+    std::vector<found_set> sets = different_sets(c, first, end);
+    auto size_of = [](const found_set& one) { return one.elements().size(); };
+    const found_set& source =
+        how == set_algebra::common ? *std::ranges::min_element(sets, {}, size_of) : sets.front();
+    std::size_t work = 0;
+    for (const found_set& one : sets)
+        work += how == set_algebra::all ? size_of(one) : std::min(size_of(one), size_of(source));
+    if (most >= size_of(source)) c.reads(work);
+
+    std::set<std::string, std::less<>> out;
+    std::size_t looked_at = 0;
+    auto each_in = [&](const found_set& one, const std::function<void(std::string_view)>& visit) {
+        one.elements().for_each({}, [&](const redis_element& element) {
+            std::string store;
+            c.reads(++looked_at);
+            visit(bytes_of_name(element.name, store));
+            return out.size() < most;
+        });
+    };
+    auto add = [&](std::string_view raw) {
+        if (out.contains(raw)) return;
+        c.gathers(raw.size());
+        if (how != set_algebra::only_first) c.writes(out.size() + 1);
+        out.emplace_hint(out.end(), raw);
+    };
+    each_in(source, [&](std::string_view raw) {
+        auto has_it = [&](const found_set& other) { return &other == &source || other.has(raw); };
+        if (how != set_algebra::common || std::ranges::all_of(sets, has_it)) add(raw);
+    });
+    for (const found_set& other : std::span(sets).subspan(1)) {
+        if (how == set_algebra::all) {
+            each_in(other, add);
+        } else if (how == set_algebra::only_first && size_of(other) < out.size()) {
+            each_in(other, [&](std::string_view raw) { out.erase(std::string(raw)); });
+        } else if (how == set_algebra::only_first) {
+            std::erase_if(out, [&](const std::string& raw) { return other.has(raw); });
+        }
+    }
+    std::vector<std::string> sorted;
+    while (!out.empty()) sorted.push_back(std::move(out.extract(out.begin()).value()));
+    return sorted;
 }
 
 template <set_algebra How>
@@ -161,10 +191,23 @@ void answer_combined(redis_call& c) {
     for (const std::string& one : all) c.out.bulk(one);
 }
 
+// A large set is not copied.
+void list_members(redis_call& c) {
+    redis_elements all = found_set(c.db(), c.key(1)).elements();
+    if (all.size() <= redis_bounds::elements_at_once) return answer_combined<set_algebra::all>(c);
+    c.reads(all.size());
+    c.out.set(all.size());
+    all.for_each({}, [&](const redis_element& one) {
+        answer_name(c.out, one.name);
+        return true;
+    });
+}
+
 template <set_algebra How>
 void store_combined(redis_call& c) {
     std::string_view key = c.key(1);
     std::vector<std::string> all = combine_sets(c, 2, c.size(), How);
+    c.writes(all.size());
     (void)c.db().remove(key);
     found_set to(c.db(), key);
     for (const std::string& one : all) (void)to.add(one);
@@ -179,9 +222,8 @@ void count_common(redis_call& c) {
         if (!c.is(at, "limit") || at + 1 == c.size()) refuse_syntax();
         limit = c.integer(at + 1, 0, "LIMIT can't be negative");
     }
-    auto count =
-        static_cast<std::int64_t>(combine_sets(c, 2, 2 + keys, set_algebra::common).size());
-    c.out.integer(limit == 0 ? count : std::min(count, limit));
+    std::size_t most = limit == 0 ? SIZE_MAX : static_cast<std::size_t>(limit);
+    c.out.count(combine_sets(c, 2, 2 + keys, set_algebra::common, most).size());
 }
 
 using enum redis_command::flag;
@@ -189,7 +231,7 @@ constexpr std::array set_table = std::to_array<redis_command>({
     {"sadd", -3, writes, add_members},
     {"srem", -3, writes, remove_members},
     {"smove", 4, writes, move_member, 1, 2},
-    {"smembers", 2, reads, answer_combined<set_algebra::all>},
+    {"smembers", 2, reads, list_members},
     {"sismember", 3, reads,
      [](redis_call& c) { c.out.truth(found_set(c.db(), c.key(1)).has(c.words[2])); }},
     {"smismember", -3, reads, are_members},

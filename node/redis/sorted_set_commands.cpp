@@ -172,42 +172,79 @@ struct combination {
         }
     }
 
+    // A union reads all sources. The others read one, and look each of its members up in the rest.
     [[nodiscard]] scored_members members(redis_call& c, score_algebra how) const {
+        auto size_of = [](const child_entry* one) { return redis_elements(one).size(); };
         std::size_t work = 0;
-        for (const child_entry* one : sources) work += redis_elements(one).size();
-        c.reads(work);
-        struct found {
-            double score;
-            std::size_t in_sources;
+        std::size_t lead = 0;
+        if (how == score_algebra::common)
+            lead = std::size_t(std::ranges::min_element(sources, {}, size_of) - sources.begin());
+        for (const child_entry* one : sources)
+            work += how == score_algebra::all ? size_of(one) : size_of(sources[lead]);
+        if (limit == 0) c.reads(work);
+        std::map<std::string, double> by_name;
+        auto keep = [&](std::string name, double score) {
+            c.gathers(name.size());
+            c.writes(by_name.size() + 1);
+            by_name.emplace(std::move(name), score);
         };
-        auto number = [](double score) { return std::isnan(score) ? 0 : score; };
-        std::map<std::string, found> by_name;
+        std::size_t looked_at = 0;
         for (std::size_t at = 0; at < sources.size(); ++at) {
+            if (how != score_algebra::all && at != lead) continue;
             redis_elements(sources[at]).for_each({}, [&](const redis_element& one) {
                 std::string raw;
                 std::string store;
                 std::string name = member_name(escaped(bytes_of_name(one.name, raw), store));
-                double score =
-                    number(weights[at] *
-                           (one.entry == nullptr ? 1 : score_of_element(*sources[at], *one.entry)));
-                auto known = by_name.find(name);
-                if (known != by_name.end()) {
-                    known->second = {number(aggregate(known->second.score, score)),
-                                     known->second.in_sources + 1};
-                } else if (at == 0 || how == score_algebra::all) {
-                    by_name[std::move(name)] = {score, 1};
+                double score = weighed(
+                    at, one.entry == nullptr ? 1 : score_of_element(*sources[at], *one.entry));
+                c.reads(looked_at += how == score_algebra::all ? 1 : sources.size());
+                if (how != score_algebra::all) {
+                    if (auto sum = score_in_all(name, score, how)) keep(std::move(name), *sum);
+                } else if (auto known = by_name.find(name); known != by_name.end()) {
+                    known->second = as_number(aggregate(known->second, score));
+                } else {
+                    keep(std::move(name), score);
                 }
-                return true;
+                return limit == 0 || std::cmp_less(by_name.size(), limit);
             });
         }
         scored_members out;
-        for (const auto& [name, one] : by_name) {
-            if (how == score_algebra::all ||
-                one.in_sources == (how == score_algebra::common ? sources.size() : 1))
-                out.push_back({one.score, child_key({name, of_score})});
-        }
+        for (const auto& [name, score] : by_name)
+            out.push_back({score, child_key({name, of_score})});
         std::ranges::stable_sort(out, {}, &score_order::entry::score);
         return out;
+    }
+
+private:
+    static double as_number(double score) { return std::isnan(score) ? 0 : score; }
+    [[nodiscard]] double weighed(std::size_t source, double score) const {
+        return as_number(weights[source] * score);
+    }
+
+    // An element of a set has the score 1.
+    static std::optional<double> score_of_member(const child_entry* source, std::string_view name) {
+        if (source == nullptr) return std::nullopt;
+        const auto* set = std::get_if<add_wins_store<value>>(&source->value.data());
+        if (set == nullptr) return score_in(source->value.as<map_store>(), name);
+        std::string store;
+        std::string_view raw = unescaped(member_in(name), store);
+        bool has_it = set->find(value(member_in(name))) != nullptr ||
+                      set->find(value_for(raw)) != nullptr ||
+                      set->find(value::of_bytes(as_bytes(raw))) != nullptr;
+        return has_it ? std::optional(1.0) : std::nullopt;
+    }
+
+    // The score that a member of the leading source has in the result; nothing if it is not there.
+    [[nodiscard]] std::optional<double> score_in_all(std::string_view name, double own,
+                                                     score_algebra how) const {
+        std::optional<double> out;
+        for (std::size_t at = how == score_algebra::common ? 0 : 1; at < sources.size(); ++at) {
+            std::optional<double> there = score_of_member(sources[at], name);
+            if (there.has_value() != (how == score_algebra::common)) return std::nullopt;
+            if (there)
+                out = out ? as_number(aggregate(*out, weighed(at, *there))) : weighed(at, *there);
+        }
+        return out.value_or(own);
     }
 };
 
@@ -224,8 +261,7 @@ void store_combined_scores(redis_call& c) {
 
 void count_common_scored(redis_call& c) {
     const combination asked(c, 1, score_algebra::common, true);
-    auto count = static_cast<std::int64_t>(asked.members(c, score_algebra::common).size());
-    c.out.integer(asked.limit == 0 ? count : std::min(count, asked.limit));
+    c.out.count(asked.members(c, score_algebra::common).size());
 }
 
 void draw_scored(redis_call& c) {

@@ -1,4 +1,5 @@
 // The commands of Redis for strings, which are registers.
+#include "base/limits.hpp"
 #include "node/redis/call.hpp"
 
 #include <algorithm>
@@ -170,16 +171,45 @@ void add_fraction(redis_call& c) {
 
 // ---- parts
 
-// Only registers are overwritten. A text of weft would lose what others type in it meanwhile.
+bool is_plain_text(std::string_view bytes) {
+    std::string store;
+    return escaped(bytes, store).size() == bytes.size();
+}
+
+// A register is written whole, and a text takes only the new bytes. Two members that turned one string into a
+// text would have it twice, so only the one writer of an area does that.
+bool becomes_text(redis_database& in, std::string_view key, std::string_view bytes) {
+    const object* hidden = in.root().children().find(child_ref{key, {type_kind::text}});
+    return bytes.size() > redis_bounds::rewritten_bytes_max &&
+           (hidden == nullptr || !hidden->live()) && in.is_only_writer() && is_plain_text(bytes);
+}
+
+void turn_into_text(redis_database& in, std::string_view key, type_id type,
+                    std::string_view content) {
+    std::int64_t moment_ms = in.moment_of(key);
+    in.apply(key, type, action::remove);
+    in.must(in.change().text(key).append(content));
+    in.expire_at(key, moment_ms);
+}
+
 void write_over(redis_call& c, std::string_view key, found_string& now, std::size_t at,
                 std::string_view part) {
     check_value_size(at + part.size());
-    if (now.there != nullptr && !is_register(now.there->key.type().kind)) refuse_type();
+    type_kind kind = now.there == nullptr ? type_kind::lww_register : now.there->key.type().kind;
+    if (!is_register(kind) && kind != type_kind::text) refuse_type();
+    std::size_t size = now.bytes().size();
+    c.out.count(std::max(size, at + part.size()));
+    bool adds_text = at == size && is_plain_text(part);
+    if (adds_text && kind == type_kind::text)
+        return c.db().must(c.db().change().text(key).append(part));
     std::string whole(now.bytes());
-    whole.resize(std::max(whole.size(), at + part.size()));
+    whole.resize(std::max(size, at + part.size()));
     whole.replace(at, part.size(), part);
+    if (adds_text && kind == type_kind::lww_register && becomes_text(c.db(), key, now.bytes()))
+        return turn_into_text(c.db(), key, now.there->key.type(), whole);
+    std::int64_t moment_ms = c.db().moment_of(key);
     c.db().put(key, now.there, value_for(whole));
-    c.out.count(whole.size());
+    if (kind == type_kind::text) c.db().expire_at(key, moment_ms);
 }
 
 void append_to_string(redis_call& c) {

@@ -1,5 +1,6 @@
 #include "recovery/archive/archive_check.hpp"
 
+#include "base/reserved_key.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/member_areas.hpp"
@@ -37,6 +38,18 @@ bool is_catching_up(driver& engine) {
         }
         return c.data.transfer.incoming().has_value();
     });
+}
+
+// Whether a fork has healed that the full backup with these origins does not know of. The archive may have
+// runs of the side that gave way, and a restore has to begin behind them.
+bool has_healed_since(const keyspace& state, const std::vector<image_origin>& saved) {
+    const object* notes = state.find({&forks_key, 1}, {type_kind::map});
+    if (notes == nullptr) return false;
+    version_vector covered;
+    for (const image_origin& one : saved) covered.advance(one.id, one.counter);
+    bool out = false;
+    notes->for_each_dot([&](dot one) { out = out || !covered.covers(one); });
+    return out;
 }
 
 // A replica that finds more of its own id in `archived` takes a new one.
@@ -173,7 +186,8 @@ void archive_check::take_survey(driver& member, const result<archive_survey>& fo
     judge_holes(member, area, *found);
     if (begin_fetching(member, area, *found)) return fetch();
     bool awaits_answer = !found->holes.gaps.empty() && member.now() < here.answered;
-    end_look(member, !found->holes.missing.empty() || awaits_answer || here.lacks_since);
+    bool lacks = !found->holes.missing.empty() || !findings_[area_].missing.empty();
+    end_look(member, lacks || awaits_answer || here.lacks_since);
 }
 
 void archive_check::judge_holes(driver& member, driver& area, const archive_survey& found) {
@@ -197,7 +211,13 @@ void archive_check::judge_holes(driver& member, driver& area, const archive_surv
             wanted_.push_back(one);
         }
     }
-    if (was_whole && !told.missing.empty()) {
+    bool has_hole = !told.missing.empty();
+    if (area.with_core([&](core& c) { return has_healed_since(c.state(), found.newest_state); })) {
+        told.missing.push_back("a full backup of " + area_text(area_) +
+                               " from after its fork, without which a restore may be refused");
+        back_up(member, area);
+    }
+    if (was_whole && has_hole) {
         member.doors().events.on({severity::warning, "archive.hole",
                                   archive_.place() + " lacks " + told.missing.front() +
                                       ", and no member that archives has them in its log"});
@@ -231,7 +251,18 @@ bool archive_check::begin_fetching(driver& member, driver& area, const archive_s
         bool was_removed = whose != found.members.end() && member.with_core([&](core& c) {
             return !c.links.membership.listed().removals_of(whose->second).empty();
         });
-        if (was_removed) continue;
+        if (was_removed) {
+            if (!told_removed_.insert(e.replica).second) continue;
+            member.doors().events.on(
+                {severity::warning, "archive.has_more",
+                 archive_.place() + " has " + std::to_string(e.counter - order.have.at(e.replica)) +
+                     " operations of " + area_text(area_) + " that this member lacks, by '" +
+                     whose->second +
+                     "', which was removed. They are not fetched, because --rejoin writes them "
+                     "again. If its directory is lost, 'weft restore' into another one shows "
+                     "them"});
+            continue;
+        }
         lacked.advance(e.replica, e.counter);
         if (here.awaited.at(e.replica) > order.have.at(e.replica))
             order.upto.advance(e.replica, e.counter);

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -73,7 +74,8 @@ private:
     std::map<std::string, inquiry> open_;      // by area
     std::map<std::string, findings> findings_; // by area; only of those that have some
     std::vector<missing_runs> wanted_;         // for the next request
-    instant request_ends_;                     // an earlier process may have left one
+    std::set<replica_id> told_removed_; // ids of removed members of which the archive has more
+    instant request_ends_;              // an earlier process may have left one
 
     // Of the look that is under way.
     bool busy_ = false;

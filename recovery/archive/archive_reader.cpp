@@ -268,6 +268,34 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
     return out;
 }
 
+result<std::vector<std::string>> archive_reader::dated_by_one_clock(const version_vector& upto,
+                                                                    std::uint64_t wall_ms) {
+    std::map<std::string, version_vector> had;
+    for (auto& [member, batches] : marks_) {
+        auto mark = newest_mark(batches, wall_ms + contact_slack_ms);
+        if (!mark) return fail(mark.error());
+        had[member] = *mark ? (*mark)->vector() : version_vector();
+    }
+    std::map<std::string, std::uint64_t> operations;
+    for (const auto& e : upto.entries()) {
+        auto has_all = [&](const auto& one) { return one.second.at(e.replica) >= e.counter; };
+        auto witnesses = static_cast<std::size_t>(std::ranges::count_if(had, has_all));
+        if (witnesses > 1 || witnesses == had.size()) continue;
+        auto writer = member_of(e.replica);
+        if (!writer) return fail(writer.error());
+        std::uint64_t seen = 0;
+        for (const auto& [member, vector] : had) {
+            if (member != *writer) seen = std::max(seen, vector.at(e.replica));
+        }
+        if (seen < e.counter)
+            operations[writer->empty() ? to_string(e.replica) : *writer] += e.counter - seen;
+    }
+    std::vector<std::string> out;
+    for (const auto& [member, count] : operations)
+        out.push_back(member + " (" + std::to_string(count) + " operations)");
+    return out;
+}
+
 result<std::vector<std::string>> archive_reader::still_open(std::uint64_t wall_ms) {
     auto all = members();
     if (!all) return fail(all.error());
@@ -345,6 +373,7 @@ std::shared_ptr<const named_change> find_change(const decoded_run& in, dot opera
         if (operation.counter < change.first || operation.counter >= change.end) continue;
         auto out = std::make_shared<named_change>();
         out->last = {operation.replica, change.end - 1};
+        if (in.header.joint) out->parts = in.header.joint->parts;
         out->after = std::move(before);
         out->after.advance(out->last.replica, out->last.counter);
         for (const auto& op : change.operations) out->keys.emplace(op.path.front());

@@ -19,6 +19,7 @@ struct named_change {
     dot last = {};                           // the change's last operation
     version_vector after;                    // the moment before the change, plus the change
     std::set<std::string, std::less<>> keys; // that it wrote
+    std::uint32_t parts = 1;                 // in so many areas
 };
 // The change that holds `operation`; null if the operation is not in that run.
 [[nodiscard]] std::shared_ptr<const named_change> find_change(const decoded_run& in, dot operation,
@@ -86,6 +87,10 @@ public:
     // their stamps.
     [[nodiscard]] result<moment> with_late_changes(moment marked, std::uint64_t wall_ms,
                                                    std::span<const contact> known = {});
+    // The members that had changes of `upto` for themselves at that time, so that only their own clock dates
+    // them; each with the number of operations, as text for people.
+    [[nodiscard]] result<std::vector<std::string>> dated_by_one_clock(const version_vector& upto,
+                                                                      std::uint64_t wall_ms);
     // The latest moment: runs that continue some state without a gap. A change in it may lack a cause.
     [[nodiscard]] result<moment> latest();
     [[nodiscard]] version_vector furthest() const; // its vector

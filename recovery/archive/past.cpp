@@ -1,11 +1,36 @@
 #include "recovery/archive/past.hpp"
 
 #include "base/limits.hpp"
+#include "replica/afresh/fork_notes.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace weft {
+namespace {
+
+// The archive keeps the runs of a fork's losing side. Their changes were written again, and would count
+// twice. The header of `built` still has the counters of the state from which it was built.
+result<void> check_no_void_runs(const state_image& built, const version_vector& applied,
+                                const past::run_source& runs) {
+    for (const image_origin& origin : built.header.origins) {
+        for (const origin_state& first : void_runs_of(built.objects, origin.id)) {
+            const dot end{origin.id, first.counter};
+            if (end.counter <= origin.counter || !applied.covers(end)) continue;
+            auto run = runs(end);
+            if (!run) return fail(run.error());
+            if (!*run || hash_of((**run).view) != first.last) continue;
+            return fail(errc::dot_reused,
+                        "the archive has the changes of a fork that a reset made void, from " +
+                            to_string(end) +
+                            " on. Restore a full backup that was made after the reset, or a time "
+                            "before the fork");
+        }
+    }
+    return {};
+}
+
+} // namespace
 
 past::past(state_image from, key_filter wanted)
     : image_(std::move(from)), wanted_(std::move(wanted)), applied_(image_.header.vector()),
@@ -28,7 +53,7 @@ result<void> past::go_towards(const version_vector& upto, const run_source& runs
         ready_.pop_back();
         if (auto went = follow(origin, upto, runs); !went) return went;
     }
-    return {};
+    return check_no_void_runs(image_, applied_, runs);
 }
 
 result<void> past::follow(replica_id origin, const version_vector& upto, const run_source& runs) {

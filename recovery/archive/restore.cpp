@@ -306,8 +306,18 @@ private:
         if (moments_.backup() &&
             !areas_.empty()) // the areas may have changed while the common one did not
             report_.complete_ms = std::min(report_.complete_ms, when->marks.front().wall_ms);
+        if (auto noted = note_clocks({}, archive, *when); !noted) return fail(noted.error());
         follow(*when, *built);
         return built;
+    }
+
+    result<void> note_clocks(const std::string& area, archive_reader& archive, const moment& when) {
+        if (moments_.wall_ms() == 0) return {};
+        auto members = archive.dated_by_one_clock(when.upto, moments_.wall_ms());
+        if (!members) return fail(members.error());
+        for (const std::string& one : *members)
+            report_.by_own_clock.push_back(area.empty() ? one : one + " in area '" + area + "'");
+        return {};
     }
 
     result<rebuilt_state> leave_common_empty(archive_reader& archive) {
@@ -413,6 +423,8 @@ private:
         }
         auto built = rebuild(*archive, found->when, options_.when.is_latest());
         if (!built) return fail(built.error());
+        if (auto noted = note_clocks(area, *archive, found->when); !noted)
+            return fail(noted.error());
         follow(found->when, *built);
         for (const std::string& unread : found->when.open)
             report_.open.push_back(area + ": " + unread);

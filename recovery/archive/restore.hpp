@@ -54,6 +54,9 @@ struct restore_report {
     std::vector<std::string> unknown_areas = {};
     // Changes in several areas of which only some parts were restored.
     std::vector<std::string> torn_changes = {};
+    // For a time: members with restored changes that no other member had then. If the clock of such a member
+    // was behind, it made them later.
+    std::vector<std::string> by_own_clock = {};
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -11,6 +11,7 @@
 #include "recovery/archive/revert_request.hpp"
 #include "recovery/archive/running_revert.hpp"
 #include "recovery/archive/waited_answer.hpp"
+#include "replica/afresh/fork_notes.hpp"
 #include "replica/replica.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/way_back.hpp"
@@ -83,6 +84,13 @@ private:
             begun_ = c.state();
             record_.begun = c.data.history.seen();
             record_.deleted = request_.deleted;
+            for (const std::string* name : {&request_.change, &request_.to.before}) {
+                auto named = parse_dot(*name);
+                if (!named || !was_given_twice(c.state(), *named)) continue;
+                return fail(errc::dot_reused,
+                            "two changes may have had the id " + *name +
+                                ", on the two sides of a fork: name keys and a time instead");
+            }
             if (auto since = parse_vector(request_.since)) {
                 if (!c.data.history.seen().covers(*since))
                     return fail(errc::invalid_argument,
@@ -135,6 +143,7 @@ private:
         if (request_.change.empty()) return;
         record_.since = undone.after;
         record_.undone = undone.last;
+        report_.other_areas = undone.parts - 1;
     }
 
     // Gives the wanted objects as they were at that vector.
@@ -273,6 +282,10 @@ private:
             out.steps.clear();
             plan_key(key, begun_, out);
             if (!out.steps.empty()) note_key(key);
+            bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
+                               begun_.moment_of(key) <= started_ms_ &&
+                               then_.moment_of(key) > started_ms_;
+            if (has_expired) expired_key_ = key;
             if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
             report_.operations += out.steps.size();
         }
@@ -303,6 +316,16 @@ private:
         return at != children.end() && at->key.name() == key;
     }
 
+    bool is_removed(const std::string& key) { // and not only hidden
+        return engine_.lock()->with_core([&](core& c) {
+            const auto& children = c.state().root().children();
+            auto at = children.lower_bound(child_ref{key, before_all_types});
+            while (at != children.end() && at->key.name() == key && !at->value.unhidden().live())
+                ++at;
+            return at == children.end() || at->key.name() != key;
+        });
+    }
+
     void compared() {
         report_.keys = keys_.size();
         if (!wanted_key_found_) {
@@ -314,6 +337,12 @@ private:
                                           hint + "--area names another area"));
         }
         if (!impossible_.empty()) return refuse();
+        if (!expired_key_.empty() && is_removed(expired_key_)) {
+            return finish(
+                fail(errc::not_found,
+                     "nothing was written: '" + expired_key_ +
+                         "' has expired since. --before CHANGE brings it back as it was"));
+        }
         if (!doubted_key_.empty()) {
             return finish(
                 fail(errc::not_found,
@@ -595,6 +624,7 @@ private:
     version_vector noted_;          // `history_` has these changes without the log
     bool knows_history_ = true;     // no change since the moment is missing in it
     std::string counted_key_;       // the first one whose steps add up
+    std::string expired_key_;       // one that the undone change let expire
     std::string doubted_key_;       // one whose steps an earlier revert may have made already
     std::string member_;            // whose run is read
     bool wanted_key_found_ = false; // some wanted key was there
@@ -621,19 +651,6 @@ void begin_revert(const std::shared_ptr<driver>& engine, const revert_request& r
 }
 
 } // namespace
-
-result<void> forget_revert(replica& node) {
-    driver& engine = node.engine();
-    if (engine.closed()) return fail(engine.why_closed());
-    return engine.with_core([&](core& c) -> result<void> {
-        if (!read_revert_record(c.state()) && concurrent_reverts(c.state()).empty())
-            return fail(errc::not_found, "no revert is under way");
-        return c.data.changes.make(engine.wall_ms(), [&] {
-            auto removed = remove_revert_record(c);
-            return removed ? write_counting_revert(c, "") : removed;
-        });
-    });
-}
 
 void revert(replica& node, const revert_request& request,
             std::function<void(result<revert_report>)> done) {

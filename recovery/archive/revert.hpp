@@ -69,6 +69,7 @@ struct revert_report {
     std::vector<revert_deed> deeds = {};
     std::string to = {};
     std::string since = {};
+    std::uint64_t other_areas = 0; // in which the undone change has parts, too; those stay
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

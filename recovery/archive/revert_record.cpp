@@ -1,6 +1,8 @@
 #include "recovery/archive/revert_record.hpp"
 
 #include "base/reserved_key.hpp"
+#include "recovery/archive/revert.hpp"
+#include "replica/replica.hpp"
 #include "replica/state/vector_codec.hpp"
 #include "replica/way_back.hpp"
 
@@ -104,6 +106,19 @@ result<void> remove_revert_record(core& c) {
 
 result<void> forget_revert_record(core& c, std::uint64_t wall_ms) {
     return c.data.changes.make(wall_ms, [&] { return remove_revert_record(c); });
+}
+
+result<void> forget_revert(replica& node) {
+    driver& engine = node.engine();
+    if (engine.closed()) return fail(engine.why_closed());
+    return engine.with_core([&](core& c) -> result<void> {
+        if (!read_revert_record(c.state()) && concurrent_reverts(c.state()).empty())
+            return fail(errc::not_found, "no revert is under way");
+        return c.data.changes.make(engine.wall_ms(), [&] {
+            auto removed = remove_revert_record(c);
+            return removed ? write_counting_revert(c, "") : removed;
+        });
+    });
 }
 
 } // namespace weft

@@ -139,6 +139,7 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_facts&
     }
     if (!in.at_end()) in.reject("bytes left over");
     if (!in.good()) return fail(errc::log_damaged, in.problem());
+    if (written.inode == 0) written.inode = self.inode; // see deferred_files
     if (written != self) out.where = {};
     return out;
 }

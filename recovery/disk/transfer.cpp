@@ -3,6 +3,8 @@
 #include "base/check.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/history.hpp"
+#include "replica/state/stamp_check.hpp"
 #include "replica/state/state_join.hpp"
 #include "replica/state/state_release.hpp"
 
@@ -76,6 +78,7 @@ private:
         std::unique_ptr<snapshot_source> source;
         state_image theirs;
         version_vector seen; // by them
+        std::optional<stamp_check> stamps;
         std::unique_ptr<state_join> join;
     };
 
@@ -131,7 +134,25 @@ private:
             return finish(fail(errc::log_damaged,
                                "a text or list of the state that came lacks some of its items"));
         }
-        auto header = join_headers(job_->mine.header, stated);
+        job_->stamps.emplace(job_->mine, job_->theirs);
+        check_stamps();
+    }
+
+    void check_stamps() {
+        job_->stamps->step(join_entries);
+        if (!job_->stamps->done()) return go_on([this] { check_stamps(); });
+        if (auto forked = job_->stamps->forked()) {
+            return finish(fail(errc::dot_reused,
+                               "the stamps of replica id " + to_string(*forked) +
+                                   " in the state that came contradict those here: two histories "
+                                   "under one id. " +
+                                   std::string(fork_remedy)));
+        }
+        begin_join();
+    }
+
+    void begin_join() {
+        auto header = join_headers(job_->mine.header, job_->theirs.header);
         if (!header) return finish(fail(header.error()));
         if (job_->mine.header.origins.empty()) { // nothing was ever here
             job_->mine.header = std::move(*header);

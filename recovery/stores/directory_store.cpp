@@ -155,12 +155,18 @@ private:
     }
 
     // Renames without replacing, so only one of several writers wins. Falls back to a hard link if the file
-    // system cannot do that.
+    // system cannot do that. Without hard links, too, it looks first and renames then: two writers of one
+    // name at one moment can then both win.
     result<bool> give_name(const std::string& fresh, const std::string& path,
                            const std::string& folder) const {
         int moved = ::renameat2(AT_FDCWD, fresh.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE);
         if (moved != 0 && errno != EEXIST) {
             moved = ::link(fresh.c_str(), path.c_str());
+            if (moved != 0 && errno != EEXIST) {
+                bool is_there = ::access(path.c_str(), F_OK) == 0;
+                errno = EEXIST;
+                if (!is_there) moved = ::rename(fresh.c_str(), path.c_str());
+            }
             if (moved != 0 && errno != EEXIST) {
                 auto why = refused("rename", path, errno, root_);
                 ::unlink(fresh.c_str());

@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view verdicts_field = "verdicts";
 constexpr std::string_view written_field = "written";
 constexpr std::string_view items_field = "items";
+constexpr std::string_view spans_field = "spans";
 
 // Calls `visit` with the name and the content of each note in that map.
 template <class Visit>
@@ -70,6 +71,45 @@ catalogue_write write_of_verdict(const origin_state& first_void, std::uint64_t n
 
 // ---- what was written again
 
+std::vector<new_span> new_spans(const keyspace& state, const std::string& branch) {
+    std::vector<new_span> out;
+    std::array<std::string_view, 3> path{forks_key, spans_field, branch};
+    const object* all = state.find(path, {type_kind::map});
+    if (all == nullptr) return out;
+    for (const auto& one : all->as<map_store>().children()) {
+        std::string_view name = one.key.name();
+        auto first = parse_replica_id(name.substr(name.size() / 2)); // the same digits
+        const auto* note = one.value.writes() == nullptr ? nullptr : latest(*one.value.writes());
+        if (first && note != nullptr)
+            out.push_back(
+                {{note->at.replica, static_cast<std::uint64_t>(*first)}, note->at.counter});
+    }
+    return out;
+}
+
+catalogue_write write_of_span(const std::string& branch, dot first, std::uint64_t old_first,
+                              std::uint64_t old_last) {
+    byte_writer out;
+    out.varint(old_first);
+    out.varint(old_last);
+    return {{std::string(spans_field), branch, to_string(first.replica) + to_hex(first.counter)},
+            value::of_bytes(out.view())};
+}
+
+bool was_given_twice(const keyspace& state, dot operation) {
+    const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
+    if (all == nullptr) return false;
+    bool out = false;
+    for (const auto& branch : all->as<map_store>().children()) {
+        if (!branch.key.name().starts_with(to_string(operation.replica))) continue;
+        for_each_note(state, spans_field, branch.key.name(), [&](auto, const value& content) {
+            byte_reader in(content.as_binary().value_or(byte_view()));
+            out = out || (in.varint() <= operation.counter && operation.counter <= in.varint());
+        });
+    }
+    return out;
+}
+
 written_changes::written_changes(const keyspace& state, const std::string& branch,
                                  std::string_view member) {
     for_each_note(state, written_field, branch, [&](std::string_view by, const value& content) {
@@ -84,6 +124,10 @@ written_changes::written_changes(const keyspace& state, const std::string& branc
 bool written_changes::has(hlc stamp) const {
     return std::ranges::any_of(
         ranges_, [&](const auto& one) { return one.first <= stamp && stamp <= one.second; });
+}
+
+bool written_changes::has_later_than(hlc stamp) const {
+    return std::ranges::any_of(ranges_, [&](const auto& one) { return one.second > stamp; });
 }
 
 void written_changes::add(hlc before, hlc stamp) {

@@ -29,6 +29,7 @@ public:
     written_changes(const keyspace& state, const std::string& branch, std::string_view member = {});
 
     [[nodiscard]] bool has(hlc stamp) const;
+    [[nodiscard]] bool has_later_than(hlc stamp) const;
     // `before` is the stamp of the branch's previous change.
     void add(hlc before, hlc stamp);
     [[nodiscard]] catalogue_write write_of(const std::string& branch,
@@ -39,6 +40,20 @@ public:
 private:
     std::vector<std::pair<hlc, hlc>> ranges_; // first and last
 };
+
+// The new operations that stand for changes of a branch: spans of one id, each from its first to its last
+// dot.
+struct new_span {
+    dot first;
+    std::uint64_t last = 0;
+};
+[[nodiscard]] std::vector<new_span> new_spans(const keyspace& state, const std::string& branch);
+// It has to be the last operation of the span. The counters are the branch's first one, and the last that the
+// span stands for.
+[[nodiscard]] catalogue_write write_of_span(const std::string& branch, dot first,
+                                            std::uint64_t old_first, std::uint64_t old_last);
+// Whether a void change, too, may have had that dot.
+[[nodiscard]] bool was_given_twice(const keyspace& state, dot operation);
 
 // Which new items the void items of a branch have become, in the text or list `where`.
 [[nodiscard]] std::vector<void_items::part>

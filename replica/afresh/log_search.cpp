@@ -93,4 +93,36 @@ void search_log(driver& engine, compare_log asked) {
     std::make_shared<log_search>(engine, std::move(asked))->later(engine);
 }
 
+result<std::optional<shared_bytes>> logged_run_with(driver& engine, dot operation) {
+    auto has_it = [&](const auto& run) {
+        return run.origin == operation.replica && run.first <= operation.counter &&
+               operation.counter < run.end;
+    };
+    std::optional<shared_bytes> found;
+    version_vector passed;
+    bool may_be_on_disk = engine.with_core([&](core& c) {
+        const history& kept = c.data.history;
+        passed = kept.applied();
+        if (!passed.covers(operation) || kept.floor().covers(operation)) return false;
+        for (log_index at = kept.tail().end(); !found && at > kept.tail().begin();) {
+            at = previous(at);
+            if (!kept.tail().holds_bytes_of(at)) break;
+            if (has_it(kept.tail().at(at))) found = kept.tail().at(at).bytes;
+        }
+        return !found;
+    });
+    if (!may_be_on_disk) return found;
+    passed.set(operation.replica, operation.counter - 1);
+    run_log& log = engine.log();
+    for (log_index at = std::max(log.first(), log.seek(passed)); at < log.end();) {
+        auto runs = log.read(at, searched_at_once_bytes);
+        if (!runs) return fail(runs.error());
+        for (const shared_bytes& run : *runs) {
+            if (auto header = read_run_header(run.view); header && has_it(*header)) return run;
+            at = next(at);
+        }
+    }
+    return std::nullopt;
+}
+
 } // namespace weft

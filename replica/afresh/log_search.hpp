@@ -11,4 +11,9 @@ class driver;
 //   cost    one segment of the log for each origin, or the segments between its first and its last point
 void search_log(driver& engine, compare_log asked);
 
+// The run with that operation; nothing if the log does not have it. On the loop.
+//
+//   cost    reads up to one segment of the log, unless the run is among the newest
+[[nodiscard]] result<std::optional<shared_bytes>> logged_run_with(driver& engine, dot operation);
+
 } // namespace weft

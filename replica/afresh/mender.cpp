@@ -91,7 +91,7 @@ void mender::tend() {
     tidy();
     if (tidies_at_) return soon(mender_look_ms);
     if (engine_.now() < not_before_) return soon(mender_retry_ms);
-    if (!aside_.empty()) soon(void_count_ms);
+    if (!aside_.empty()) soon(std::max<std::int64_t>(next_count_.ms_since(engine_.now()), 1));
 }
 
 // ---- attempts
@@ -213,14 +213,15 @@ void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& s
         });
     }
     second_writing::outcome done = c.links.second_writing.write_own(all, wall_ms);
-    summary.written_again = done.written;
-    summary.listed = c.links.second_writing.listed(all).size();
+    summary.written_again = done.written + done.waiting;
+    summary.listed = c.links.second_writing.listed(all).size() - done.waiting;
     c.data.history.seal();
     std::optional<dot> instead;
     if (!done.left_own) instead = c.data.history.last_operation();
     c.data.durability.stand_in(own, instead);
     c.data.durability.ask_for_sync();
     tidies_at_ = c.data.history.tail().end();
+    next_count_ = engine_.now().after_ms(done.waiting > 0 ? mender_retry_ms : void_count_ms);
     aside_[number] = std::move(all);
 }
 
@@ -236,10 +237,17 @@ result<reset_summary> mender::take_over(std::uint64_t number, set_aside all) {
 // A file goes, or says that its changes were passed, only when what was written again is durable.
 void mender::tidy() {
     if (aside_.empty() || (!tidies_at_ && engine_.now() < next_count_)) return;
-    next_count_ = engine_.now().after_ms(void_count_ms);
+    if (!tidies_at_) next_count_ = engine_.now().after_ms(void_count_ms);
     bool is_durable = engine_.with_core([&](core& c) {
         if (!tidies_at_) {
-            for (auto& [number, all] : aside_) apply_valid(c, all);
+            for (auto& [number, all] : aside_) {
+                apply_valid(c, all);
+                std::size_t refused = all.refused.size();
+                if (!engine_.takes_writes()) continue;
+                auto done = c.links.second_writing.write_own(all, engine_.wall_ms());
+                if (done.waiting > 0) next_count_ = engine_.now().after_ms(mender_retry_ms);
+                if (all.refused.size() > refused) all.passed = false; // so that they are stored
+            }
             c.data.history.seal();
             tidies_at_ = c.data.history.tail().end();
             c.data.durability.ask_for_sync();

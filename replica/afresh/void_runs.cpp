@@ -77,6 +77,7 @@ void for_each_void_change(const set_aside& all,
                           const std::function<void(const old_change&)>& visit) {
     struct so_far {
         version_vector seen;
+        version_vector causes;
         hlc before;
     };
     std::map<replica_id, so_far> of_origin;
@@ -89,7 +90,10 @@ void for_each_void_change(const set_aside& all,
         author_id author = author_of(branch.origin);
         so_far& known = of_origin[branch.origin];
         for (const change_view& change : decoded->changes) {
-            for (const auto& e : change.dependencies) known.seen.advance(e.replica, e.counter);
+            for (const auto& e : change.dependencies) {
+                known.seen.advance(e.replica, e.counter);
+                known.causes.advance(e.replica, e.counter);
+            }
             for (const void_branch& one : all.branches) {
                 if (known.seen.at(one.origin) >= one.first)
                     known.seen.set(one.origin, one.first - 1);
@@ -104,8 +108,8 @@ void for_each_void_change(const set_aside& all,
                 clocks.back() = std::exchange(clock, clock + items_inserted(op, author));
             }
             if (counts)
-                visit({branch, change, known.seen, std::exchange(known.before, change.stamp),
-                       clocks});
+                visit({branch, change, known.seen, known.causes,
+                       std::exchange(known.before, change.stamp), clocks});
         }
     }
 }

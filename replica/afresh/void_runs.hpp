@@ -57,6 +57,7 @@ struct old_change {
     const void_branch& branch;
     const change_view& change;
     const version_vector& seen;            // of the history that stays
+    const version_vector& causes;          // as stated, and so with void ones
     hlc before;                            // stamp of the branch's previous change that `matters`
     std::span<const std::uint64_t> clocks; // for each operation that inserts: of its first item
 

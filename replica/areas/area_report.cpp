@@ -54,9 +54,9 @@ std::vector<area_status> area_set::status(bool with_holders) {
         } else {
             shown.disk_bytes = summary.disk_bytes;
         }
-        // Somebody only looked into it.
-        if (!partial_ && summary.hash == 0 && !summary.awaits_state && shown.error.empty())
-            continue;
+        // Somebody only looked into it, or removed it.
+        bool is_none = summary.hash == 0 || (summary.removed && shown.void_changes == 0);
+        if (!partial_ && is_none && !summary.awaits_state && shown.error.empty()) continue;
         shown.state = engine && engine->ties().releasing ? area_state::releasing
                       : !shown.error.empty()             ? area_state::stopped
                       : summary.awaits_state             ? area_state::not_here_yet

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
+#include "replica/areas/deferred_directory.hpp"
 #include "replica/driver.hpp"
 #include "replica/replica.hpp"
 
@@ -166,6 +167,11 @@ result<void> area_set::open_area(held_area& area) {
 
     area_opening how{area.name, std::make_unique<area_ties>(), store_->directory(area.name),
                      expects_state(area)};
+    std::shared_ptr<deferred_files> deferred;
+    if (!how.expects_state && how.files->list().value_or(std::vector<std::string>()).empty()) {
+        deferred = std::make_shared<deferred_files>(std::move(how.files));
+        how.files = deferred->directory();
+    }
     how.ties->all = shared_from_this();
     how.ties->member = member_->weak_from_this();
     area_store::doubts doubted = store_->doubted();
@@ -185,6 +191,7 @@ result<void> area_set::open_area(held_area& area) {
 
     auto open = std::make_unique<held_area::in_memory>();
     open->engine = *engine;
+    open->deferred = deferred;
     open->shown = replica::view_of(*engine);
     open->used = now();
     (*engine)->with_core([&](core& c) {
@@ -203,7 +210,9 @@ result<void> area_set::open_area(held_area& area) {
     open_.insert(area.name);
     count_closed(area, 0);
     // The store reports a failure to its listener.
-    (void)write_summary(*store_->directory(area.name), area.summary);
+    (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
+                        area.summary);
+    if (deferred) deferred->store_at_next_write(true);
     if (disk_.told) (*engine)->happened(disk_state{true});
     tell_circle(area);
     if (area.open->last.awaits) link(area, false);
@@ -325,6 +334,10 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         pace_.next_expiry_look = now();
         tend_soon();
     }
+    if (glance.is_to_be_released && partial_ && !glance.awaits) {
+        removed_.insert(area->name);
+        tend_soon();
+    }
     if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
@@ -382,6 +395,7 @@ void area_set::tend() {
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tend(now());
     if (member_ != nullptr) look_at_awaited_writes();
+    for (const std::string& name : std::exchange(removed_, {})) release_removed(name);
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
         bool over = at->is_over();
         if (!over && now() < at->until) {
@@ -500,6 +514,7 @@ void area_set::before_close(driver& engine) {
         return summary_of(c, area->open->confirmed, archive_);
     });
     summary.doubted = area->summary.doubted;
+    if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
     bool lists_void = engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
     summary.closed = !engine.ties().opens_at_start && !lists_void;
     std::lock_guard hold(mutex_);

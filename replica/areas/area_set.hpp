@@ -177,6 +177,9 @@ private:
     void scrub(answer done);
     void resume_scrubbing();
 
+    // area_removal.cpp
+    void release_removed(const std::string& name);
+
     std::unique_ptr<area_store> store_;
     opener open_area_;
     driver* member_ = nullptr; // from `start` until the member closes
@@ -219,6 +222,7 @@ private:
     joint_changes joints_;
 
     std::list<waiter> waiters_;
+    std::set<std::string> removed_; // areas that this member is asked to release
     std::set<std::string>
         awaiting_writes_; // areas with messages that wait for writes in other areas
     struct {

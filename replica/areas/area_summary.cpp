@@ -52,6 +52,7 @@ std::optional<area_summary> read_summary(disk& files) {
     if (!in.at_end()) {
         for (std::uint64_t* number : warnings_of(out)) *number = in.varint();
     }
+    if (!in.at_end()) out.removed = in.u8() != 0;
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -64,7 +65,8 @@ result<void> write_summary(disk& files, const area_summary& what) {
     for (const std::uint64_t* number : numbers_of(what)) out.varint(*number);
     out.varint(what.partial_holders.size());
     for (const std::string& name : what.partial_holders) out.text(name);
-    bool warns = std::ranges::any_of(warnings_of(what), [](auto* number) { return *number > 0; });
+    bool warns = what.removed ||
+                 std::ranges::any_of(warnings_of(what), [](auto* number) { return *number > 0; });
     if (what.first_moment_ms != 0 || warns) {
         out.varint(what.first_moment_ms);
         out.varint(what.next_moment_ms);
@@ -72,6 +74,7 @@ result<void> write_summary(disk& files, const area_summary& what) {
     if (warns) {
         for (const std::uint64_t* number : warnings_of(what)) out.varint(*number);
     }
+    if (what.removed) out.u8(1);
     return write_whole(files, summary_name, out.view());
 }
 

@@ -31,6 +31,7 @@ struct area_summary {
     std::uint64_t conflicts_failing = 0; // as in replica_status, like the next two
     std::uint64_t conflicts_out_of_bounds = 0;
     std::uint64_t unclaimed_counters = 0;
+    bool removed = false; // as is_removed_area
     // The file does not have the rest. An area with expired objects is opened after a start.
     std::uint64_t expired_objects = 0;
     expiry_outlook expiry;

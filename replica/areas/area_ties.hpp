@@ -35,8 +35,9 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
-    bool expires = false;     // some object has an expiry
-    bool wants_links = false; // for presence, messages or a report of expiry
+    bool expires = false;           // some object has an expiry
+    bool is_to_be_released = false; // somebody has removed the area
+    bool wants_links = false;       // for presence, messages or a report of expiry
     // Of all.
     std::uint64_t awaited_writes = 0; // earlier_writes::revision
     bool awaits = false;

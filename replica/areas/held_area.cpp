@@ -1,5 +1,6 @@
 #include "replica/areas/held_area.hpp"
 
+#include "replica/areas/area_removal.hpp"
 #include "replica/core.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "replica/status_report.hpp"
@@ -36,6 +37,7 @@ core_glance glance_at(const core& decisions) {
     out.caught_up = channels_caught_up(decisions);
     out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
+    out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());
     out.wants_links = decisions.links.presence_channel.wants_links() ||
                       decisions.links.expiry.outlook().needs_link;
     return out;
@@ -63,6 +65,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     out.awaits_state = decisions.data.first_state.awaits();
     out.hash = area_hash(seen, state.digest());
     out.objects = users_objects(state);
+    out.removed = is_removed_area(state);
     if (const expiry_index& moments = state.expiries(); moments.size() > 0) {
         auto first = moments.first_hidden();
         out.next_moment_ms = static_cast<std::uint64_t>(moments.next_ms());

@@ -9,6 +9,7 @@
 namespace weft {
 
 class core;
+class deferred_files;
 class replica;
 struct state_digest;
 
@@ -28,6 +29,7 @@ struct held_area {
     struct in_memory {
         std::shared_ptr<driver> engine;
         std::shared_ptr<replica> shown; // what callers get: while they hold it, the area stays open
+        std::shared_ptr<deferred_files> deferred; // set if the area had no files when it was opened
         core_glance last;
         instant used;
         // Whether the area's files, as they were when it was opened, are durable. Until then peers hear

@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_time_without_a_zone_is_refused_with_both_readings) {
 BOOST_AUTO_TEST_CASE(what_is_no_time_is_refused) {
     for (const char* wrong :
          {"", "yesterday", "2026-02-30T00:00:00Z", "2026-11-22T25:00:00Z", "22.11.2026",
-          "2026-11-22T22:40:11+25:00", "2026-11-22T22:40:11Z.", "5w", "-5m", "2026-11-22T22:40:"})
+          "2026-11-22T22:40:11+25:00", "2026-11-22T22:40:11Z.", "5x", "-5m", "2026-11-22T22:40:"})
         BOOST_TEST(!parse_time(wrong, at), wrong);
 }
 

@@ -2,6 +2,7 @@
 #include "find/sql.hpp"
 #include "resolve/strategies.hpp"
 #include "tests/replica/place.hpp"
+#include "tests/sanitized.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -42,14 +43,14 @@ void add_indexes(replica& to, const char* prefix, std::initializer_list<const ch
 // The same rows as maps of a replica, and in tables of SQLite's own.
 class twins {
 public:
-    explicit twins(replica& maps) : maps_(maps) {
+    explicit twins(replica& maps, int items = 1'100) : maps_(maps) {
         BOOST_REQUIRE(maps.sql("select 1"));
         sqlite3_open(":memory:", &own_);
         (void)ask("create table item(key text primary key, n, s, mixed, tags, owner, late)");
         (void)ask("create table person(key text primary key, name, n, late)");
         random_generator random(5);
         auto one_of = [&](const std::vector<value>& all) { return all[random.below(all.size())]; };
-        for (int i = 0; i < 1'100; ++i) {
+        for (int i = 0; i < items; ++i) {
             add("item", std::to_string(i),
                 {{"n", random.chance(0.1) ? value() : value(random.between(-5, 20))},
                  {"s", one_of({"a", "A", "ab", "b", "Ärger", "", "5", value()})},
@@ -114,6 +115,60 @@ private:
     sqlite3* own_ = nullptr;
 };
 
+// Queries with collations, casts and mixed types, whose rows do not depend on the order of reading.
+class random_queries {
+public:
+    explicit random_queries(std::uint64_t seed) : random_(seed) {}
+
+    std::string next() {
+        std::string where = condition("a");
+        if (random_.chance(0.4)) where += one_of({" and ", " or "}) + condition("a");
+        std::string other =
+            one_of({"item b", "(select key, n, name s, n mixed, key owner from person) b"});
+        switch (random_.below(5)) {
+            case 0:
+                return "select a.key, b.key from item a " + one_of({"join ", "left join "}) +
+                       other + " on " + term("a") + " = " + term("b") + " where " + where;
+            case 1:
+                return "select key from item a where " + term("a") + one_of({" in", " not in"}) +
+                       " (select " + term("b") + " from " + other + ") and " + where;
+            case 2:
+                return "select key from item a where " + where + " order by " + term("a") +
+                       one_of({"", " desc"}) + ", key limit 5";
+            default: return "select key from item a where " + where;
+        }
+    }
+
+private:
+    std::string one_of(std::initializer_list<const char*> all) {
+        return all.begin()[random_.below(all.size())];
+    }
+    std::string changed(std::string what) {
+        if (random_.chance(0.15))
+            what = "cast(" + what + " as " +
+                   one_of({"integer", "text", "real", "numeric", "blob"}) + ")";
+        if (random_.chance(0.15)) what += " collate " + one_of({"nocase", "rtrim", "binary"});
+        return what;
+    }
+    std::string term(const std::string& table) {
+        return changed(table + "." + one_of({"key", "n", "s", "mixed", "owner"}));
+    }
+    std::string constant() {
+        return changed(one_of({"1", "2.0", "1.5", "7", "'1'", "'5'", "'A'", "'ab '", "''", "x'78'",
+                               "null", "'item:1'", "'ITEM:2'", "'person:ann'"}));
+    }
+    std::string condition(const std::string& table) {
+        std::string left = term(table);
+        switch (random_.below(4)) {
+            case 0: return left + " in (" + constant() + ", " + constant() + ")";
+            case 1: return left + " between " + constant() + " and " + constant();
+            default: return left + one_of({" = ", " < ", " >= ", " is ", " <> "}) + constant();
+        }
+    }
+
+    random_generator random_;
+};
+
 // Each order is total in what the query shows.
 const char* const queries[] = {
     "select count(*), count(n), sum(n), min(s), max(mixed), avg(n) from item",
@@ -152,7 +207,10 @@ const char* const queries[] = {
     "select n from item where n < 4 order by n desc",
     "select n from item where n in (9, 2, 5) order by n desc",
     "select s from item where s >= 'a' order by s desc",
-    "select lower(s) from item order by s collate nocase",
+    "select lower(s) from item where s < 'z' order by s collate nocase",
+    "select key from item where s in (select upper(name) collate nocase from person union select "
+    "'AB')",
+    "select key from person where key collate nocase in (select 'PERSON:ANN')",
     "select key from item where s = 'a' collate nocase",
     "select key from item where s like 'a%'",
     "select key from item where mixed = 1 or mixed = 2",
@@ -212,6 +270,111 @@ BOOST_AUTO_TEST_CASE(each_query_gives_what_a_table_of_sqlite_gives) {
         }
         add_indexes(*r, "item:", {"n", "s", "mixed", "tags", "owner", "late"});
     }
+}
+
+BOOST_AUTO_TEST_CASE(random_queries_give_what_a_table_of_sqlite_gives) {
+    const char* asked = std::getenv("WEFT_SQL_QUERIES");
+    int count = asked == nullptr ? 400 : std::stoi(asked);
+    place here;
+    auto r = here.open("a");
+    twins both(*r, 60);
+    random_queries source(this_turn());
+    for (int at = 0; at < count; ++at) {
+        if (at == count / 2) add_indexes(*r, "", {"n", "s", "mixed", "owner", "name"});
+        std::string query = source.next();
+        text_rows ours = rows_of(r->sql(query));
+        text_rows theirs = both.ask(query);
+        std::ranges::sort(ours);
+        std::ranges::sort(theirs);
+        BOOST_TEST((ours == theirs),
+                   query << ": " << ours.size() << " rows, and not " << theirs.size());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_note_says_where_an_answer_may_surprise) {
+    place here;
+    auto r = here.open("a");
+    for (int i = 0; i < 1'100; ++i) {
+        map_handle one = r->map("t:" + std::to_string(10'000 + i));
+        BOOST_REQUIRE(one.put(i == 0 ? "username" : "userName", "u"));
+        BOOST_REQUIRE(one.put("level", i % 2 == 0 ? value("9.5") : value(80)));
+        BOOST_REQUIRE(one.put("zip", "00501"));
+        BOOST_REQUIRE(one.put("n", i));
+        if (i >= 1'050) BOOST_REQUIRE(one.put("coupon", 1));
+        if (i >= 1'050) BOOST_REQUIRE(one.put("Late", 1));
+    }
+    BOOST_REQUIRE(r->map("own:1").put("key", 1));
+    const std::vector<std::pair<const char*, const char*>> notes{
+        {"select count(userName) from t", "field 'userName'"},
+        {"select count(late) from t", "field 'Late'"},
+        {"select key from own", "field 'key'"},
+        {"select * from t order by key desc limit 1", "Late, coupon"},
+        {"select count(*) from t where level < 20", "'9.5'"},
+        {"select count(*) from t where 20 > t.level", "'9.5'"},
+        {"select max(level) from t", "'9.5'"},
+        {"select level as l from t order by l limit 1", "'9.5'"},
+        {"select n, level from t order by 2 limit 1", "'9.5'"},
+        {"select count(*) from t where zip = 501", "'00501'"},
+        {"select count(*) from t where n in ('7')", "n has numbers"},
+        {"select count(*) from t where n < strftime('%s', 'now')", "n has numbers"},
+        {"select count(*) from t a join t b on a.n = b.zip", "n has numbers"},
+        {"select 9223372036854775807 + n from t limit 2", "rounded"},
+        {"select count(*) from t where n = 12345678901234567890123", "rounded"},
+        {"select count(*) from t where level + 0 < 20", ""},
+        {"select zip from t where zip = '00501' and n * 2 > 5 order by n", ""},
+        {"select count(*) from t where n < strftime('%s', 'now') - 3", ""}};
+    for (const char* indexes : {"no indexes", "with indexes"}) {
+        for (const auto& [query, wanted] : notes) {
+            std::string all;
+            for (const std::string& one : r->sql(query).value().notes) all += one;
+            BOOST_TEST((*wanted == '\0' ? all.empty() : all.find(wanted) != all.npos),
+                       indexes << ": " << query << ": " << all);
+        }
+        add_indexes(*r, "t:", {"level", "zip", "n"});
+    }
+    BOOST_TEST(!r->sql("select key from t where n = ?", {.parameters = {"7"}})->notes.empty());
+    for (auto [query, hint] : {std::pair{"select address.city from t", "address ->> 'city'"},
+                               {"select * from order", "\"order\""},
+                               {"select * from order-items", "\"order"},
+                               {"select * from line-items", "\"line-items\""}})
+        BOOST_TEST(in_one_line(r->sql(query)).find(hint) != std::string::npos, query);
+}
+
+BOOST_AUTO_TEST_CASE(capitals_are_those_of_unicode) {
+    place here;
+    auto r = here.open("a");
+    BOOST_REQUIRE(r->map("land:Österreich").put("name", "Österreich"));
+    BOOST_TEST(in_one_line(r->sql("select upper('żółw'), lower('ΔΕ'), upper(null)")) ==
+               R"("ŻÓŁW" "δε" null)");
+    for (const char* where :
+         {"name like 'öST%'", "key like 'land:ö%'", "name like 'ö%' escape '!'"})
+        BOOST_TEST(in_one_line(r->sql(std::string("select count(*) from land where ") + where)) ==
+                   "1");
+}
+
+BOOST_AUTO_TEST_CASE(a_query_reads_several_areas_and_the_common_one) {
+    place here;
+    auto r = here.open("a");
+    BOOST_REQUIRE(r->map("price:tea").put("each", 3));
+    int sold = 0;
+    for (const char* name : {"shop:1", "shop:2", "depot"}) {
+        BOOST_REQUIRE(r->area(name).map("sale:1").put("sold", ++sold));
+        BOOST_REQUIRE(r->area(name).map("sale:1").put("of", "price:tea"));
+    }
+    auto ask = [&](const char* query) { return in_one_line(r->sql(query, {.areas = "shop:*"})); };
+    BOOST_TEST(ask("select area, sold from sale order by sold desc") ==
+               R"("shop:2" 2; "shop:1" 1)");
+    BOOST_TEST(ask("select sold from sale where area = 'shop:2' and key = 'sale:1'") == "2");
+    BOOST_TEST(ask("select count(distinct key), count(*) from sale where sold = 1 or key > ''") ==
+               "1 2");
+    BOOST_TEST(ask("select area from weft('sale')") == R"("shop:1"; "shop:2")");
+    BOOST_TEST(ask("select sum(sold * \"each\") from sale join price on price.key = \"of\"") ==
+               "9");
+    replica depot = r->area("depot");
+    BOOST_TEST(in_one_line(depot.sql("select sold * price.\"each\" from sale, common.price")) ==
+               "9");
+    BOOST_TEST(depot.sql("select * from price")->notes.at(0).ends_with("of the common area"));
+    BOOST_TEST(code_of(r->sql("select 1", {.areas = "none:*"})) == errc::not_found);
 }
 
 BOOST_AUTO_TEST_CASE(every_type_has_its_cell) {
@@ -366,6 +529,9 @@ BOOST_AUTO_TEST_CASE(time_and_memory_are_bounded) {
     BOOST_TEST(code_of(r->sql("select randomblob(100000000)")) == errc::over_limit);
     BOOST_TEST(!r->sql("select instr(hex(zeroblob(2000000)), hex(zeroblob(1000000)) || 'x')"));
     BOOST_TEST(!r->sql("select hex(zeroblob(2000000)) like '%' || hex(zeroblob(200)) || 'x'"));
+    BOOST_TEST(code_of(r->sql("select printf('%.*c', 1798000000, '#')")) == errc::over_limit);
+    BOOST_TEST(in_one_line(r->sql("select printf('%.*c|%5.2f|%.2s', 3, '#', 1.5, 'abc')")) ==
+               R"("###| 1.50|ab")");
     std::stop_source stop;
     stop.request_stop();
     BOOST_TEST(code_of(r->sql(endless + "select count(*) from up", {.stop = stop.get_token()})) ==
@@ -399,6 +565,13 @@ BOOST_AUTO_TEST_CASE(a_watch_tells_each_other_answer) {
         comes("2");
     }
     BOOST_TEST(told == (text_rows{"0", "1", "2"}), boost::test_tools::per_element());
+    {
+        sql_watch time = sql_watch::open(*r, "select 'at ' || unixepoch()", {}, take).value();
+        wait_until([&] {
+            std::lock_guard hold(lock);
+            return told.size() > 4;
+        });
+    }
     sql_watch wrong = sql_watch::open(*r, "selec", {}, take).value();
     comes("invalid_argument");
 }

@@ -42,7 +42,7 @@ void redis(byte_view data) {
     WEFT_CHECK(one.start().has_value());
     std::deque<std::function<void()>> posted;
     auto post = [&posted](std::function<void()> what) { posted.push_back(std::move(what)); };
-    redis_hub hub(*one, {}, {post, post, post}, 1);
+    redis_hub hub(*one, {}, {post, post, post, post}, 1);
     auto session = std::make_shared<redis_session>(hub, ack_level::memory(), "client", piece == 0);
     while (!text.empty() && !session->waits()) {
         session->take(text.substr(0, piece + 1));

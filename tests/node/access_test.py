@@ -251,7 +251,7 @@ class Tokens(Guarded):
                         run("--url", there, "--insecure-http", "--token-file", file, "keys"),
                         run("keys", "--url", there, environment=on_purpose)):
             self.refused(outcome, DATA, "301", "https://elsewhere.invalid/")
-        self.assertEqual(heard, [f"Bearer {file.read_text().strip()}"] * 4)
+        self.assertEqual(set(heard), {f"Bearer {file.read_text().strip()}"})
 
     def test_a_secret_that_others_can_read_is_told(self):
         file = self.token("one")

@@ -3,6 +3,7 @@
 
 usage: tests/node/archive_test.py PATH_TO_WEFT [unittest arguments]"""
 import datetime
+import gzip
 import json
 import pathlib
 import shutil
@@ -479,9 +480,46 @@ class Reverts(Archiving):
         self.refused(a.weft("revert", "--all", "stock", "--to", moment), USAGE)
 
 
+class CutOff(Case):
+    def write_apart(self):
+        """b has no link with a, writes, and archives that."""
+        self.url = self.place / "archive"
+        options = ("--archive", self.url, "--archive-interval", "0.2")
+        a = Node(self, "a", *options)
+        b = Node(self, "b", "--join", a.url, *options)
+        b.do("set", "first", "1", "--ack", "replicated=2")
+        b.do("link pause", "a")
+        b.do("set", "order", "paid")
+        eventually("archived", lambda: b.status()["only_here"]["operations"] == 0)
+        return a, b
+
+    def test_a_restore_names_changes_that_only_one_clock_dates(self):
+        a, b = self.write_apart()
+        moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
+
+        def doubted():
+            a.do("incr", "tick")  # so that there are later marks
+            told = run("restore", self.url, "--dir", self.place / "copy", "--at", moment, "--dry-run", "--json")
+            return told.returncode == DONE and json.loads(told.out)["by_own_clock"]
+
+        eventually("named", lambda: any(one.startswith("b (") for one in doubted() or []))
+
+    def test_what_only_the_archive_has_of_a_removed_member_is_named(self):
+        a, b = self.write_apart()
+        b.kill()
+        a.do("member remove", "b")
+        a.stop()
+        a.start()
+        eventually("named", lambda: "by 'b', which was removed" in a.events())
+        self.refused(a.weft("get", "order"), DATA, "not_found")
+
+
 class Example(Case):
     def test_it_runs_as_the_readme_says(self):
-        done = subprocess.run([EXAMPLE, WEFT], capture_output=True, text=True, timeout=300)
+        places = self.place / "places.jsonl"  # every tenth: sanitizers make all of them take minutes
+        with gzip.open(EXAMPLE.parents[1] / "data/cities.jsonl.gz") as all_places:
+            places.write_bytes(b"".join(all_places.readlines()[::10]))
+        done = subprocess.run([EXAMPLE, WEFT, places], capture_output=True, text=True, timeout=300)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("places on both nodes", done.stdout)
 

@@ -110,7 +110,7 @@ class Alone(Case):
         self.assertNotIn("areas", self.node.do("snapshot", "--area", "a"))
         self.assertEqual(self.node.status()["areas"]["objects"], 4)
         self.assertRegex(self.node.do("status"), r"areas +4 beside the common one")
-        self.assertRegex(self.node.do("status", "--area", "a"), r"^area +a\n")
+        self.assertRegex(self.node.do("status", "--area", "a"), r"\narea +a\n")
         self.assertEqual(metrics(self.node)["weft_areas_held"], "4")
 
     def test_a_revert_stays_in_its_area(self):

@@ -47,7 +47,8 @@ class Deletions(Case):
         self.a.do("incr", "stock", "5", "--at-least", "0")
         self.a.do("incr", "tmp:10:count")
         self.a.do("put", "tmp:100", "note", "x")
-        for words, keys in ((("tmp:1", "tmp:1"), 1), (("stock", "tmp:2"), 1), (("tmp:3", "--field", "nothing"), 0),
+        for words, keys in ((("tmp:1", "tmp:1"), 1), (("stock", "tmp:2"), 1), (("--prefix", "sto"), 0),
+                            (("tmp:3", "--field", "nothing"), 0),
                             (("tmp:3", "--type", "counter"), 0), (("--prefix", "tmp:10", "--type", "counter"), 1),
                             (("--prefix", "tmp:10", "--field", "note"), 1)):
             with self.subTest(words):

@@ -168,11 +168,12 @@ class Files(Case):
         self.assertIn("--numbers paid --comma-numbers 'the total'", outcome.err)
         self.assertEqual(self.node.value("a")["paid"], "$12")
         outcome = self.bring(text, *options)
-        self.assertEqual((outcome.returncode, outcome.err), (DONE, ""))
+        self.assertEqual(outcome.returncode, DONE)
+        self.assertRegex(outcome.err, r"^[^\n]*all of column zip is text[^\n]*\n$")
         self.assertEqual(self.node.value("a"),
                          {"id": "a", "name": "Ada", "paid": 12, "the total": 1234.5, "zip": "00123"})
         self.assertEqual(self.node.value("b"),
-                         {"id": "b", "name": "Bob", "paid": 1200.5, "the total": -7.0, "zip": 10115})
+                         {"id": "b", "name": "Bob", "paid": 1200.5, "the total": -7.0, "zip": "10115"})
         self.assertEqual([one["option"] for one in self.summary(text)["text_columns"]], ["numbers", "comma_numbers"])
         self.told(text, "has no column 'price' of numbers", "paid, the total", options=("--numbers", "price"))
 

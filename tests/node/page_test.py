@@ -411,6 +411,22 @@ class Look(Page):
         self.assertEqual(eventually("a busy link", motion), "none")
         self.clean()
 
+    def test_a_star_presence_rights_and_a_member_that_stopped(self):
+        a = self.node("berlin")
+        shop = Node(self, "shop", "--join", a.url, "--hold", "")
+        self.linked(a, "shop")
+        a.do("incr", "stock", "5", "--at-least", "0")
+        shop.do("presence put", "till", "<b>open</b>")
+        self.browser.open(a.http_url, width=400)
+        self.reads("#members-state", "(star)")
+        self.reads("#presence", "shop", "till", "<b>open</b>")
+        self.reads("#keys-table", "at least 0; this member has rights on 5")
+        shop.stop()
+        self.reads("#members-table", "stopped")
+        self.shows(0, "#links .link")
+        self.reads("#overview", "All is well")
+        self.clean()
+
     def test_rates_disk_and_log(self):
         a = self.node("berlin")
         self.browser.open(a.http_url)
@@ -584,6 +600,15 @@ class Edit(Page):
     def save(self):
         self.browser.click("#editor-save")
         eventually("saved", lambda: not self.browser.text("#editor"))
+
+    def test_a_document_shows_its_fields(self):
+        a = self.node("berlin")
+        a.do("put", "order", '{"state": "new"}', "--type", "remove_wins_map")
+        self.browser.open(a.http_url)
+        self.edit("order")
+        self.browser.write("#editor-parts [aria-label=state]", "paid")
+        self.save()
+        self.assertEqual((a.type("order"), a.value("order")), ("remove_wins_map", {"state": "paid"}))
 
     def test_texts_numbers_and_json(self):
         a = self.node("berlin")

@@ -4,6 +4,7 @@
 usage: tests/node/primary_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -348,6 +349,12 @@ class NamedJobs(Electing):
         eventually("b knows", lambda: self.primary(b)["primary"] == "a")
         self.refused(b.weft("primary run", "--job", "x", "--wait", "0.5", "--", "true"), DATA,
                      "nobody has begun 'x'", "'a' is the primary")
+        waiting = self.ask(b, script="true")
+        status = pathlib.Path(f"/proc/{waiting.pid}/status")
+        eventually("it waits", lambda: "Threads:\t1\n" not in status.read_text())
+        waiting.terminate()
+        self.assertEqual(waiting.wait(30), DATA)
+        self.assertIn("may not have run", waiting.stderr.read())
         self.refused(a.weft("primary run", "--job", "", "--", "true"), USAGE, "no name")
         b.kill()
         self.refused(b.weft("primary run", "--job", "x", "--", "true"), NO_NODE, "no node answers")

@@ -51,6 +51,12 @@ class Clients(Case):
         self.assertEqual(self.printed(["node", PROGRAMS / "with_express.js"], a.port, b.port),
                          ["1", "2", "3", "sessions: 1", "expires: true", "bye", "1"])
 
+    def test_socket_io_finds_all_sockets_and_broadcasts_500_kb(self):
+        a = Door(self, "a")
+        b = Door(self, "b", "--join", a.url)
+        self.assertEqual(self.printed(["node", PROGRAMS / "with_socket_io.js"], a.port, b.port),
+                         ["sockets: 2", "same: true"])
+
 
 if __name__ == "__main__":
     main()

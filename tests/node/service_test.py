@@ -220,7 +220,10 @@ class Configured(Case):
             self.config.write_text(text)
             self.refused(a.weft("reload"), DATA, why)
         self.config.write_text('http_name = "x.example"')
-        self.assertIn("needs a restart: http_name", a.do("reload"))
+        for _ in range(2):
+            self.assertIn("needs a restart: http_name", a.do("reload"))
+        self.config.write_text("")
+        self.assertNotIn("restart", a.do("reload"))
 
     def test_a_level_leaves_out_what_matters_less(self):
         quiet = Node(self, "quiet", "--log-level", "error", "--peer", "tcp://127.0.0.1:1")

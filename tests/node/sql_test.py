@@ -70,8 +70,8 @@ class Asking(WithTasks):
         self.assertEqual(process.wait(PATIENCE_S), DONE)
 
     def test_the_prompt_goes_on_after_an_error_and_keeps_its_history(self):
-        self.talk(("selec;\n", "syntax error"), ("select 6 * 7,\n", "...> "), ("upper('aö');\n", "Aö"))
-        self.talk(("\x1b[A\n", "Aö"))
+        self.talk(("selec;\n", "syntax error"), ("select 6 * 7,\n", "...> "), ("upper('aö');\n", "AÖ"))
+        self.talk(("\x1b[A\n", "AÖ"))
 
     def test_a_watch_prints_each_other_answer(self):
         watch = subprocess.Popen([WEFT, "sql", "--dir", self.a.dir, "--json", "--watch",

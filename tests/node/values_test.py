@@ -193,7 +193,10 @@ class Expiry(Values):
         self.do("revert", "--change", deleted["change"], "--yes")
         self.assertEqual(self.exported(), before)
         _, hid = self.node.ops({"op": "expire", "key": "x:note", "expires_at_ms": LONG_AGO_MS})
-        self.do("revert", "--change", hid["change"], "--yes")
+        undone = self.node.weft("revert", "--change", hid["change"], "--yes")
+        if undone.returncode != DONE:  # it is removed within seconds
+            self.assertIn("has expired since. --before", undone.err)
+            self.do("revert", "x:note", "--before", hid["change"], "--yes")
         self.assertEqual(self.exported(), before)
         moved = run("area", "move", "--prefix", "x:", "--to", "x", "--yes", "--dir", self.node.dir)
         self.assertEqual(moved.returncode, DONE, moved.err)

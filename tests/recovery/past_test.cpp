@@ -1,4 +1,6 @@
+#include "base/reserved_key.hpp"
 #include "recovery/archive/past.hpp"
+#include "replica/afresh/fork_notes.hpp"
 #include "tests/recovery/log_world.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -120,6 +122,27 @@ BOOST_AUTO_TEST_CASE(a_run_that_is_not_applied_leaves_the_hash_of_the_one_before
     REQUIRE_GOOD(inside.go_towards({{id_a, 4}}, all.source()));
     REQUIRE_GOOD(inside.go_to({{id_a, 4}, {id_b, 2}}, all.source()));
     BOOST_CHECK(inside.take_image().header.origins[0].last == hash_of(all.runs[id_a][1].view));
+}
+
+BOOST_AUTO_TEST_CASE(a_run_that_a_verdict_names_is_refused) {
+    for (bool is_this_run : {true, false}) {
+        written_runs all;
+        all.add(id_a, {version_vector()});
+        catalogue_write verdict = write_of_verdict(
+            {id_a, 1, is_this_run ? hash_of(all.runs[id_a][0].view) : run_hash{7}}, 1);
+        std::vector<std::string_view> path{forks_key};
+        path.insert(path.end(), verdict.fields.begin(), verdict.fields.end());
+        run_encoder encoder;
+        encoder.begin_change(hlc::at_ms(200), {});
+        encoder.add(operation_at(path, type_kind::lww_register, action::write,
+                                 verdict.content.value_or(value())));
+        encoder.end_change();
+        all.runs[id_b].emplace_back(encoder.seal(id_b, 1, {}, {"m", "", {}}, codec::none));
+        past state({});
+        auto went = state.go_to({{id_a, 1}, {id_b, 1}}, all.source());
+        BOOST_TEST(went.has_value() != is_this_run);
+        if (!went) BOOST_TEST(went.error().detail.find("a reset made void") != std::string::npos);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(only_wanted_keys_are_built) {

@@ -187,8 +187,10 @@ write_set area_world::check_restore(const restore_point& point) {
     bool may_lack = !report->unknown_areas.empty() || !report->open.empty() || disks_lost() > 0;
     if (write_set lacks = point.least & ~all; lacks.any() && !(point.wall_ms != 0 && may_lack))
         return wrong_at(what + " lacks the writes " + tell_writes(lacks));
-    // An office's notes of when a gateway was linked may be lost with its disk.
-    bool is_dated = disks_lost() == 0 || std::ranges::none_of(members_, &member_state::slow_clock);
+    // An office's notes of when a gateway was linked may be lost with its disk. Otherwise the report names
+    // the members whose clock alone dates a change.
+    bool is_dated = (disks_lost() == 0 && report->by_own_clock.empty()) ||
+                    std::ranges::none_of(members_, &member_state::slow_clock);
     for (std::size_t write = 0; write < written_ms_.size() && point.wall_ms != 0 && is_dated;
          ++write) {
         if (!all[write] || written_ms_[write] <= point.wall_ms + moment_error_ms) continue;

@@ -263,6 +263,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     std::unique_ptr<sim_directory> snapshot =
         at(index).directory().copy(at(index).directory().facts());
     std::vector<holding> then = members_[index].areas;
+    std::size_t joints_then = joints_.size();
     if (spreads) stop(follower);
     write_some(2);
     spreads ? run_ms(10'000) : await_equal(false);
@@ -278,6 +279,10 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
         h.kept &= then[area].kept;
         h.seen = h.kept;
         h.wanted = {};
+    }
+    if (members_[index].full && drawn_.full == 1) { // it may have been the only holder of a part
+        for (joint_change& change : std::span(joints_).subspan(joints_then))
+            change.may_be_half = true;
     }
     if (spreads) side.push_back(follower);
     fork_archived_ = spreads || members_[index].full;

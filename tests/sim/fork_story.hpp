@@ -2,9 +2,24 @@
 #include "tests/sim/member_story.hpp"
 
 #include <optional>
+#include <set>
 
 // Members whose directories are put back, and the calls that mend their forks.
 namespace weft::sim::forking {
+
+using words = std::set<std::string>;
+
+inline void add_word(host& where, const std::string& what) {
+    auto done = where->transact([&](transaction& t) { (void)t.set<std::string>("s").add(what); });
+    BOOST_REQUIRE(done.has_value());
+}
+
+inline words members(host& where) {
+    words out;
+    auto all = where->set<std::string>("s").elements().value();
+    out.insert(all.begin(), all.end());
+    return out;
+}
 
 // It does that, and then its directory is put back to before, which nothing shows. It is stopped.
 template <class F>

@@ -1,3 +1,4 @@
+#include "recovery/disk/identity.hpp"
 #include "tests/sim/fork_story.hpp"
 
 #include <set>
@@ -7,26 +8,15 @@
 // writes its changes again: by itself if they have not left it, else after a reset.
 using namespace weft;
 using namespace weft::sim;
+using forking::add_word;
+using forking::members;
+using forking::words;
 
 namespace {
-
-using words = std::set<std::string>;
-
-void add_word(host& where, const std::string& what) {
-    auto done = where->transact([&](transaction& t) { (void)t.set<std::string>("s").add(what); });
-    BOOST_REQUIRE(done.has_value());
-}
 
 // It takes what it saw, by their dots.
 void remove_all(host& where) {
     BOOST_REQUIRE(where->transact([](transaction& t) { return t.remove("s"); }).has_value());
-}
-
-words members(host& where) {
-    words out;
-    auto all = where->set<std::string>("s").elements().value();
-    out.insert(all.begin(), all.end());
-    return out;
 }
 
 void start_in(host& where, const std::string& region) {
@@ -95,6 +85,38 @@ struct put_back : story {
     }
 
     host* a = nullptr;
+    host* b = nullptr;
+    host* c = nullptr;
+};
+
+// a was rolled back and is gone. b has its first history and c its second; the two have not met since.
+struct third_parties : story {
+    third_parties(int first, int second, const std::string& forgetful) {
+        auto begin = [&](const std::string& name, const std::vector<std::string>& peers) {
+            return name == forgetful ? &open_forgetful(*this, name, peers) : &open(name, peers);
+        };
+        host& a = open("a", {"b", "c"});
+        b = begin("b", {"a", "c"});
+        c = begin("c", {"a", "b"});
+        add_word(a, "seed");
+        expect_equal();
+        BOOST_REQUIRE(c->stop());
+        forking::lose(a, [&] { write(a, "first ", first); });
+        BOOST_REQUIRE(b->stop());
+        start(*c);
+        start(a);
+        write(a, "second ", second);
+        a.kill(true);
+        cut("b", "c");
+        start(*b);
+    }
+    void write(host& where, const std::string& prefix, int times) {
+        for (int i = 0; i < times; ++i) {
+            BOOST_REQUIRE(where->lww_register<std::string>(prefix + std::to_string(i)).set("x"));
+            run_ms(1'000);
+        }
+    }
+
     host* b = nullptr;
     host* c = nullptr;
 };
@@ -436,6 +458,49 @@ BOOST_AUTO_TEST_CASE(where_both_sides_have_spread_one_reset_mends_all_of_one_sid
     }
 }
 
+BOOST_AUTO_TEST_CASE(void_changes_of_two_members_keep_their_order) {
+    for (bool origin_is_first : {true, false}) {
+        put_back s(0, {.c_is_away = true});
+        BOOST_REQUIRE(s.b->stop());
+        s.network().heal_all();
+        s.start(*s.c);
+        auto both_have_it = [&] {
+            s.wait_until([&] { return (*s.a)->status()->digest == (*s.c)->status()->digest; });
+        };
+        BOOST_REQUIRE((*s.a)->lww_register<std::string>("order").set("new"));
+        add_word(*s.a, "eve");
+        both_have_it();
+        BOOST_REQUIRE((*s.c)->lww_register<std::string>("order").set("paid"));
+        BOOST_REQUIRE((*s.c)->set<std::string>("s").remove_element("eve"));
+        add_word(*s.c, "bob");
+        both_have_it();
+        BOOST_REQUIRE((*s.a)->set<std::string>("s").remove_element("bob"));
+        both_have_it();
+        s.start(*s.b);
+        s.run_ms(30'000);
+        BOOST_REQUIRE(reset(s, origin_is_first ? **s.a : **s.c, {"b"}));
+        s.run_ms(60'000);
+        s.expect_healed({});
+        BOOST_TEST((*s.b)->lww_register<std::string>("order").get().value().value() == "paid");
+        for (host* one : {s.a, s.c}) BOOST_TEST(void_at(s, **one).empty());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(what_a_merge_would_keep_is_not_written_over) {
+    put_back s(1);
+    replica& a = **s.a;
+    replica& b = **s.b;
+    BOOST_REQUIRE(b.mv_register<std::string>("both").set("of b"));
+    BOOST_REQUIRE(b.lww_register("stock").increment(5));
+    s.run_ms(100);
+    BOOST_REQUIRE(a.mv_register<std::string>("both").set("of a"));
+    BOOST_REQUIRE(a.lww_register("stock").set(100));
+    s.network().heal_all();
+    s.expect_healed({"mine 0"});
+    BOOST_TEST(void_at(s, **s.a).size() == 2U);
+    BOOST_TEST(b.lww_register<std::int64_t>("stock").get().value().value() == 5);
+}
+
 // Without a fork, all that only this replica has stays under its dots.
 BOOST_AUTO_TEST_CASE(a_reset_keeps_valid_changes_and_names_what_it_would_lose) {
     story s;
@@ -568,58 +633,50 @@ BOOST_AUTO_TEST_CASE(a_state_takes_nothing_of_the_other_history) {
     }
 }
 
-// A directory was copied, and both go on: that one of them always has more under the old id holds up nothing.
-BOOST_AUTO_TEST_CASE(a_copy_is_heard_while_its_original_writes) {
-    story s({.latency_us_min = 40'000, .latency_us_max = 40'000});
-    auto& a = s.open("a", {"b"});
-    auto& b = s.open("b", {});
-    add_word(a, "seed");
-    s.expect_equal();
-    auto& copy = s.add("copy", {"b"});
-    BOOST_REQUIRE(a.stop());
-    copy.replace_directory(a.directory().copy(fresh_facts(8)));
-    s.start(a);
-    add_word(a, "first");
-    s.start(copy);
-    add_word(copy, "of the copy");
-    for (int i = 0; i < 400 && !members(b).contains("of the copy"); ++i) {
-        add_word(a, "a " + std::to_string(i));
-        s.run_ms(5);
+BOOST_AUTO_TEST_CASE(stamps_show_a_fork_that_no_log_reaches) {
+    for (std::string giver : {"b", "c"}) {
+        third_parties s(giver == "b" ? 6 : 3, giver == "b" ? 3 : 6, giver);
+        host& taker = giver == "b" ? *s.c : *s.b;
+        fill(s, s.at(giver));
+        s.run_ms(5'000);
+        start_in(s.at(giver), ""); // its memory has the runs no more
+        s.network().heal_all();
+        s.wait_until([&] { return reported(taker, "transfer.failed", "weft reset --from"); });
+        BOOST_TEST(!reported(taker, "transfer.done"));
+        BOOST_TEST(taker->keys(giver == "b" ? "second" : "first")->size() == 3U);
+        BOOST_REQUIRE(reset(s, *taker, {giver}));
+        s.wait_until([&] { return taker->status()->digest == s.at(giver)->status()->digest; });
+        BOOST_TEST(taker->keys(giver == "b" ? "first" : "second")->size() == 6U);
     }
-    BOOST_TEST(members(b).contains("of the copy"));
-    s.expect_equal();
-    s.expect_sound();
 }
 
-// A whole disk was copied, and the copy had written before anybody met it: at the same dots.
-BOOST_AUTO_TEST_CASE(where_both_live_replicas_of_one_id_wrote_the_copy_gives_way) {
-    story s;
-    auto facts = fresh_facts(7);
-    auto& hub = s.open("hub", {});
-    auto& late = s.open("late", {"hub"});
-    auto& a = s.open("a", {"hub"});
-    BOOST_REQUIRE(a.stop());
-    a.replace_directory(a.directory().copy(facts));
-    s.start(a);
-    add_to(a, "visits", 1);
-    s.expect_equal();
-    auto& copy = s.add("copy", {"hub"});
-    copy.options().name = "a";
-    copy.replace_directory(a.directory().copy(facts));
-    replica_id id = a->id();
-    dot of_a = add_to(a, "visits", 10);
-    s.expect_equal();
-    s.start(copy);
-    dot of_copy = add_to(copy, "visits", 100);
-    BOOST_TEST(copy->id() == id);
-    BOOST_TEST((of_a == of_copy), "one dot, two contents");
+BOOST_AUTO_TEST_CASE(a_bundle_that_builds_on_the_other_history_is_refused) {
+    third_parties s(6, 3, "");
+    add_word(*s.c, "on top");
+    s.run_ms(100);
+    auto made = answer_of_call<bundle_content>(
+        s, [&](auto done) { (*s.c)->make_bundle(s.b->applied(), done); });
+    auto taken = answer_of_call<bundle_outcome>(
+        s, [&](auto done) { (*s.b)->take_bundle(encode_bundle(made.value()), done); });
+    BOOST_REQUIRE(!taken);
+    BOOST_TEST((taken.error().code == errc::dot_reused));
+    BOOST_TEST(!members(*s.b).contains("on top"));
+}
 
-    s.wait_until([&] { return reported(hub, "session.blocked", "two histories"); });
-    BOOST_REQUIRE(copy.stop()); // each member needs a name of its own
-    copy.options().name = "copy";
-    s.start(copy);
-    add_to(a, "visits", 1'000);
-    s.wait_until([&] { return s.equal() && count_of(late, "visits") == 1'111; }, 120'000);
+BOOST_AUTO_TEST_CASE(no_run_leaves_before_the_identity_says_so) {
+    story s;
+    host& a = s.open("a", {"b"}, sync_policy::none);
+    host& b = s.open("b", {"a"});
+    s.run_ms(1'000);
+    a.set_sync_ms(500, 500);
+    dot first = add_to(a, "n");
+    s.wait_until([&] { return b.applied().covers(first); });
+    a.kill(true);
+    sim_timeline all;
+    sim_time time(all, 0, 0);
+    sim_loop run(all, time);
+    sim_disk files(a.directory(), run, time, [] { return 0; });
+    BOOST_TEST(load_identity(files).value().value().unsent.at(first.replica) == 0U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -17,14 +17,14 @@ host& on_small_disk(story& s, const std::string& name, const std::vector<std::st
 }
 
 // Writes the same ten keys again and again; how many of these writes were refused.
-int rewrite(story& s, host& where, int times) {
+int rewrite(story& s, host& where, int times, int pause_ms = 100) {
     int refused = 0;
     for (int i = 0; i < times; ++i) {
         std::string content(1'000, static_cast<char>('a' + i % 26));
         auto done = where->lww_register<std::string>("k" + std::to_string(i % 10)).set(content);
         if (!done) BOOST_TEST((done.error().code == errc::disk_full), to_string(done.error()));
         refused += done ? 0 : 1;
-        s.run_ms(100);
+        s.run_ms(pause_ms);
     }
     return refused;
 }
@@ -60,7 +60,8 @@ BOOST_AUTO_TEST_CASE(a_replica_gets_out_of_a_full_disk_by_itself) {
         s.wait_until([&] { return written.has_value(); });
         BOOST_TEST(*written);
         int refused = 0;
-        for (int i = 0; i < 40 && refused == 0; ++i) refused = rewrite(s, a, 10);
+        // Quickly: the replica has made space within 100 ms.
+        for (int i = 0; i < 400 && refused == 0; ++i) refused = rewrite(s, a, 1, 1);
         BOOST_TEST(refused > 0, "the log filled the disk");
         if (restarted) {
             a.kill(false);

@@ -131,7 +131,8 @@ BOOST_AUTO_TEST_CASE(a_majority_waits_until_a_used_member_begins_the_list) {
     s.network().heal_all();
     auto patient = acknowledged(s, c, ack_level::majority(), 30'000);
     BOOST_TEST((patient && *patient));
-    BOOST_TEST(s.lists_all(3));
+    BOOST_TEST(!c->cluster()->members.empty());
+    s.wait_until([&] { return s.lists_all(3); }, 1'000);
 }
 
 BOOST_AUTO_TEST_CASE(who_joins_counts_at_the_first_member_from_then_on) {

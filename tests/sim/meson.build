@@ -41,6 +41,7 @@ sim_tests = files(
   'founding_test.cpp',
   'full_disk_test.cpp',
   'links_test.cpp',
+  'live_copy_test.cpp',
   'members_test.cpp',
   'partial_members_test.cpp',
   'network_test.cpp',

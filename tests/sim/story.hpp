@@ -29,7 +29,16 @@ struct story : cluster {
                               (started ? std::string() : to_string(started.error())));
     }
     void wait_until(const std::function<bool()>& reached, std::int64_t ms_max = 30'000) {
-        BOOST_REQUIRE(run_until(reached, ms_max));
+        if (run_until(reached, ms_max)) return;
+        std::string said;
+        for (const auto& one : all()) {
+            const auto& events = one->events();
+            for (std::size_t at = events.size() - std::min<std::size_t>(events.size(), 12);
+                 at < events.size(); ++at)
+                said += "\n" + one->options().name + ": " + std::string(events[at].what) + ": " +
+                        events[at].text;
+        }
+        BOOST_FAIL("not reached in time; the last events:" + said);
     }
     void expect_equal(std::int64_t ms_max = 30'000) {
         wait_until([this] { return equal(); }, ms_max);

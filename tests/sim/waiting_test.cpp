@@ -15,7 +15,8 @@ std::int64_t wait_ms(story& told, host& one, const std::string& peer, peer_wait 
     return told.timeline().now().ms_since(begun);
 }
 
-constexpr std::int64_t round_trips_ms = 20; // with the syncs of the disk, of 3 ms at most
+constexpr std::int64_t round_trips_ms =
+    30; // with the syncs of the log and the identity, of 3 ms each
 
 } // namespace
 

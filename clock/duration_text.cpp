@@ -1,4 +1,4 @@
-#include "node/duration_text.hpp"
+#include "clock/duration_text.hpp"
 
 #include "base/plain_text.hpp"
 
@@ -6,7 +6,6 @@
 #include <array>
 #include <cctype>
 #include <charconv>
-#include <cmath>
 #include <string>
 
 namespace weft {
@@ -35,10 +34,7 @@ double unit_ms(std::string word) {
 
 } // namespace
 
-result<std::int64_t> parse_duration_ms(std::string_view text) {
-    auto refuse = [&](const std::string& why) {
-        return fail(errc::invalid_argument, "'" + std::string(text) + "' " + why);
-    };
+std::optional<double> read_duration_ms(std::string_view text) {
     std::string_view rest = text;
     auto take_while = [&](auto fits) {
         auto size = static_cast<std::size_t>(std::ranges::find_if_not(rest, fits) - rest.begin());
@@ -61,14 +57,11 @@ result<std::int64_t> parse_duration_ms(std::string_view text) {
         auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
         double each_ms = word.empty() && first && rest.empty() ? 1'000 : unit_ms(std::string(word));
         if (read.ec != std::errc() || read.ptr != digits.data() + digits.size() || each_ms == 0)
-            return refuse("is no length of time such as 500ms, 90s, 30m, 1h30m, 7d or 2w");
+            return std::nullopt;
         sum_ms += number * each_ms;
         first = false;
     } while (!rest.empty());
-    if (sum_ms < 1) return refuse("is no time at all; 'weft delete' removes an object at once");
-    if (sum_ms > 365'250 * day_ms)
-        return refuse("is more than 1,000 years; 'weft persist' means for ever");
-    return std::llround(sum_ms);
+    return sum_ms;
 }
 
 } // namespace weft

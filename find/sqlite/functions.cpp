@@ -1,0 +1,231 @@
+#include "find/sqlite/functions.hpp"
+
+#include "base/one_line.hpp"
+#include "find/sqlite/query_bounds.hpp"
+
+#include <algorithm>
+#include <array>
+#include <clocale>
+#include <cwctype>
+#include <map>
+#include <sqlite3.h>
+#include <string>
+
+namespace weft {
+namespace {
+
+std::string_view argument_text(sqlite3_value* of) {
+    const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(of));
+    return {text == nullptr ? "" : text, static_cast<std::size_t>(sqlite3_value_bytes(of))};
+}
+
+// ---- capitals
+
+locale_t unicode_letters() {
+    static const locale_t all = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+    return all;
+}
+
+enum class letter_case : std::uint8_t { upper, lower, folded };
+
+// Folding keeps A to Z apart from all other letters, so that a pattern still narrows a range of keys.
+char32_t in_case(char32_t letter, letter_case wanted) {
+    if (unicode_letters() == nullptr) return letter;
+    auto out = static_cast<wint_t>(letter);
+    if (wanted != letter_case::lower) out = ::towupper_l(out, unicode_letters());
+    if (wanted != letter_case::upper) out = ::towlower_l(out, unicode_letters());
+    return wanted == letter_case::folded && out < 0x80 ? letter : static_cast<char32_t>(out);
+}
+
+void append_letter(std::string& to, char32_t letter) {
+    int more = letter < 0x80 ? 0 : letter < 0x800 ? 1 : letter < 0x10000 ? 2 : 3;
+    constexpr std::array<char32_t, 4> first_marks{0, 0xC0, 0xE0, 0xF0};
+    to += static_cast<char>(first_marks.at(std::size_t(more)) | letter >> (6 * more));
+    while (more-- > 0) to += static_cast<char>(0x80U | (letter >> (6 * more) & 0x3FU));
+}
+
+// SQLite itself folds A to Z. Bytes that are not UTF-8 stay.
+std::string in_case(std::string_view text, letter_case wanted) {
+    std::string out;
+    while (!text.empty()) {
+        char c = text[0];
+        std::size_t size = static_cast<unsigned char>(c) < 0x80 ? 1 : first_character(text).size;
+        if (size > 1) {
+            append_letter(out, in_case(first_character(text).code, wanted));
+        } else if (wanted == letter_case::upper) {
+            out += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+        } else {
+            out += wanted == letter_case::lower && c >= 'A' && c <= 'Z'
+                       ? static_cast<char>(c - 'A' + 'a')
+                       : c;
+        }
+        text.remove_prefix(std::max<std::size_t>(size, 1));
+    }
+    return out;
+}
+
+template <letter_case Wanted>
+void change_case(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) {
+    if (sqlite3_value_type(arguments[0]) == SQLITE_NULL) return;
+    std::string out = in_case(argument_text(arguments[0]), Wanted);
+    sqlite3_result_text64(context, out.data(), out.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+}
+
+bool is_ascii(std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+}
+
+// ---- functions that can take long
+
+// SQLite cannot interrupt a function. So a guard replaces each of these functions, and checks the arguments
+// first. It then calls SQLite's own function in a second database, which has no guards.
+class guarded_function {
+public:
+    explicit guarded_function(std::string_view name) : name_(name) {}
+    guarded_function(const guarded_function&) = delete;
+    guarded_function& operator=(const guarded_function&) = delete;
+    ~guarded_function() {
+        for (const auto& [count, call] : calls_) sqlite3_finalize(call);
+    }
+
+    void call(sqlite3_context* context, std::span<sqlite3_value*> arguments) {
+        constexpr std::int64_t steps_max = 200'000'000;
+        bool prints = name_ == "printf" || name_ == "format";
+        std::int64_t steps =
+            prints ? widths_in(arguments) : length_of(arguments[0]) * length_of(arguments[1]);
+        if (prints && std::cmp_greater(steps, limits::sql_value_bytes_max)) {
+            std::string why = name_ + "() with these widths would make a text of more than " +
+                              std::to_string(limits::sql_value_bytes_max >> 20U) + " MiB";
+            sqlite3_result_error(context, why.c_str(), -1);
+            return sqlite3_result_error_code(context, SQLITE_TOOBIG);
+        }
+        if (steps > steps_max) {
+            std::string why = name_ + "() of two such long texts would take too long";
+            return sqlite3_result_error(context, why.c_str(), -1);
+        }
+        if (steps > steps_max / 10'000 && !query_bounds::running_may_go_on())
+            return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
+        auto is_text = [](sqlite3_value* one) { return sqlite3_value_type(one) == SQLITE_TEXT; };
+        bool is_like = name_ == "like" && std::ranges::all_of(arguments, is_text);
+        bool folds = is_like && !is_ascii(argument_text(arguments[0]));
+        if (is_like && !folds && arguments.size() == 2 && // the common case, without the detour
+            length_of(arguments[0]) <= limits::sql_pattern_bytes_max) {
+            int differs = sqlite3_strlike(argument_text(arguments[0]).data(),
+                                          argument_text(arguments[1]).data(), 0);
+            return sqlite3_result_int(context, differs == 0 ? 1 : 0);
+        }
+        call_own(context, arguments, folds);
+    }
+
+private:
+    static std::int64_t length_of(sqlite3_value* argument) {
+        int type = sqlite3_value_type(argument);
+        return type == SQLITE_TEXT || type == SQLITE_BLOB ? sqlite3_value_bytes(argument) : 0;
+    }
+
+    // The sum of the widths and precisions of a format, but for the precisions that cut texts.
+    static std::int64_t widths_in(std::span<sqlite3_value*> arguments) {
+        if (arguments.empty()) return 0;
+        std::string_view format = argument_text(arguments[0]);
+        std::size_t next = 1; // argument
+        std::int64_t sum = 0;
+        for (std::size_t at = format.find('%'); at < format.size(); at = format.find('%', at + 1)) {
+            std::array<std::int64_t, 2> sizes{}; // width and precision
+            std::size_t which = 0;
+            constexpr std::string_view inside = "-+ #!,0123456789*.l";
+            while (++at < format.size() && inside.find(format[at]) != inside.npos) {
+                char c = format[at];
+                std::int64_t& size = sizes.at(which);
+                if (c == '.') which = 1;
+                if (c >= '0' && c <= '9')
+                    size = std::min<std::int64_t>(size * 10 + (c - '0'), INT32_MAX);
+                if (c == '*' && next < arguments.size())
+                    size = std::abs(std::int64_t{sqlite3_value_int(arguments[next++])});
+            }
+            char conversion = at < format.size() ? format[at] : '%';
+            next += conversion == '%' || conversion == 'n' ? 0 : 1;
+            bool cuts = std::string_view("szqQw").find(conversion) != inside.npos;
+            sum += sizes[0] + (cuts ? 0 : sizes[1]);
+        }
+        return sum;
+    }
+
+    void call_own(sqlite3_context* context, std::span<sqlite3_value*> arguments, bool folds) {
+        if (!database_) database_ = open_plain_database();
+        sqlite3_stmt*& code = calls_[arguments.size()];
+        if (code == nullptr && database_) {
+            std::string text = "select " + name_ + "(";
+            for (std::size_t at = 0; at < arguments.size(); ++at) text += at == 0 ? "?" : ",?";
+            sqlite3_prepare_v2(database_.get(), (text + ")").c_str(), -1, &code, nullptr);
+        }
+        if (code == nullptr) return sqlite3_result_error_nomem(context);
+        int status = SQLITE_OK;
+        for (int at = 0; std::cmp_less(at, arguments.size()) && status == SQLITE_OK; ++at) {
+            sqlite3_value* one = arguments[static_cast<std::size_t>(at)];
+            std::string folded = folds ? in_case(argument_text(one), letter_case::folded) : "";
+            status = folds ? sqlite3_bind_text64(code, at + 1, folded.data(), folded.size(),
+                                                 SQLITE_TRANSIENT, SQLITE_UTF8)
+                           : sqlite3_bind_value(code, at + 1, one);
+        }
+        if (status == SQLITE_OK && sqlite3_step(code) == SQLITE_ROW) {
+            sqlite3_result_value(context, sqlite3_column_value(code, 0));
+        } else {
+            sqlite3_result_error(context, sqlite3_errmsg(database_.get()), -1);
+            if (sqlite3_errcode(database_.get()) == SQLITE_TOOBIG)
+                sqlite3_result_error_toobig(context);
+        }
+        sqlite3_reset(code);
+        sqlite3_clear_bindings(code);
+    }
+
+    std::string name_;
+    database_pointer database_;
+    std::map<std::size_t, sqlite3_stmt*> calls_; // by the number of arguments
+};
+
+void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments) {
+    static_cast<guarded_function*>(sqlite3_user_data(context))
+        ->call(context, {arguments, static_cast<std::size_t>(count)});
+}
+
+// No exception may pass through SQLite.
+template <auto Function>
+void call_safely(sqlite3_context* context, int count, sqlite3_value** arguments) noexcept try {
+    Function(context, count, arguments);
+} catch (const std::exception&) {
+    sqlite3_result_error_nomem(context);
+}
+
+} // namespace
+
+bool knows_all_letters() { return unicode_letters() != nullptr; }
+
+bool replace_functions(sqlite3* database) {
+    constexpr int how = SQLITE_UTF8 | SQLITE_DETERMINISTIC;
+    constexpr auto guarded = std::to_array<std::pair<const char*, int>>({{"instr", 2},
+                                                                         {"replace", 3},
+                                                                         {"trim", 2},
+                                                                         {"ltrim", 2},
+                                                                         {"rtrim", 2},
+                                                                         {"json_patch", 2},
+                                                                         {"like", 2},
+                                                                         {"like", 3},
+                                                                         {"glob", 2},
+                                                                         {"printf", -1},
+                                                                         {"format", -1}});
+    auto guard = [&](const auto& one) {
+        return sqlite3_create_function_v2(
+                   database, one.first, one.second, how, new guarded_function(one.first),
+                   call_safely<call_guarded>, nullptr, nullptr,
+                   [](void* own) { delete static_cast<guarded_function*>(own); }) == SQLITE_OK;
+    };
+    auto replace = [&](const char* name, auto* function) {
+        return sqlite3_create_function(database, name, 1, how, nullptr, function, nullptr,
+                                       nullptr) == SQLITE_OK;
+    };
+    return std::ranges::all_of(guarded, guard) &&
+           replace("upper", call_safely<change_case<letter_case::upper>>) &&
+           replace("lower", call_safely<change_case<letter_case::lower>>);
+}
+
+} // namespace weft

@@ -1,0 +1,124 @@
+#include "replica/areas/area_removal.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/driver.hpp"
+#include "replica/replica.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t removed_at_once = 1'000;
+
+bool can_be_deleted(const child_entry& one) {
+    return one.value.live() && !is_reserved(one.key.name()) &&
+           one.key.type().kind != type_kind::bounded_counter;
+}
+
+// Deletes some objects from `next` on, and advances it. Nothing is left if it ends up empty.
+result<void> delete_some(const replica& area, transaction& t, std::optional<std::string>& next) {
+    std::vector<child_key> some;
+    auto read = area.read([&](const keyspace& state) {
+        const auto& all = state.root().children();
+        auto at = all.lower_bound(child_ref{*next, before_all_types});
+        for (; at != all.end() && some.size() < removed_at_once; ++at) {
+            if (can_be_deleted(*at)) some.push_back(at->key);
+        }
+        next = at == all.end() ? std::nullopt : std::optional(std::string(at->key.name()));
+    });
+    if (!read) return read;
+    for (const child_key& one : some) {
+        std::string_view key = one.name();
+        auto done = t.apply({{&key, 1}, one.type(), action::remove, false, {}, 0, nullptr});
+        if (!done) return done;
+    }
+    return {};
+}
+
+// A hash of the bounded counters' keys and values.
+value counters_of(const keyspace& state) {
+    std::uint64_t sum = 0;
+    for (const child_entry& one : state.root().children()) {
+        const auto* counter = std::get_if<bounded_store>(&one.value.data());
+        if (counter == nullptr || counter->chosen() == nullptr) continue;
+        sum +=
+            hash_of(std::to_string(counter->chosen()->read()) + " " + std::string(one.key.name()));
+    }
+    return static_cast<std::int64_t>(sum);
+}
+
+} // namespace
+
+bool is_removed_area(const keyspace& state) {
+    const std::array<std::string_view, 2> path{removed_area_key, "counters"};
+    const object* left = state.find(path, {type_kind::lww_register});
+    if (left == nullptr || std::ranges::any_of(state.root().children(), can_be_deleted))
+        return false;
+    value now = counters_of(state);
+    return std::ranges::any_of(left->as<register_store<value>>(),
+                               [&](const auto& one) { return one.payload.content == now; });
+}
+
+bool is_asked_to_release(const keyspace& state, std::string_view member) {
+    const std::array<std::string_view, 3> path{removed_area_key, "release", member};
+    return state.find(path, {type_kind::lww_register}) != nullptr;
+}
+
+result<void> end_release_request(core& of, std::uint64_t wall_ms) {
+    return of.data.changes.make(wall_ms, [&] {
+        return of.data.changes.write_reserved(removed_area_key,
+                                              {{"release", of.name()}, std::nullopt});
+    });
+}
+
+result<commit> replica::remove_area(std::string_view name) {
+    if (auto good = check_area_name(name); !good) return fail(good.error());
+    auto listed = areas();
+    if (!listed) return fail(listed.error());
+    auto opened = open_area(name);
+    if (!opened) return fail(opened.error());
+    replica& area = **opened;
+    if (auto whole = area.check_whole(); !whole) return fail(whole.error());
+    if (std::ranges::count(*listed, name, &area_status::name) == 0)
+        return fail(errc::not_found, "there is no area '" + std::string(name) + "'");
+    for (std::optional<std::string> next = ""; next;) {
+        auto done = area.transact([&](transaction& t) { return delete_some(area, t, next); });
+        if (!done) return done;
+    }
+    return area.transact_erased([&](transaction&) {
+        core& open = area.driver_->unlocked_core();
+        auto done = open.data.changes.write_reserved(removed_area_key, {{"by"}, open.name()});
+        if (done)
+            done = open.data.changes.write_reserved(removed_area_key,
+                                                    {{"counters"}, counters_of(open.state())});
+        for (const std::string& holder : std::vector(open.links.area_holders.partial())) {
+            if (!done) break;
+            done = open.data.changes.write_reserved(removed_area_key, {{"release", holder}, true});
+        }
+        return done;
+    });
+}
+
+// An area in which somebody has written meanwhile stays.
+void area_set::release_removed(const std::string& name) {
+    std::shared_ptr<driver> engine = engine_of(name);
+    if (!engine || engine->ties().releasing) return;
+    bool goes = engine->with_core([&](core& c) {
+        return is_asked_to_release(c.state(), c.name()) &&
+               end_release_request(c, engine->wall_ms()) && is_removed_area(c.state());
+    });
+    if (!goes) return;
+    constexpr std::int64_t release_ms_max = 30'000;
+    release(name, release_ms_max, [this, name](const result<void>& done) {
+        if (member_ == nullptr) return;
+        member_->doors().events.on(
+            {done ? severity::info : severity::warning, "area.removed",
+             "area '" + name + "' was removed, " +
+                 (done ? "and this member has released it"
+                       : "and 'weft release' has to give it up here: " + done.error().detail)});
+    });
+}
+
+} // namespace weft
