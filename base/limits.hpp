@@ -34,7 +34,7 @@ inline constexpr int message_nesting_max = 16;
 inline constexpr std::uint32_t message_segments_max = 64;
 inline constexpr std::size_t vector_entries_max = 65'536; // replica ids in one vector
 
-// Bundles (replica/bundle.hpp).
+// Bundles (replica/api/bundle.hpp).
 inline constexpr std::uint64_t held_bundles_bytes_max = 256U << 20U; // on disk, waiting for others
 // How much of the log one bundle holds, or a little more.
 inline constexpr std::size_t bundle_bytes_target = 4U << 20U;
@@ -85,7 +85,7 @@ inline constexpr std::uint32_t repair_ms = 300; // then a missing cause is asked
 // another time.
 inline constexpr std::uint32_t close_ms_max = 5'000;
 
-// Checks whether the states of two replicas are equal (replica/checks.hpp).
+// Checks whether the states of two replicas are equal (replica/links/checks.hpp).
 inline constexpr std::size_t checks_max = 4; // at the same time; each holds a copy of the state
 // How long one check may take. It may wait as long before it begins.
 inline constexpr std::uint32_t check_ms_max = 60'000;

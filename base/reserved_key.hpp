@@ -15,16 +15,16 @@ inline constexpr std::string_view restored_field = "restored";
 // What members know of the primary (election/primary_record.hpp), and the settings that they chose for it.
 inline constexpr std::string_view primary_key{"\0weft-primary", 13};
 
-// Who may use nodes over HTTP from other machines: replica/access.hpp.
+// Who may use nodes over HTTP from other machines: replica/api/access.hpp.
 inline constexpr std::string_view access_key{"\0weft-access", 12};
 
-// In an area: the partial members that hold it, as the fields of a map (replica/area_holders.hpp).
+// In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
 inline constexpr std::string_view holders_key{"\0weft-holders", 13};
 
-// What each holder has seen expire: replica/expiry_reports.hpp.
+// What each holder has seen expire: replica/history/expiry_reports.hpp.
 inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
 
-// Which indexes all members keep: replica/indexes.hpp.
+// Which indexes all members keep: replica/history/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 
 // Verdicts on forks, and which void changes were written again: replica/afresh/fork_notes.hpp.

@@ -3,8 +3,8 @@
 #include "clock/system_time.hpp"
 #include "recovery/disk/audit_log.hpp"
 #include "recovery/disk/posix_disk.hpp"
+#include "replica/api/transaction.hpp"
 #include "replica/core.hpp"
-#include "replica/transaction.hpp"
 #include "tests/seeds.hpp"
 #include "transport/asio_loop.hpp"
 

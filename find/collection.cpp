@@ -1,7 +1,7 @@
 #include "find/collection.hpp"
 
 #include "find/matches.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <exception>
 #include <mutex>

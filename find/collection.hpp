@@ -1,8 +1,8 @@
 #pragma once
 #include "find/live_change.hpp" // IWYU pragma: export
 #include "find/query.hpp"       // IWYU pragma: export
-#include "replica/replica.hpp"
-#include "replica/weak_replica.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/api/weak_replica.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/frozen_state.hpp"
+#include "replica/api/frozen_state.hpp"
 #include "replica/state/field_value.hpp"
 
 #include <compare>

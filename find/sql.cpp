@@ -1,7 +1,7 @@
 #include "find/sql.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/weak_replica.hpp"
+#include "replica/api/weak_replica.hpp"
 
 #include <chrono>
 #include <condition_variable>

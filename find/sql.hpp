@@ -1,6 +1,6 @@
 #pragma once
 #include "base/limits.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <condition_variable>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "health/health.hpp"
 
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 #pragma once
 #include "health/own_checks.hpp"
 #include "health/report.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/primary_status.hpp"
-#include "replica/status.hpp"
+#include "replica/api/primary_status.hpp"
+#include "replica/api/status.hpp"
 
 #include <cstdint>
 #include <optional>

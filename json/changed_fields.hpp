@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/untyped.hpp"
+#include "replica/api/untyped.hpp"
 
 #include <cstddef>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "json/exported_object.hpp"
 
 #include "json/values.hpp"
-#include "replica/untyped.hpp"
+#include "replica/api/untyped.hpp"
 
 #include <functional>
 #include <utility>

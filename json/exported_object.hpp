@@ -1,6 +1,6 @@
 #pragma once
+#include "replica/api/transaction.hpp"
 #include "replica/state/conflicts.hpp"
-#include "replica/transaction.hpp"
 
 #include <boost/json.hpp>
 

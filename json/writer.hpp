@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/transaction.hpp"
-#include "replica/untyped.hpp"
+#include "replica/api/transaction.hpp"
+#include "replica/api/untyped.hpp"
 
 #include <boost/json.hpp>
 
@@ -27,7 +27,7 @@ struct place_below {
                                              bool is_sorted_set = false);
 
 // Applies writes that are given as JSON, inside a transaction. A write without a type takes the type of the
-// existing object (replica/untyped.hpp).
+// existing object (replica/api/untyped.hpp).
 class json_writer {
 public:
     explicit json_writer(transaction& change) : change_(change) {}

@@ -1,5 +1,5 @@
 #include "node/command_words.hpp"
-#include "replica/area_status.hpp"
+#include "replica/api/area_status.hpp"
 
 #include <CLI/CLI.hpp>
 

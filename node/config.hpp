@@ -3,8 +3,8 @@
 #include "node/event_log.hpp"
 #include "node/redis/settings.hpp"
 #include "node/runbooks/outside.hpp"
-#include "replica/options.hpp"
-#include "replica/status.hpp"
+#include "replica/api/options.hpp"
+#include "replica/api/status.hpp"
 
 #include <cstdint>
 #include <map>

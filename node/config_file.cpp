@@ -2,7 +2,7 @@
 
 #include "base/limits.hpp"
 #include "node/toml_reader.hpp"
-#include "replica/area_status.hpp"
+#include "replica/api/area_status.hpp"
 
 #include <set>
 #include <sstream>

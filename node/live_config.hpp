@@ -2,7 +2,7 @@
 #include "base/result.hpp"
 #include "node/config.hpp"
 #include "node/event_log.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <mutex>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "node/unused_memory.hpp"
 #include "recovery/working_memory.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -11,7 +11,7 @@
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/working_memory.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "transport/asio_loop.hpp"
 #include "transport/inproc.hpp"
 #include "transport/tcp.hpp"

@@ -5,7 +5,7 @@
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/volume.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <array>

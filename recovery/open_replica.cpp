@@ -18,7 +18,7 @@
 #include "recovery/slow_strategies.hpp"
 #include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 #include "base/env.hpp"
 #include "recovery/archive/archiver.hpp"
 #include "recovery/repair.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 #include "transport/registry.hpp"
 
 #include <functional>

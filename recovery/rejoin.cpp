@@ -10,10 +10,10 @@
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/afresh/mender.hpp"
+#include "replica/api/object_content.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
-#include "replica/object_content.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>

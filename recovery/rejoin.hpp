@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/options.hpp"
+#include "replica/api/options.hpp"
 
 #include <memory>
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "clock/hlc.hpp"
 #include "clock/member_clocks.hpp"
-#include "replica/options.hpp"
-#include "replica/status.hpp"
+#include "replica/api/options.hpp"
+#include "replica/api/status.hpp"
 #include "replica/turn.hpp"
 
 #include <algorithm>

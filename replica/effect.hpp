@@ -1,12 +1,12 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/mark_store.hpp"
-#include "replica/options.hpp"
+#include "replica/api/options.hpp"
+#include "replica/api/subscription.hpp"
+#include "replica/runtime/mark_store.hpp"
+#include "replica/runtime/transfer_store.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/state_image.hpp"
-#include "replica/subscription.hpp"
-#include "replica/transfer_store.hpp"
 #include "transport/message.hpp"
 
 #include <functional>

@@ -1,9 +1,9 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/bundle.hpp"
-#include "replica/log.hpp"
-#include "replica/snapshot_store.hpp"
-#include "replica/transfer_store.hpp"
+#include "replica/api/bundle.hpp"
+#include "replica/runtime/log.hpp"
+#include "replica/runtime/snapshot_store.hpp"
+#include "replica/runtime/transfer_store.hpp"
 #include "transport/message.hpp"
 
 #include <memory>

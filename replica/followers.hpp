@@ -1,6 +1,6 @@
 #pragma once
+#include "replica/api/subscription.hpp"
 #include "replica/state/change.hpp"
-#include "replica/subscription.hpp"
 #include "replica/turn.hpp"
 
 #include <functional>

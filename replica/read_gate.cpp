@@ -1,6 +1,6 @@
 #include "replica/read_gate.hpp"
 
-#include "replica/processor_pause.hpp"
+#include "replica/runtime/processor_pause.hpp"
 
 #include <thread>
 

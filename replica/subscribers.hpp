@@ -1,8 +1,8 @@
 #pragma once
+#include "replica/api/subscription.hpp"
 #include "replica/followers.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
-#include "replica/subscription.hpp"
 #include "replica/turn.hpp"
 
 #include <deque>

@@ -5,7 +5,7 @@
 #include "recovery/disk/wal.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/stores/store_url.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 #include "simulator/store.hpp"
 

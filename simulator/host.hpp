@@ -1,7 +1,7 @@
 #pragma once
 #include "recovery/archive/archiver.hpp"
 #include "recovery/repair.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 #include "simulator/disk.hpp"
 #include "simulator/network.hpp"
 #include "simulator/time.hpp"

@@ -1,7 +1,7 @@
 #include "simulator/simulation.hpp"
 
 #include "base/check.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,8 +1,8 @@
 #include "simulator/spread.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/driver.hpp"
-#include "replica/primary_copy.hpp"
+#include "replica/primary/primary_copy.hpp"
+#include "replica/runtime/driver.hpp"
 #include "simulator/simulation.hpp"
 #include "topology/cost.hpp"
 #include "topology/link_graph.hpp"

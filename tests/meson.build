@@ -15,27 +15,27 @@ of_cases = for_dev_test or meson.is_cross_build() ? ['optimization=0'] : []
 
 # One program per folder; each folder names its sources.
 subdir('sim')
-modules = ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'replica', 'recovery', 'health',
-  'find', 'sim']
-foreach module : modules
-  if module != 'sim'
-    subdir(module)
+programs = {}
+foreach module : ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'recovery', 'health', 'find']
+  subdir(module)
+  programs += {module: get_variable(module + '_tests')}
+endforeach
+subdir('replica')
+programs += replica_tests + {'sim': sim_tests}
+foreach folder, sources : programs
+  name = folder.underscorify()
+  program = executable('test_' + name, sources,
+    link_whole: test_main, link_with: sim_world, dependencies: test_needs, cpp_args: test_arguments,
+    include_directories: root, override_options: of_cases)
+  # The simulator's take longest, so they run in two processes.
+  parts = {name: []}
+  if name == 'sim'
+    parts = {'sim': ['--run_test=!crash_images_of_a_life'], 'sim_crashes': ['--run_test=crash_images_of_a_life']}
   endif
-  sources = get_variable(module + '_tests')
-  if sources.length() > 0
-    program = executable('test_' + module, sources,
-      link_whole: test_main, link_with: sim_world, dependencies: test_needs, cpp_args: test_arguments,
-      include_directories: root, override_options: of_cases)
-    # The simulator's take longest, so they run in two processes.
-    parts = {module: []}
-    if module == 'sim'
-      parts = {'sim': ['--run_test=!crash_images_of_a_life'], 'sim_crashes': ['--run_test=crash_images_of_a_life']}
-    endif
-    foreach name, which : parts
-      test(name, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
-        timeout: 2400, suite: module)
-    endforeach
-  endif
+  foreach part, which : parts
+    test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
+      timeout: 2400, suite: folder.contains('/') ? [name, folder.split('/')[0]] : name)
+  endforeach
 endforeach
 
 foreach part : ['node', 'identity', 'bounds', 'conflicts', 'members', 'released', 'system', 'topology', 'network',

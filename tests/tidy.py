@@ -52,8 +52,8 @@ for folder in ("include/weft", "tests", "bench", "examples"):
 # These headers stand behind all parts.
 PARTS_FILE = "replica/parts.hpp"
 ABOVE_THE_PARTS = ["replica/parts.hpp", "replica/status_report.hpp", "replica/core.hpp"]
-# Parts whose header is not replica/TYPE.hpp.
-PART_HEADERS = {"replica_options": "replica/options.hpp", "random_generator": "base/random.hpp",
+# Parts whose header is not TYPE.hpp, in any folder of replica/.
+PART_HEADERS = {"replica_options": "replica/api/options.hpp", "random_generator": "base/random.hpp",
                 "member_formats": "replica/formats.hpp"}
 
 # A class with more members than this owns more than one thing.
@@ -230,7 +230,8 @@ def check_parts(tree):
     """What a part reaches through other headers counts, too."""
     types = [one.split()[0].removeprefix("weft::") for _, _, members in classes(tree.text.get(PARTS_FILE, ""))
              for one in members]
-    order = [PART_HEADERS.get(name, f"replica/{name}.hpp") for name in types]
+    headers = {pathlib.PurePosixPath(path).stem: path for path in tree.named(".hpp") if folder_of(path) == "replica"}
+    order = [PART_HEADERS.get(name) or headers.get(name, f"replica/{name}.hpp") for name in types]
     for header in set(order) - tree.text.keys():
         tree.report(PARTS_FILE, 1, f"no part {header}: name its header in PART_HEADERS")
     order += ABOVE_THE_PARTS

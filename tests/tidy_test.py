@@ -62,17 +62,17 @@ class TidyTest(unittest.TestCase):
         parts = {
             "replica/meson.build": "files('core.cpp', 'clocks.cpp')\n",
             "replica/core.cpp": '#include "replica/parts.hpp"\n#include "replica/beats.hpp"\n',
-            "replica/parts.hpp": '#include "replica/peers.hpp"\n'
+            "replica/parts.hpp": '#include "replica/links/peers.hpp"\n'
                                  "struct all {\n    all(int seed);\n    weft::clocks clocks;\n    peers others;\n};\n",
             "replica/clocks.hpp": "#pragma once\n",
             "replica/clocks.cpp": '#include "replica/clocks.hpp"\n',
-            "replica/peers.hpp": '#include "replica/clocks.hpp"\n',
-            "replica/beats.hpp": '#include "replica/peers.hpp"\n',
+            "replica/links/peers.hpp": '#include "replica/clocks.hpp"\n',
+            "replica/beats.hpp": '#include "replica/links/peers.hpp"\n',
         }
         self.assertEqual(self.check(parts), [])
         unknown = {"replica/parts.hpp": parts["replica/parts.hpp"].replace("peers others", "peer_table others")}
         self.finds("replica/parts.hpp", 1, "no part replica/peer_table.hpp", {**parts, **unknown})
-        for name in ("peers", "beats", "parts"):
+        for name in ("links/peers", "beats", "parts"):
             planted = {"replica/clocks.cpp": f'#include "replica/clocks.hpp"\n#include "replica/{name}.hpp"\n'}
             self.finds("replica/clocks.cpp", 2, f"{name}.hpp reaches a part that stands behind", {**parts, **planted})
 

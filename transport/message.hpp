@@ -215,7 +215,8 @@ struct area_message {
     shared_bytes content;
 };
 
-// What is not logged: steps of presence, and messages. replica/presence_records.hpp reads the records.
+// What is not logged: steps of presence, and messages. replica/presence/presence_records.hpp reads the
+// records.
 struct presence_message {
     shared_bytes records; // empty if the frame only returns credit
     // The cost of all frames that the sender has sent on this session, this one included. A frame with

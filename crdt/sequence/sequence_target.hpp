@@ -9,7 +9,7 @@
 #include <vector>
 
 // Edits of texts and lists by position. They are the same for a plain value (crdt/text.hpp) and for an object
-// of a replica (replica/sequence_handles.hpp).
+// of a replica (replica/api/sequence_handles.hpp).
 namespace weft {
 
 // The text or list that edits are applied to. `items` shows each edit at once.

@@ -22,7 +22,7 @@
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
 #include "recovery/open_replica.hpp"
-#include "replica/area_move.hpp"
-#include "replica/replica.hpp"
-#include "replica/scoped_subscription.hpp"
+#include "replica/api/area_move.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/api/scoped_subscription.hpp"
 // IWYU pragma: end_exports

@@ -1,4 +1,4 @@
-#include "replica/bundle.hpp"
+#include "replica/api/bundle.hpp"
 
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"

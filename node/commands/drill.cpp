@@ -12,7 +12,7 @@
 #include "node/wait_notice.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/open_replica.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <chrono>

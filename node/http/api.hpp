@@ -7,7 +7,7 @@
 #include "node/http/presence_expiries.hpp"
 #include "node/http/request.hpp"
 #include "node/http/write_history.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <boost/json.hpp>
 

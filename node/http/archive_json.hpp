@@ -1,7 +1,7 @@
 #pragma once
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/revert.hpp"
-#include "replica/status.hpp"
+#include "replica/api/status.hpp"
 
 #include <boost/json.hpp>
 

@@ -2,7 +2,7 @@
 #include "node/http/api.hpp"
 #include "node/http/sql_api.hpp"
 #include "node/http/status_json.hpp"
-#include "replica/area_move.hpp"
+#include "replica/api/area_move.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/status.hpp"
+#include "replica/api/status.hpp"
 
 #include <boost/json.hpp>
 

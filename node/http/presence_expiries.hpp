@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/access.hpp"
+#include "replica/api/access.hpp"
 
 #include <map>
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
 #include "json/values.hpp"
-#include "replica/status.hpp"
-#include "replica/subscription.hpp"
+#include "replica/api/status.hpp"
+#include "replica/api/subscription.hpp"
 
 #include <functional>
 #include <string>

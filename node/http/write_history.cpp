@@ -1,7 +1,7 @@
 #include "node/http/write_history.hpp"
 
 #include "node/http/or_null.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 
 #include <algorithm>

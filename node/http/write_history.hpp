@@ -1,7 +1,7 @@
 #pragma once
 #include "clock/hlc.hpp"
 #include "crdt/object.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <boost/json.hpp>
 

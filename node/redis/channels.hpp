@@ -1,7 +1,7 @@
 #pragma once
 #include "node/redis/client_state.hpp"
 #include "node/redis/door_messages.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <atomic>
 #include <deque>

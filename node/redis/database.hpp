@@ -1,6 +1,6 @@
 #pragma once
 #include "node/redis/reply_writer.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <array>
 #include <optional>

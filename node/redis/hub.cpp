@@ -3,7 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "node/redis/key_events.hpp"
 #include "node/redis/words.hpp"
-#include "replica/first_state.hpp"
+#include "replica/history/first_state.hpp"
 
 namespace weft {
 

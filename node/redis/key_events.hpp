@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/subscription.hpp"
+#include "replica/api/subscription.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "node/redis/settings.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 #include "transport/tls_keys.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #pragma once
 #include "node/runbooks/runbook.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <boost/json.hpp>
 

@@ -4,7 +4,7 @@
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/member_areas.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <algorithm>
 

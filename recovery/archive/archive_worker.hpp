@@ -2,7 +2,7 @@
 #include "recovery/archive/archiver.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <memory>
 #include <string>

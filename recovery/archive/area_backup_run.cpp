@@ -1,9 +1,9 @@
 #include "recovery/archive/area_backup_run.hpp"
 
 #include "recovery/archive/member_areas.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/held_area.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

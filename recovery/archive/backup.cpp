@@ -5,7 +5,7 @@
 #include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/waited_answer.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 namespace weft {
 namespace {

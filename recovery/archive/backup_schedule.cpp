@@ -5,7 +5,7 @@
 #include "recovery/archive/backup_turn.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/member_areas.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <map>

@@ -4,7 +4,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "recovery/archive/rebuild.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <functional>
 #include <memory>

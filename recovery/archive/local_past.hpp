@@ -2,7 +2,7 @@
 #include "recovery/archive/past.hpp"
 #include "recovery/archive/worker.hpp"
 #include "recovery/disk/snapshot.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "recovery/archive/member_areas.hpp"
 
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 namespace weft {
 

@@ -4,7 +4,7 @@
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
-#include "replica/area_status.hpp"
+#include "replica/api/area_status.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/compress.hpp"
-#include "replica/mark_store.hpp"
+#include "replica/runtime/mark_store.hpp"
 #include "replica/state/state_image.hpp"
 
 #include <array>

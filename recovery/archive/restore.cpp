@@ -16,7 +16,7 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
-#include "replica/area_status.hpp"
+#include "replica/api/area_status.hpp"
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>

@@ -12,9 +12,9 @@
 #include "recovery/archive/running_revert.hpp"
 #include "recovery/archive/waited_answer.hpp"
 #include "replica/afresh/fork_notes.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/history/way_back.hpp"
 #include "replica/state/state_release.hpp"
-#include "replica/way_back.hpp"
 
 #include <algorithm>
 #include <set>

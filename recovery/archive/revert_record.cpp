@@ -2,9 +2,9 @@
 
 #include "base/reserved_key.hpp"
 #include "recovery/archive/revert.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/history/way_back.hpp"
 #include "replica/state/vector_codec.hpp"
-#include "replica/way_back.hpp"
 
 #include <array>
 

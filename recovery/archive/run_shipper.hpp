@@ -2,7 +2,7 @@
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <deque>
 #include <functional>

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <future>
 

@@ -2,8 +2,8 @@
 #include "base/env.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/afresh/afresh_store.hpp"
-#include "replica/identity_store.hpp"
-#include "replica/snapshot_store.hpp"
+#include "replica/runtime/identity_store.hpp"
+#include "replica/runtime/snapshot_store.hpp"
 
 #include <memory>
 #include <optional>

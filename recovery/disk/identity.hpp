@@ -3,7 +3,7 @@
 #include "base/ids.hpp"
 #include "clock/hlc.hpp"
 #include "recovery/disk/wal.hpp"
-#include "replica/options.hpp"
+#include "replica/api/options.hpp"
 
 #include <functional>
 #include <memory>

@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/snapshot.hpp"
-#include "replica/history.hpp"
+#include "replica/history/history.hpp"
 #include "replica/state/stamp_check.hpp"
 #include "replica/state/state_join.hpp"
 #include "replica/state/state_release.hpp"

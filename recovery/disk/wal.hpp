@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/limits.hpp"
-#include "replica/log.hpp"
+#include "replica/runtime/log.hpp"
 
 #include <algorithm>
 #include <atomic>

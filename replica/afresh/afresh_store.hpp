@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/options.hpp"
-#include "replica/snapshot_info.hpp"
+#include "replica/api/options.hpp"
+#include "replica/api/snapshot_info.hpp"
 #include "replica/state/state_image.hpp"
 
 #include <functional>

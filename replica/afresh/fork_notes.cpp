@@ -1,7 +1,7 @@
 #include "replica/afresh/fork_notes.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/object_content.hpp"
+#include "replica/api/object_content.hpp"
 #include "replica/state/change_codec.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 #include "crdt/sequence/edits_again.hpp"
-#include "replica/catalogue.hpp"
+#include "replica/cluster/catalogue.hpp"
 #include "replica/state/keyspace.hpp"
 
 #include <string>

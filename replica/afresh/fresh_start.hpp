@@ -2,8 +2,8 @@
 #include "base/env.hpp"
 #include "replica/afresh/afresh_store.hpp"
 #include "replica/afresh/comparison.hpp"
-#include "replica/reset.hpp"
-#include "replica/retention.hpp"
+#include "replica/api/reset.hpp"
+#include "replica/history/retention.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "replica/afresh/log_search.hpp"
 
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <map>

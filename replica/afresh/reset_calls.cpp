@@ -1,8 +1,8 @@
 // The calls of `replica` about forks.
 #include "replica/afresh/mender.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
-#include "replica/waited_for.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/api/waited_for.hpp"
+#include "replica/runtime/driver.hpp"
 
 namespace weft {
 namespace {

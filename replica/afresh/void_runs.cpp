@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/afresh/fork_notes.hpp"
-#include "replica/object_content.hpp"
+#include "replica/api/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>

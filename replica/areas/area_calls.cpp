@@ -1,9 +1,9 @@
 // The calls of `replica` that are about areas.
 #include "base/format_level.hpp"
 #include "base/limits.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/api/waited_for.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/replica.hpp"
-#include "replica/waited_for.hpp"
 
 #include <algorithm>
 

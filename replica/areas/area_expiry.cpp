@@ -1,7 +1,7 @@
 // How an area_set looks after the objects of its areas that expire.
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

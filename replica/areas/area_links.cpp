@@ -1,9 +1,9 @@
 // How an area_set finds out which channels are needed, and opens them.
 #include "base/format_level.hpp"
 #include "base/limits.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

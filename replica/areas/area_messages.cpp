@@ -1,6 +1,6 @@
 // How an area_set tells the messages of one area that their senders' writes in other areas have come.
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

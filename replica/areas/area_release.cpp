@@ -1,9 +1,9 @@
 // How a partial member gives an area up.
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 #include "replica/areas/area_removal.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

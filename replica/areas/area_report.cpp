@@ -1,6 +1,6 @@
 // What an area_set says of its areas: their status, their totals, and events.
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

@@ -2,9 +2,9 @@
 
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/areas/deferred_directory.hpp"
-#include "replica/driver.hpp"
-#include "replica/replica.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <xxhash.h>
 

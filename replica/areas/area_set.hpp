@@ -1,11 +1,11 @@
 #pragma once
-#include "replica/area_holders.hpp"
-#include "replica/area_status.hpp"
+#include "replica/api/area_status.hpp"
+#include "replica/api/peer_progress.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
 #include "replica/areas/held_area.hpp"
 #include "replica/areas/joint_changes.hpp"
-#include "replica/peer_progress.hpp"
+#include "replica/cluster/area_holders.hpp"
 
 #include <atomic>
 #include <functional>

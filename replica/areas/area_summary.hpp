@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/areas/area_store.hpp"
-#include "replica/expiry_reports.hpp"
+#include "replica/history/expiry_reports.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/expiry_reports.hpp"
+#include "replica/history/expiry_reports.hpp"
 
 #include <atomic>
 #include <cstdint>

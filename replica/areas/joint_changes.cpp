@@ -2,7 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/rights.hpp"
+#include "replica/history/rights.hpp"
 #include "replica/state/keyspace.hpp"
 #include "resolve/audit_trail.hpp"
 #include "resolve/rules.hpp"

@@ -116,8 +116,8 @@ public:
     [[nodiscard]] score_order order_of(std::string_view key) const {
         return orders_.of(root_, key);
     }
-    // The keyspace keeps these indexes current with each operation. replica/indexes decides which exist.
-    // `load` and `put` drop them.
+    // The keyspace keeps these indexes current with each operation. replica/history/indexes decides which
+    // exist. `load` and `put` drop them.
     [[nodiscard]] const std::vector<field_index>& indexes() const { return indexes_; }
     [[nodiscard]] std::vector<field_index>& indexes() { return indexes_; }
 

@@ -1,4 +1,4 @@
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/replica/place.hpp"
 

@@ -7,7 +7,7 @@
 #include "election/primary_record.hpp"
 #include "json/values.hpp"
 #include "replica/areas/area_frame.hpp"
-#include "replica/presence_records.hpp"
+#include "replica/presence/presence_records.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "transport/message.hpp"
 

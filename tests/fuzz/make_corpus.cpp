@@ -4,7 +4,7 @@
 #include "election/primary_record.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "replica/areas/area_frame.hpp"
-#include "replica/presence_records.hpp"
+#include "replica/presence/presence_records.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/state_image.hpp"
 #include "tests/sim/cluster.hpp"

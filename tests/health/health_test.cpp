@@ -1,6 +1,6 @@
 #include "health/health.hpp"
 #include "recovery/open_replica.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/recovery/temporary_directory.hpp"
 
 #include <boost/test/unit_test.hpp>

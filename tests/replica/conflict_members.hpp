@@ -1,6 +1,6 @@
 #pragma once
+#include "replica/api/transaction.hpp"
 #include "replica/core.hpp"
-#include "replica/transaction.hpp"
 
 #include <boost/test/unit_test.hpp>
 

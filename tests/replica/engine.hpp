@@ -1,7 +1,7 @@
 #pragma once
+#include "replica/api/transaction.hpp"
 #include "replica/core.hpp"
 #include "replica/state/change_codec.hpp"
-#include "replica/transaction.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 #include "base/limits.hpp"
-#include "replica/rights.hpp"
+#include "replica/history/rights.hpp"
 #include "replica/subscribers.hpp"
 #include "tests/replica/engine.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "recovery/archive/backup.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "simulator/store.hpp"
 #include "tests/sim/reference.hpp"
 #include "tests/sim/story.hpp"

@@ -9,7 +9,7 @@
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/archive/verify_archive.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "simulator/store.hpp"
 #include "tests/sim/member_story.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/sim/area_world.hpp"
 
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <cstdio>

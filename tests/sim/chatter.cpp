@@ -1,7 +1,7 @@
 #include "tests/sim/chatter.hpp"
 
 #include "base/limits.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "tests/sim/cluster.hpp"
 
 #include "base/check.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "transport/message.hpp"
 
 #include <xxhash.h>

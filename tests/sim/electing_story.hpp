@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/driver.hpp"
-#include "replica/elector.hpp"
+#include "replica/primary/elector.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/member_story.hpp"
 
 #include <map>

@@ -1,4 +1,4 @@
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/member_story.hpp"
 
 // Partial members in the list of members, and the links that they get.

@@ -1,5 +1,5 @@
 #include "recovery/open_replica.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "simulator/disk.hpp"
 #include "simulator/host.hpp"
 #include "simulator/time.hpp"

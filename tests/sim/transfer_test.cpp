@@ -1,5 +1,5 @@
 #include "recovery/disk/snapshot.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/story.hpp"
 
 #include <algorithm>

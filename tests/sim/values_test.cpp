@@ -1,5 +1,5 @@
 #include "base/limits.hpp"
-#include "replica/area_move.hpp"
+#include "replica/api/area_move.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/story.hpp"
 #include "tests/sim/value_world.hpp"

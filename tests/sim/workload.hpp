@@ -1,6 +1,6 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/replica.hpp"
+#include "replica/api/replica.hpp"
 
 #include <optional>
 #include <span>

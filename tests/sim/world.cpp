@@ -2,7 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "transport/registry.hpp"
 
 #include <algorithm>

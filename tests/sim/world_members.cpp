@@ -1,4 +1,4 @@
-#include "replica/driver.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/world.hpp"
 #include "topology/plan.hpp"
 

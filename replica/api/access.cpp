@@ -1,0 +1,139 @@
+#include "replica/api/access.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/runtime/driver.hpp" // IWYU pragma: keep
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+// Tokens are registers of the map `access_key`, in its field `tokens`, by their hashes. Each is a text of
+// lines: role, time, member, name, prefix.
+namespace weft {
+namespace {
+
+constexpr const char* tokens_field = "tokens";
+constexpr std::array roles = {access_role::read, access_role::write, access_role::operate};
+
+const map_store* all_tokens(const keyspace& state) {
+    std::array<std::string_view, 2> path = {access_key, tokens_field};
+    const object* there = state.find(path, {type_kind::map});
+    return there == nullptr ? nullptr : &there->as<map_store>();
+}
+
+std::optional<access_token> read_token(const object& from) {
+    const auto* newest = latest(from.as<register_store<value>>());
+    auto text = newest == nullptr ? std::nullopt : newest->payload.content.as_text();
+    if (!text) return std::nullopt;
+    std::string_view rest = *text;
+    auto line = [&rest] {
+        std::size_t end = std::min(rest.find('\n'), rest.size());
+        std::string_view out = rest.substr(0, end);
+        rest.remove_prefix(std::min(end + 1, rest.size()));
+        return out;
+    };
+    auto role = parse_access_role(line());
+    if (!role) return std::nullopt; // a role of a later release gives no access here
+    access_token out;
+    out.role = *role;
+    std::string_view made = line();
+    std::from_chars(made.data(), made.data() + made.size(), out.made_ms);
+    out.made_at = line();
+    out.name = line();
+    out.prefix = rest;
+    return out;
+}
+
+} // namespace
+
+std::string_view to_string(access_role role) {
+    switch (role) {
+        case access_role::read: return "read";
+        case access_role::write: return "write";
+        case access_role::operate: return "operate";
+    }
+    return "unknown";
+}
+
+std::optional<access_role> parse_access_role(std::string_view name) {
+    auto found = std::find_if(roles.begin(), roles.end(),
+                              [&](access_role one) { return to_string(one) == name; });
+    if (found == roles.end()) return std::nullopt;
+    return *found;
+}
+
+std::optional<access_token> find_access_token(const keyspace& state, std::string_view hash) {
+    const map_store* all = all_tokens(state);
+    const object* there = all == nullptr ? nullptr : all->find({hash, {type_kind::lww_register}});
+    if (there == nullptr || !there->live()) return std::nullopt;
+    return read_token(*there);
+}
+
+result<std::map<std::string, access_token>> replica::tokens() const {
+    if (auto common = member(); common != driver_) return view_of(common)->tokens();
+    std::map<std::string, access_token> out;
+    auto read_all = read([&](const keyspace& state) {
+        const map_store* all = all_tokens(state);
+        if (all == nullptr) return;
+        for (const auto& one : all->children()) {
+            if (!one.value.live()) continue;
+            if (auto token = read_token(one.value))
+                out.emplace(std::string(one.key.name()), std::move(*token));
+        }
+    });
+    if (!read_all) return fail(read_all.error());
+    return out;
+}
+
+result<commit> replica::allow_token(const std::string& hash, access_token what) {
+    if (what.name.empty() || what.name.size() > limits::name_bytes_max ||
+        what.name.find('\n') != what.name.npos)
+        return fail(errc::invalid_argument, "a token's name is a line of 1 to " +
+                                                std::to_string(limits::name_bytes_max) + " bytes");
+    if (what.prefix.size() > limits::key_bytes_max)
+        return fail(errc::over_limit, "a prefix is no longer than a key: " +
+                                          std::to_string(limits::key_bytes_max) + " bytes");
+    auto there = tokens();
+    if (!there) return fail(there.error());
+    for (const auto& [other_hash, other] : *there) {
+        if (other.name == what.name)
+            return fail(errc::invalid_argument, "there is a token '" + what.name +
+                                                    "' already: revoke it, or choose another name");
+    }
+    what.made_ms = wall_ms();
+    what.made_at = name();
+    std::string text = std::string(to_string(what.role)) + '\n' + std::to_string(what.made_ms) +
+                       '\n' + what.made_at + '\n' + what.name + '\n' + what.prefix;
+    return change_tokens({{{tokens_field, hash}, value(text)}});
+}
+
+result<commit> replica::revoke_token(const std::string& name) {
+    auto there = tokens();
+    if (!there) return fail(there.error());
+    std::vector<catalogue_write> writes;
+    std::string names;
+    for (const auto& [hash, token] : *there) {
+        if (token.name == name) writes.push_back({{tokens_field, hash}, std::nullopt});
+        names += (names.empty() ? "" : ", ") + token.name;
+    }
+    if (writes.empty())
+        return fail(errc::not_found,
+                    "no token '" + name + "'; there are " + (names.empty() ? "none" : names));
+    return change_tokens(writes);
+}
+
+result<commit> replica::change_tokens(const std::vector<catalogue_write>& writes) {
+    if (auto common = member(); common != driver_) return view_of(common)->change_tokens(writes);
+    return transact_erased([&](transaction&) -> result<void> {
+        core& open = driver_->unlocked_core();
+        if (auto good = open.links.enlisting.check_catalogue_readable(); !good) return good;
+        for (const catalogue_write& one : writes) {
+            if (auto done = open.data.changes.write_reserved(access_key, one); !done) return done;
+        }
+        return {};
+    });
+}
+
+} // namespace weft

@@ -1,0 +1,342 @@
+#include "replica/api/area_move.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/history/way_back.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// A batch ends with the key that exceeds one of these limits, so that other writers get their turn.
+constexpr std::size_t moved_parts_at_once = 10'000;
+constexpr std::size_t moved_bytes_at_once = 1U << 20U;
+
+// Writes objects of one state anew in a transaction of another area.
+class object_copier {
+public:
+    object_copier(const state_view& from, const transaction& to) : from_(from), to_(to) {}
+
+    result<void> copy_key(std::string_view key, std::string_view new_key) {
+        old_path_ = {std::string(key)};
+        new_path_ = {std::string(new_key)};
+        untyped_handle target = to_.untyped(new_key);
+        result<void> done;
+        if (from_.objects.creations_of(key) != nullptr)
+            done = target.as(type_id{type_kind::remove_wins_map}).put({});
+        if (done) done = copy_named(from_.objects.root(), target);
+        std::int64_t moment_ms = from_.objects.moment_of(key);
+        return done && moment_ms != never_ms ? target.expire_at(moment_ms) : done;
+    }
+
+    std::size_t parts = 0;
+    std::size_t bytes = 0;
+
+private:
+    // All objects that have the last name of the path.
+    result<void> copy_named(const map_store& around, const untyped_handle& target) {
+        const std::string name = old_path_.back();
+        bytes += name.size();
+        const auto& all = around.children();
+        for (auto at = all.lower_bound(child_ref{name, before_all_types});
+             at != all.end() && at->key.name() == name; ++at) {
+            type_id type = at->key.type();
+            if (!at->value.live() || type.kind == type_kind::list_objects) continue;
+            ++parts;
+            auto done = is_container(type.kind)        ? copy_map(at->value, target)
+                        : type.kind == type_kind::list ? copy_list(around, at->value, target)
+                        : type.kind == type_kind::text ? copy_text(at->value, target)
+                                                       : copy_plain(at->value, type);
+            if (!done) return done;
+        }
+        return {};
+    }
+
+    result<void> copy_child(const map_store& around, std::string_view name,
+                            const untyped_handle& target) {
+        old_path_.emplace_back(name);
+        new_path_.push_back(target.name());
+        auto done = copy_named(around, target);
+        old_path_.pop_back();
+        new_path_.pop_back();
+        return done;
+    }
+
+    result<void> copy_map(const object& map, const untyped_handle& target) {
+        const auto& fields = map.as<map_store>();
+        std::optional<std::string_view> last;
+        for (const auto& child : fields.children()) {
+            std::string_view name = child.key.name();
+            if (std::exchange(last, name) == name) continue;
+            if (auto done = copy_child(fields, name, target.field(name)); !done) return done;
+        }
+        return {};
+    }
+
+    result<void> copy_text(const object& text, const untyped_handle& target) {
+        std::vector<text_part> all = text_parts(text.as<sequence_store>().items());
+        for (const text_part& part : all) bytes += part.text.size() + part.embedded.content_bytes();
+        parts += all.size();
+        untyped_handle made = target.as(type_id{type_kind::text});
+        return all.empty() ? made.set(value(std::string_view())) : made.set_parts(all);
+    }
+
+    // An object in a list is named after its element, so it gets a new name.
+    result<void> copy_list(const map_store& around, const object& list,
+                           const untyped_handle& target) {
+        untyped_handle made = target.as(type_id{type_kind::list});
+        const object* objects = around.find({old_path_.back(), {type_kind::list_objects}});
+        std::vector<value> waiting; // plain values are inserted together
+        auto insert_waiting = [&] {
+            return waiting.empty() ? result<void>() : made.insert({}, std::exchange(waiting, {}));
+        };
+        auto copy_element = [&](const value& element) -> result<void> {
+            ++parts;
+            auto name = element.as_object();
+            if (!name) {
+                bytes += element.content_bytes();
+                waiting.push_back(element);
+                return {};
+            }
+            if (auto done = insert_waiting(); !done) return done;
+            auto fresh = made.insert_object({}, static_cast<type_kind>(type_in_object_name(*name)));
+            if (!fresh) return fail(fresh.error());
+            if (objects == nullptr) return {};
+            return copy_child(objects->as<map_store>(), *name, *fresh);
+        };
+        result<void> done = made.add({}); // also an empty list is made
+        list.as<sequence_store>().items().for_each_shown(
+            0, [&](item_id, std::string_view character, const value* element) {
+                if (done) done = copy_element(element == nullptr ? value(character) : *element);
+                return done.has_value();
+            });
+        return done ? insert_waiting() : done;
+    }
+
+    // A register, counter, flag or set.
+    result<void> copy_plain(const object& there, type_id type) {
+        if (is_register(type.kind) && reads_several(there, type)) {
+            return fail(errc::wrong_type,
+                        "a register in it holds several values, and a copy would hold one: write "
+                        "one value there first");
+        }
+        way_back way;
+        find_way_back(old_path_, type, {.then = &there}, {}, from_.conflicts, way);
+        std::vector<std::string_view> path = path_views(new_path_);
+        for (const back_step& step : way.steps) {
+            ++parts;
+            bytes += step.argument.content_bytes();
+            if (auto done = to_.apply(step.at(path)); !done) return done;
+        }
+        return {};
+    }
+
+    [[nodiscard]] bool reads_several(const object& there, type_id type) const {
+        const auto& writes = there.as<register_store<value>>();
+        if (auto ruled = from_.conflicts.read(path_views(old_path_), type, writes))
+            return ruled->values.size() > 1;
+        if (type.kind != type_kind::mv_register) return false;
+        const auto* newest = latest(writes);
+        return std::any_of(writes.begin(), writes.end(), [&](const auto& one) {
+            return is_present(one.payload.content) &&
+                   one.payload.content != newest->payload.content;
+        });
+    }
+
+    const state_view& from_;
+    const transaction& to_;
+    std::vector<std::string> old_path_;
+    std::vector<std::string> new_path_;
+};
+
+bool has_objects_in_list(const object& here, type_id type) {
+    const auto* map = std::get_if<map_store>(&here.data());
+    return map != nullptr && std::ranges::any_of(map->children(), [&](const auto& child) {
+               return type.kind == type_kind::list_objects
+                          ? child.value.live()
+                          : has_objects_in_list(child.value, child.key.type());
+           });
+}
+
+// A move would undo a renewal of such a key, or hide a write into such an object, that is not here yet.
+bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
+    const auto& all = state.root().children();
+    for (auto at = all.lower_bound(child_ref{key, before_all_types});
+         at != all.end() && at->key.name() == key; ++at) {
+        if (has_objects_in_list(at->value, at->key.type())) return true;
+    }
+    return state.moment_of(key) != never_ms;
+}
+
+// The holders of both areas whose newest edits may not be here.
+struct unheard_holders {
+    std::vector<std::string> of_old;
+    std::vector<std::string> of_new;
+};
+
+error waits_for(const std::vector<std::string>& holders, const std::string& what) {
+    return {errc::unreachable, what + ", and '" + holders.front() +
+                                   "' may have edited it: move it when all holders are linked with "
+                                   "this member"};
+}
+
+// One try at a batch, inside its transaction.
+class batch_mover {
+public:
+    batch_mover(const area_move& what, const unheard_holders& unheard, std::size_t keys_max)
+        : what_(what), unheard_(unheard), keys_max_(keys_max) {}
+
+    result<void> move(transaction& from, transaction& to) {
+        for (std::string last = what_.after;;) {
+            auto key = key_behind(from, last);
+            if (!key) return {};
+            bool full = looked_at == keys_max_ || parts_ >= moved_parts_at_once ||
+                        batch.bytes >= moved_bytes_at_once;
+            if (full) {
+                batch.next = std::move(last);
+                return {};
+            }
+            last = *key;
+            if (auto why = hindrance(from, to, *key)) {
+                batch.left.push_back({*key, std::move(*why)});
+            } else if (auto done = move_key(from, to, *key); !done) {
+                failed_at = *key;
+                return done;
+            }
+            ++looked_at;
+        }
+    }
+
+    moved_batch batch;
+    std::size_t looked_at = 0;            // keys that moved or were left
+    std::optional<std::string> failed_at; // the key that failed the transaction
+
+private:
+    [[nodiscard]] std::string_view new_key(std::string_view key) const {
+        return key.substr(what_.strip_prefix ? what_.prefix.size() : 0);
+    }
+
+    static void look(const transaction& in, const std::function<void(const state_view&)>& see) {
+        (void)in.untyped("-").look([&](const state_view& state, auto) { see(state); });
+    }
+
+    [[nodiscard]] std::optional<std::string> key_behind(const transaction& from,
+                                                        std::string_view last) const {
+        std::optional<std::string> out;
+        look(from, [&](const state_view& state) {
+            const auto& all = state.objects.root().children();
+            std::string_view first = std::max<std::string_view>(what_.prefix, last);
+            for (auto at = all.lower_bound(child_ref{first, before_all_types});
+                 at != all.end() && !out && at->key.name().starts_with(what_.prefix); ++at) {
+                std::string_view key = at->key.name();
+                bool is_object = at->key.type().kind != type_kind::list_objects;
+                if (is_object && at->value.live() && !is_reserved(key) && key > last) out = key;
+            }
+        });
+        return out;
+    }
+
+    // Why a key stays, as far as that is known before anything is written.
+    [[nodiscard]] std::optional<error> hindrance(const transaction& from, const transaction& to,
+                                                 std::string_view key) const {
+        std::optional<error> out;
+        look(from, [&](const state_view& state) {
+            std::string_view path[] = {key};
+            for (const auto& place : state.conflicts.at_and_below(path)) {
+                // A clash of types moves along, because each of its objects does.
+                if (place.type != conflict_index::whole_name &&
+                    state.conflicts.all().at(place).waits())
+                    out = {errc::outdated, "a conflict waits for a person: settle it first"};
+            }
+            if (!unheard_.of_old.empty() && may_lose_unseen_edits(state.objects, key))
+                out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
+            if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
+                out = {errc::wrong_type, "a bounded counter is never removed"};
+        });
+        if (out) return out;
+        if (new_key(key).empty())
+            return error{errc::invalid_argument, "nothing is left of the key without the prefix"};
+        look(to, [&](const state_view& state) {
+            std::string_view path[] = {new_key(key)};
+            if (!unheard_.of_new.empty() && state.objects.is_hidden(path[0]))
+                out = waits_for(unheard_.of_new,
+                                "the other area hides an expired or moved object of that name");
+            if (state.objects.types_at(path).empty()) return;
+            out = {errc::outdated, "the other area has the key '" + std::string(path[0]) +
+                                       "' already: delete one of the two"};
+        });
+        return out;
+    }
+
+    result<void> move_key(const transaction& from, const transaction& to, const std::string& key) {
+        result<void> done;
+        bool is_document = false;
+        std::vector<type_id> types;
+        look(from, [&](const state_view& state) {
+            std::string_view path[] = {key};
+            is_document = state.objects.creations_of(key) != nullptr;
+            types = state.objects.types_at(path);
+            object_copier copier(state, to);
+            done = copier.copy_key(key, new_key(key));
+            parts_ += copier.parts;
+            batch.bytes += copier.bytes;
+        });
+        // An edit that is not here yet stays in the old area.
+        std::string_view path[] = {key};
+        if (done && is_document)
+            done = from.apply(operation_at(path, type_kind::map, action::retract));
+        for (type_id type : types) {
+            if (done && !(is_document && type.kind == type_kind::map))
+                done = from.untyped(key).as(type).remove();
+        }
+        if (done) ++batch.keys;
+        return done;
+    }
+
+    const area_move& what_;
+    const unheard_holders& unheard_;
+    std::size_t keys_max_;
+    std::size_t parts_ = 0; // that were written
+};
+
+} // namespace
+
+result<moved_batch> move_to_area(replica& from, const area_move& what) {
+    if (what.to == from.area_name())
+        return fail(errc::invalid_argument, "the keys are in that area already: name another");
+    auto target = from.open_area(what.to);
+    if (!target) return fail(target.error());
+    for (const replica* area : {&from, target->get()}) {
+        if (auto here = area->check_whole(); !here) return fail(here.error());
+    }
+    auto of_old = from.holders_without_link();
+    auto of_new = (*target)->holders_without_link();
+    if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
+    const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
+    for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
+        batch_mover mover(what, unheard, keys_max);
+        bool rolled_back = false;
+        auto done = from.transact(std::vector{what.to}, [&](transaction& t) -> result<void> {
+            if (auto moved = mover.move(t, t.area(what.to)); !moved) return moved;
+            rolled_back = what.dry_run || mover.batch.keys == 0;
+            return rolled_back ? fail(errc::aborted, "nothing is to be written") : result<void>();
+        });
+        if (done) mover.batch.change = *done;
+        if (done || rolled_back) return std::move(mover.batch);
+        errc why = done.error().code;
+        bool is_of_key =
+            why == errc::over_limit || why == errc::wrong_type || why == errc::invalid_argument;
+        if (!mover.failed_at || !is_of_key) return fail(done.error());
+        // The keys before the failed key move now. The failed key begins the next batch.
+        if (mover.batch.keys > 0) {
+            keys_max = mover.looked_at;
+            continue;
+        }
+        mover.batch.bytes = 0;
+        mover.batch.left.push_back({*mover.failed_at, done.error()});
+        mover.batch.next = mover.failed_at;
+        return std::move(mover.batch);
+    }
+}
+
+} // namespace weft

@@ -1,0 +1,73 @@
+#include "replica/api/document_handle.hpp"
+
+namespace weft {
+namespace {
+
+class document_access final : public store_access {
+public:
+    explicit document_access(access_ref to) : to_(std::move(to)) {}
+
+    result<void> write(operation&& op) override {
+        op.in_document = true;
+        return to_->write(std::move(op));
+    }
+    result<void> together(const std::function<result<void>(store_access&)>& what) override {
+        return to_->together([&](store_access& all) {
+            document_access inside(all);
+            return what(inside);
+        });
+    }
+    result<void> read(const std::function<void(const state_view&)>& look) const override {
+        return to_->read(look);
+    }
+    result<void> read_object(std::string_view key,
+                             const std::function<void(const state_view&)>& look) const override {
+        return to_->read_object(key, look);
+    }
+    result<void> read_locked(std::string_view key,
+                             const std::function<void(const state_view&)>& look) const override {
+        return to_->read_locked(key, look);
+    }
+    [[nodiscard]] result<void> check_known(const object_path& where) const override {
+        return to_->check_known(where);
+    }
+
+private:
+    access_ref to_;
+};
+
+} // namespace
+
+access_ref into_document(access_ref to) {
+    auto made = std::make_shared<document_access>(std::move(to));
+    return {*made, made};
+}
+
+result<void> create_document(store_access& in, const object_path& key) {
+    object_path creations = key.child(creations_field);
+    object_path::parts path(creations);
+    operation op;
+    op.path = path;
+    op.type = {type_kind::remove_wins_map};
+    op.what = action::create;
+    return in.write(std::move(op));
+}
+
+result<void>
+document_handle::put(std::initializer_list<std::pair<std::string_view, value>> fields) {
+    return access_->together([&](store_access& all) {
+        result<void> done = create_document(all, path_);
+        map_handle here(all, path_);
+        for (const auto& [name, content] : fields) {
+            if (done) done = here.put(name, content);
+        }
+        return done;
+    });
+}
+
+result<bool> document_handle::exists() const {
+    return look<bool>(
+        [](const object* there) { return there->as<map_store>().creations() != nullptr; }, false);
+}
+
+} // namespace weft

@@ -1,0 +1,41 @@
+#pragma once
+#include "replica/api/handles.hpp"
+
+namespace weft {
+
+// Wraps a store, so that writes to fields are not_found unless they go into a remove_wins_map.
+[[nodiscard]] access_ref into_document(access_ref to);
+// Creates the remove_wins_map `key`, if it is not there. wrong_type if a plain map is.
+result<void> create_document(store_access& in, const object_path& key);
+
+// A document: a map that is removed as a whole. A remove also takes away concurrent writes of other members.
+// An object that is put under the same key later has nothing of the removed one.
+//
+//   create   only a `put` of the whole object creates it
+//   errors   every other write is not_found where the object is not there, also through handles on its fields
+//   place    it has a key of its own, and is no field of another map
+class document_handle : public map_handle {
+public:
+    document_handle(const access_ref& access, const object_path& path)
+        : map_handle(into_document(access), path) {}
+
+    using map_handle::put; // of one field
+    // Creates the object if it is not there, and writes these fields. put({}) makes an empty one.
+    result<void> put(std::initializer_list<std::pair<std::string_view, value>> fields);
+    // The same with the members of a struct.
+    template <has_fields Struct>
+    result<void> put(const Struct& content) {
+        return access_->together([&](store_access& all) {
+            if (auto made = create_document(all, path_); !made) return made;
+            return map_handle(all, path_).put(content);
+        });
+    }
+    [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count
+    [[nodiscard]] type_id type() const { return {type_kind::remove_wins_map}; }
+};
+
+inline document_handle object_scope::remove_wins_map(std::string_view name) const {
+    return {access_, below(name)};
+}
+
+} // namespace weft

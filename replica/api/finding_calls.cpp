@@ -1,0 +1,42 @@
+// The calls of `replica` that find/ stands on: indexes, and the news that something changed.
+#include "replica/api/replica.hpp"
+#include "replica/api/subscribing.hpp"
+#include "replica/api/weak_replica.hpp"
+
+namespace weft {
+
+weak_replica::weak_replica(const replica& of) : driver_(of.driver_) {}
+
+result<std::shared_ptr<replica>> weak_replica::lock() const {
+    auto engine = driver_.lock();
+    if (!engine) return fail(errc::closed, "the replica is closed");
+    return replica::view_of(std::move(engine));
+}
+
+result<commit> replica::add_index(std::string_view prefix, std::string_view field) {
+    return transact_erased([&](transaction&) -> result<void> {
+        core& open = driver_->unlocked_core();
+        if (auto good = open.data.changes.check_readable(2, "an index"); !good) return good;
+        return open.data.indexes.add(prefix, field);
+    });
+}
+
+result<commit> replica::remove_index(std::string_view prefix, std::string_view field) {
+    return transact_erased(
+        [&](transaction&) { return driver_->unlocked_core().data.indexes.remove(prefix, field); });
+}
+
+result<scoped_subscription> replica::on_touch(std::string prefix, std::function<void()> whom) {
+    using callback = std::function<void(const bool&)>;
+    callback told = [whom = std::move(whom)](bool) { whom(); };
+    auto made = subscribe(std::move(told), [&](core& c, callback pass) {
+        auto once = newest_only<bool>(
+            *driver_, std::move(pass), [](bool) { return std::string(); }, [](bool&, bool) {});
+        c.basics.turn.again();
+        return c.basics.subscribers.add(std::move(prefix), [once] { once(true); });
+    });
+    if (!made) return fail(made.error());
+    return scoped_subscription(*this, *made);
+}
+
+} // namespace weft

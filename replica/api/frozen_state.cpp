@@ -1,0 +1,172 @@
+#include "replica/api/frozen_state.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/runtime/driver.hpp" // IWYU pragma: keep
+
+namespace weft {
+
+const object* frozen_object::field_for(const map_store& fields, std::string_view name,
+                                       bool is_struct) {
+    const object* map = is_struct ? fields.find({name, {type_kind::map}}) : nullptr;
+    if (map != nullptr) return map;
+    const child_entry* first = first_live(fields, name);
+    return first == nullptr ? nullptr : &first->value;
+}
+
+const value* frozen_object::by_rules(const object& there, const place& at, value& made) const {
+    std::vector<std::string_view> path;
+    for (const place* p = &at; p != nullptr; p = p->above) path.insert(path.begin(), p->name);
+    const auto& writes = there.as<register_store<value>>();
+    type_id as = path.size() == 1 ? type() : type_id{type_kind::lww_register};
+    auto ruled = of_->ruled->read(path, as, writes);
+    if (ruled && ruled->values.empty()) return nullptr;
+    if (ruled && ruled->values.size() == 1) {
+        made = std::move(ruled->values.front());
+        return &made;
+    }
+    const auto* newest = latest(writes);
+    return newest == nullptr ? nullptr : &newest->payload.content;
+}
+
+const value* frozen_object::read_value(const object& there, const place& at, value& made) const {
+    if (const auto* writes = there.writes()) {
+        if (of_->ruled != nullptr) return by_rules(there, at, made);
+        const auto* newest = latest(*writes);
+        return newest == nullptr ? nullptr : &newest->payload.content;
+    }
+    if (!there.live()) return nullptr;
+    if (const auto* counter = std::get_if<counter_store>(&there.data())) {
+        made = counter->read();
+    } else if (const auto* marks = std::get_if<flag_store>(&there.data())) {
+        made = any_enabled(*marks);
+    } else {
+        return nullptr;
+    }
+    return &made;
+}
+
+frozen_range::frozen_range(frozen_part of, std::string_view from, std::string_view after)
+    : of_(std::make_shared<const frozen_part>(std::move(of))),
+      first_(of_->all->lower_bound(
+          child_ref{std::max({from, after, std::string_view(of_->prefix)}), before_all_types})) {
+    while (first_ != of_->all->end() &&
+           (is_reserved(first_->key.name()) || (!after.empty() && first_->key.name() <= after)))
+        ++first_;
+    pass_over(*of_, first_);
+}
+
+bool frozen_range::ends(const frozen_part& of, const iterator::place& at) {
+    if (at == of.all->end()) return true;
+    std::string_view key = at->key.name();
+    return !key.starts_with(of.prefix) || (!of.end.empty() && key >= of.end);
+}
+
+void frozen_range::pass_over(const frozen_part& of, iterator::place& at) {
+    while (at != of.all->end() && !at->value.live()) ++at;
+}
+
+struct frozen_state::content final : store_access, std::enable_shared_from_this<content> {
+    content(keyspace all, replica_id who, conflict_index with, own_rights spends,
+            version_vector upto)
+        : objects(std::move(all)), self(who), conflicts(std::move(with)), rights(std::move(spends)),
+          applied(std::move(upto)) {}
+
+    result<void> write(operation&& op) override {
+        return fail(errc::read_only, "a write to " + shown(op.path) +
+                                         " of a frozen state: write to the "
+                                         "replica");
+    }
+    result<void> together(const std::function<result<void>(store_access&)>& /*what*/) override {
+        return fail(errc::read_only, "a transaction on a frozen state: write to the replica");
+    }
+    result<void> read(const std::function<void(const state_view&)>& look) const override {
+        look(view());
+        return {};
+    }
+    [[nodiscard]] state_view view() const { return {objects, self, conflicts, rights}; }
+
+    keyspace objects;
+    replica_id self;
+    conflict_index conflicts;
+    own_rights rights;
+    version_vector applied;
+};
+
+frozen_state::frozen_state(std::shared_ptr<content> of)
+    : object_scope(access_ref(*of, of), {}), content_(std::move(of)) {}
+
+// Each copy has a reference count of its own, so threads with separate copies do not write to one counter.
+frozen_state::frozen_state(const frozen_state& other)
+    : frozen_state(std::shared_ptr<content>(
+          std::make_shared<std::shared_ptr<content>>(other.content_->shared_from_this()),
+          other.content_.get())) {}
+
+frozen_part frozen_state::part(std::string_view prefix, std::string_view end) const {
+    const conflict_index& with = content_->conflicts;
+    return {content_, &content_->objects.root().children(), with.rules().empty() ? nullptr : &with,
+            std::string(prefix), std::string(end)};
+}
+
+frozen_range frozen_state::objects(std::string_view prefix, std::string_view after) const {
+    return {part(prefix, {}), {}, after};
+}
+
+frozen_range frozen_state::between(std::string_view first, std::string_view end) const {
+    return {part({}, end), first, {}};
+}
+
+std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
+    const child_entry* found =
+        content_->objects.root().children().find_entry(child_ref{key, {type_kind::map}});
+    if (found == nullptr || !found->value.live() || is_reserved(key)) return std::nullopt;
+    return frozen_object(std::make_shared<const frozen_part>(part({}, {})), found);
+}
+
+state_view frozen_state::view() const { return content_->view(); }
+
+std::size_t frozen_state::size() const {
+    std::size_t reserved = 0;
+    const auto& all = content_->objects.root().children();
+    for (auto at = all.lower_bound(child_ref{reserved_prefix, before_all_types});
+         at != all.end() && is_reserved(at->key.name()); ++at)
+        reserved += at->value.live() ? 1 : 0;
+    return content_->objects.objects() - reserved;
+}
+
+const version_vector& frozen_state::applied() const& { return content_->applied; }
+
+result<frozen_state> replica::freeze() const {
+    if (auto whole = check_whole(); !whole) return fail(whole.error());
+    if (auto alone = check_alone(); !alone) return fail(alone.error());
+    return driver_->with_open_core([](core& c) -> result<frozen_state> { return frozen(c); });
+}
+
+frozen_state replica::frozen(core& of) {
+    state_view now = of.view();
+    return frozen_state(std::make_shared<frozen_state::content>(
+        now.objects, now.self, now.conflicts.of_same_rules(), now.rights, of.data.history.seen()));
+}
+
+result<std::vector<frozen_state>>
+replica::freeze_together(std::span<const std::shared_ptr<replica>> areas) {
+    WEFT_CHECK(std::ranges::is_sorted(areas, {}, &replica::area_name)); // as transactions lock them
+    for (const auto& one : areas) {
+        if (auto whole = one->check_whole(); !whole) return fail(whole.error());
+        if (auto alone = one->check_alone(); !alone) return fail(alone.error());
+    }
+    std::vector<frozen_state> out;
+    if (auto done = freeze_rest(areas, out); !done) return fail(done.error());
+    return out;
+}
+
+result<void> replica::freeze_rest(std::span<const std::shared_ptr<replica>> areas,
+                                  std::vector<frozen_state>& into) {
+    if (into.size() == areas.size()) return {};
+    return areas[into.size()]->driver_->with_open_core([&](core& c) {
+        into.push_back(frozen(c));
+        return freeze_rest(areas, into);
+    });
+}
+
+} // namespace weft

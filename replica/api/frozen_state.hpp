@@ -1,0 +1,187 @@
+#pragma once
+#include "clock/version_vector.hpp"
+#include "replica/api/handles.hpp"
+
+#include <cstddef>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace weft {
+
+// What a range shows of a frozen state. Its iterators and objects share it, and so keep that state.
+struct frozen_part {
+    std::shared_ptr<const void> owner;
+    const map_store::children_type* all = nullptr;
+    const conflict_index* ruled = nullptr; // null where no rule says how registers read
+    std::string prefix;
+    std::string end; // empty: up to the last one
+};
+
+// An object of a frozen state. It keeps that state for as long as it lives.
+class frozen_object {
+public:
+    // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
+    // after a loop: std::string(user.key()).
+    [[nodiscard]] std::string_view key() const WEFT_BORROWED { return entry_->key.name(); }
+    [[nodiscard]] type_id type() const { return entry_->key.type(); }
+
+    // The content of a register as a T, of a counter as a number, of a flag as a bool, or of a map as a
+    // struct with weft::fields. Nothing if the object holds something else.
+    template <class T>
+    [[nodiscard]] std::optional<T> get() const {
+        return read<T>(entry_->value, {nullptr, key()});
+    }
+    // As `get`, for a field of a map.
+    template <class T>
+    [[nodiscard]] std::optional<T> field(std::string_view name) const {
+        return read_field<T>(entry_->value, {nullptr, key()}, name);
+    }
+    template <class T, std::size_t N>
+        requires(N > 1)
+    [[nodiscard]] std::optional<T> field(const char* const (&several)[N]) const { // refused
+        return field<T>(one_text(several));
+    }
+
+private:
+    friend class frozen_range;
+    friend class frozen_state;
+    using entry = map_store::children_type::entry;
+    struct place { // a field; with a null `above`, the object itself
+        const place* above;
+        std::string_view name;
+    };
+
+    frozen_object(std::shared_ptr<const frozen_part> of, const entry* which)
+        : of_(std::move(of)), entry_(which) {}
+
+    [[nodiscard]] static const object* field_for(const map_store& fields, std::string_view name,
+                                                 bool is_struct);
+    [[nodiscard]] const value* by_rules(const object& there, const place& at, value& made) const;
+
+    template <class T>
+    [[nodiscard]] std::optional<T> read_field(const object& map, const place& at,
+                                              std::string_view name) const {
+        const auto* fields = std::get_if<map_store>(&map.data());
+        if (fields == nullptr) return std::nullopt;
+        const object* there = field_for(*fields, name, has_fields<T>);
+        return there == nullptr ? std::nullopt : read<T>(*there, {&at, name});
+    }
+    template <class T>
+    [[nodiscard]] std::optional<T> read(const object& there, const place& at) const {
+        if constexpr (has_fields<T>) {
+            if (std::get_if<map_store>(&there.data()) == nullptr || !there.live())
+                return std::nullopt;
+            T out{};
+            fill_members(out, [&]<class Member>(std::string_view name, std::type_identity<Member>) {
+                return this->template read_field<Member>(there, at, name);
+            });
+            return out;
+        } else {
+            static_assert(check_keepable<T>());
+            value made;
+            const value* content = read_value(there, at, made);
+            return content == nullptr ? std::nullopt : value_traits<T>::unwrap(*content);
+        }
+    }
+    // The value of a register, counter or flag. Points into the state, or to `made`. Null if there is no
+    // value.
+    [[nodiscard]] const value* read_value(const object& there, const place& at, value& made) const;
+
+    std::shared_ptr<const frozen_part> of_;
+    const entry* entry_;
+};
+
+// Objects in the order of their keys, for a range-based `for`. A key that is used with several types has
+// several objects. The range keeps the frozen state, so `for (auto user : r.freeze()->objects("user:"))`
+// works.
+class frozen_range {
+public:
+    class iterator {
+    public:
+        using value_type = frozen_object;
+        using difference_type = std::ptrdiff_t;
+        using iterator_concept = std::input_iterator_tag;
+
+        [[nodiscard]] frozen_object operator*() const { return {of_, &*at_}; }
+        iterator& operator++() {
+            ++at_;
+            pass_over(*of_, at_);
+            return *this;
+        }
+        void operator++(int) { ++*this; }
+        bool operator==(std::default_sentinel_t /*end*/) const { return ends(*of_, at_); }
+
+    private:
+        friend class frozen_range;
+        using place = map_store::children_type::const_iterator;
+        iterator(std::shared_ptr<const frozen_part> of, place at) : of_(std::move(of)), at_(at) {}
+
+        std::shared_ptr<const frozen_part> of_;
+        place at_;
+    };
+    [[nodiscard]] iterator begin() const { return {of_, first_}; }
+    [[nodiscard]] static std::default_sentinel_t end() { return {}; }
+
+private:
+    friend class frozen_state;
+    frozen_range(frozen_part of, std::string_view from, std::string_view after);
+
+    [[nodiscard]] static bool ends(const frozen_part& of, const iterator::place& at);
+    // Moves `at` past objects that readers do not see.
+    static void pass_over(const frozen_part& of, iterator::place& at);
+
+    std::shared_ptr<const frozen_part> of_;
+    iterator::place first_;
+};
+
+// The whole state as it was at one moment. Keep it as long as you like: reading it holds up nobody. Its
+// handles read that moment, too, and refuse to write. Copies show the same moment. Ranges, objects and
+// handles keep the state, so they may outlive this object.
+//
+//   cost    freezing is O(1). While the frozen state lives, writers first copy what they change, some 4 KiB
+//           at a time
+//   threads one at a time; threads that each have a copy do not hold up each other
+//
+//   for (auto user : r.freeze()->objects("user:")) total += user.field<int>("age").value_or(0);
+//
+// In this example the state ends with the loop, and its keys end with it. Copy the keys that you use later.
+class frozen_state : public object_scope {
+public:
+    frozen_state(const frozen_state& other);
+    frozen_state& operator=(const frozen_state& other) = default;
+    ~frozen_state() = default;
+
+    // The objects whose keys have this prefix. For the next page, give the last key of the previous page as
+    // `after`.
+    [[nodiscard]] frozen_range objects(std::string_view prefix = {},
+                                       std::string_view after = {}) const;
+    template <std::size_t N>
+        requires(N > 1)
+    [[nodiscard]] frozen_range objects(const char* const (&several)[N]) const { // refused
+        return objects(one_text(several));
+    }
+    // The objects with keys from `first` up to, but not including, `end`. An empty `end` means no upper
+    // bound.
+    [[nodiscard]] frozen_range between(std::string_view first, std::string_view end) const;
+    // The map of that key; nothing if there is none.
+    [[nodiscard]] std::optional<frozen_object> find_map(std::string_view key) const;
+    // For callers that read the keyspace directly. The view borrows this state.
+    [[nodiscard]] state_view view() const;
+    [[nodiscard]] std::size_t size() const; // how many objects there are
+    // Covers exactly the changes that this state holds.
+    [[nodiscard]] const version_vector& applied() const& WEFT_BORROWED;
+    [[nodiscard]] version_vector applied() && { return std::as_const(*this).applied(); }
+
+private:
+    friend class replica;
+    struct content;
+    explicit frozen_state(std::shared_ptr<content> of);
+    [[nodiscard]] frozen_part part(std::string_view prefix, std::string_view end) const;
+
+    std::shared_ptr<content> content_;
+};
+
+} // namespace weft

@@ -1,0 +1,94 @@
+#include "replica/api/replica.hpp"
+#include "replica/runtime/driver.hpp" // IWYU pragma: keep
+#include "topology/cost.hpp"
+
+#include <algorithm>
+
+// The list of members and the plan that links them, as an application sees and changes them.
+namespace weft {
+
+result<cluster_status> replica::cluster() const {
+    if (auto common = member(); common != driver_) return view_of(common)->cluster();
+    return driver_->with_open_core(
+        [&](core& c) -> result<cluster_status> { return c.cluster(driver_->now()); });
+}
+
+result<commit> replica::change_members(
+    const std::function<result<std::vector<catalogue_write>>(const core&)>& how) {
+    if (auto common = member(); common != driver_) return view_of(common)->change_members(how);
+    return transact_erased([&](transaction&) -> result<void> {
+        core& open = driver_->unlocked_core();
+        auto writes = how(open);
+        if (!writes) return fail(writes.error());
+        // The command may name members that are not listed yet, so their entries go into the same change.
+        std::vector<catalogue_write> all = open.links.enlisting.missing_entries(true);
+        all.insert(all.end(), writes->begin(), writes->end());
+        return open.links.enlisting.write_catalogue(all);
+    });
+}
+
+result<commit> replica::set_topology(const plan_shape& shape) {
+    return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
+        if (auto good = check_possible(c.links.enlisting.members_to_be(), shape); !good)
+            return fail(good.error());
+        return writes_of(shape);
+    });
+}
+
+result<commit> replica::set_member(const std::string& name, const member_settings& what) {
+    return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
+        if (auto known = check_name(c.links.enlisting.members_to_be(), name); !known)
+            return fail(known.error());
+        if (what.partial) {
+            return fail(
+                errc::invalid_argument,
+                "only a member itself says whether it is partial: by the areas that it holds");
+        }
+        if (what.observer == false) {
+            const listed_member* one = c.links.membership.listed().find(name);
+            if (one != nullptr && one->what.partial)
+                return fail(errc::invalid_argument,
+                            "'" + name + "' is a partial member, and so always an observer");
+        }
+        if (what.cost && *what.cost == 0)
+            return fail(errc::invalid_argument, "a cost of 0: 1 is the least");
+        if (what.url && !what.url->empty()) {
+            if (auto good = driver_->check_url(*what.url); !good) return fail(good.error());
+        }
+        return writes_of(name, what, false);
+    });
+}
+
+void replica::state_http(const std::string& url) {
+    if (auto common = member(); common != driver_) return view_of(common)->state_http(url);
+    (void)driver_->with_open_core([&](core& c) -> result<void> {
+        c.links.enlisting.is_served_at(url);
+        return {};
+    });
+}
+
+result<commit> replica::remove_member(const std::string& name) {
+    if (auto common = member(); common != driver_) return view_of(common)->remove_member(name);
+    auto done = driver_->with_open_core([&](core& c) -> result<bool> {
+        // A linked member that reads all types is removed through the list, also if it is not listed yet.
+        std::vector<std::string> older = c.basics.formats.unable_to_read(types_level);
+        bool through_list = std::find(older.begin(), older.end(), name) == older.end() &&
+                            check_name(c.links.enlisting.members_to_be(), name).has_value();
+        return c.links.old_members.leave_out(name) && !through_list &&
+               c.links.membership.listed().find(name) == nullptr;
+    });
+    if (!done) return fail(done.error());
+    if (*done) return transact_erased([](transaction&) -> result<void> { return {}; });
+    return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
+        if (auto known = check_name(c.links.enlisting.members_to_be(), name); !known)
+            return fail(known.error());
+        if (name == c.name()) {
+            return fail(
+                errc::invalid_argument,
+                "a member cannot remove itself: say it at another one, once this one stopped");
+        }
+        return removal_of(name, c.data.history.known_of(name));
+    });
+}
+
+} // namespace weft

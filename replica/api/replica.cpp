@@ -1,0 +1,686 @@
+#include "replica/api/replica.hpp"
+
+#include "base/idle_thread.hpp"
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/api/subscribing.hpp"
+#include "replica/api/waited_for.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/primary/elector.hpp"
+#include "replica/runtime/driver.hpp"
+
+#include <algorithm>
+#include <new>
+#include <optional>
+#include <utility>
+
+namespace weft {
+namespace {
+
+error why_closed(const std::shared_ptr<driver>& engine) {
+    return engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
+}
+
+// The refusal of member-wide subscriptions at an area: a subscription must be ended where it was made.
+error refusal_at_area() {
+    return {errc::invalid_argument,
+            "this is about the member: subscribe at the replica, not at one of its areas"};
+}
+
+// Tells `done` when the change is acknowledged. `also` is called with the core, under the same lock.
+template <class Also>
+void ask(driver& engine, const core::committed& change, ack_level level, std::int64_t timeout_ms,
+         std::function<void(result<void>)> done, Also also) {
+    auto waits = engine.with_open_core([&](core& c) -> result<void> {
+        // The driver's clock exists as long as the replica is open.
+        instant deadline = engine.now().after_ms(timeout_ms);
+        c.wait(change, level, deadline, std::move(done));
+        also(c);
+        return {};
+    });
+    if (!waits) done(waits);
+}
+
+// How long a change that may read waits for the first state. A program that opens a replica beside a running
+// peer, and creates a bounded counter at once, is then not refused.
+std::int64_t wait_for_first_state_ms(driver& engine, const core& c) {
+    constexpr std::int64_t after_start_ms = 2'000;
+    if (c.is_area() || engine.run().in_loop_thread() || !c.links.peers.state_comes()) return 0;
+    return after_start_ms - engine.now().ms_since(c.basics.turn.started);
+}
+
+void wait_for_first_state(driver& engine, std::int64_t most_ms) {
+    (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
+        engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
+            self->ties().all->when_here("", most_ms, answer);
+        });
+    });
+}
+
+} // namespace
+
+void commit::when(ack_level level, std::int64_t timeout_ms,
+                  std::function<void(result<void>)> done) const {
+    if (!others_) return when_part(level, timeout_ms, std::move(done));
+    struct gathered {
+        std::mutex mutex;
+        std::size_t left = 0;
+        result<void> outcome; // the first failure
+    };
+    auto all = std::make_shared<gathered>();
+    all->left = 1 + others_->size();
+    auto gather = [all, done = std::move(done)](result<void> one) {
+        std::unique_lock hold(all->mutex);
+        if (all->outcome) all->outcome = std::move(one);
+        if (--all->left > 0) return;
+        hold.unlock();
+        done(all->outcome);
+    };
+    when_part(level, timeout_ms, gather);
+    for (const commit& part : *others_) part.when_part(level, timeout_ms, gather);
+}
+
+void commit::when_part(ack_level level, std::int64_t timeout_ms,
+                       std::function<void(result<void>)> done) const {
+    auto engine = driver_.lock();
+    if (!engine) return done(fail(why_closed(engine)));
+    if (engine->calls().waiting() >= limits::waiters_max) {
+        return done(fail(errc::over_limit,
+                         "too many answers wait for callbacks already: this one is not waited for; "
+                         "the change is made, unknown how far"));
+    }
+    ask(*engine, {first_, end_, stamp_}, level, timeout_ms, engine->outward(std::move(done)),
+        [](const core&) {});
+}
+
+result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
+    if (level.what == ack_level::kind::memory) return {};
+    auto engine = driver_.lock();
+    if (!engine || engine->closed()) return fail(why_closed(engine));
+    if (auto possible = engine->may_wait(); !possible) return possible;
+    if (others_) {
+        engine.reset();
+        return waited_for<result<void>>(
+            [&](auto answer) { when(level, timeout_ms, std::move(answer)); });
+    }
+    core::committed change{first_, end_, stamp_};
+    bool lent = level.what == ack_level::kind::disk && timeout_ms >= limits::lent_wait_ms_min;
+    auto caller = std::make_shared<idle_thread>();
+    std::optional<durability::sync_needed> needed;
+    run_log::shared_end synced;
+    return waited_for<result<void>>(
+        [&](auto answer) {
+            auto asked = std::exchange(engine, nullptr);
+            ask(*asked, change, level, timeout_ms, std::move(answer), [&](const core& c) {
+                if (!lent) return;
+                needed = c.needed_for(change);
+                synced = asked->log().synced_end();
+                if (needed && synced) asked->files().lend(caller, needed->next);
+            });
+        },
+        caller, [&] { return synced->load() >= needed->end; });
+}
+
+replica::replica(std::shared_ptr<driver> engine)
+    : object_scope(*this, {}), driver_(std::move(engine)) {
+    access_ = access_ref(*this, life_);
+}
+
+replica::~replica() {
+    if (!owns_ && !driver_->left_by_fork()) return;
+    if (driver_->left_by_fork()) {
+        // Its files, sockets and threads belong to the parent: nothing of it may be destroyed.
+        new (std::nothrow) std::shared_ptr<driver>(std::move(driver_));
+        return;
+    }
+    // A destructor that cannot wait does not wait for peers either. What the replica borrows, and what
+    // subscribers use, may be gone soon.
+    if (driver_->run().in_loop_thread()) {
+        (void)driver_->close();
+        driver_->calls().end_events();
+    } else if (driver_->run().in_application_call()) {
+        driver_->calls().end_events();
+        driver_->run().post([engine = driver_] { (void)engine->close(); });
+    } else {
+        (void)close();
+    }
+}
+
+result<void> replica::may_write() {
+    if (driver_->inside()) return fail(refuse_inside("a transaction"));
+    if (auto takes = driver_->takes_writes(); !takes) return takes;
+    if (driver_->ties().all->in_use()) {
+        if (auto alone = check_alone(); !alone) return alone;
+    }
+    if (area_set& all = *driver_->ties().all; all.is_removed()) [[unlikely]] {
+        auto member = check_member();
+        if (!member && all.may_warn_of_removal(driver_->now()))
+            driver_->doors().events.on(
+                {severity::warning, "member.removed_writes", member.error().detail});
+    }
+    return driver_->wait_for_room();
+}
+
+// `waited_for` is as in transact_erased.
+commit replica::commit_of(dot first, std::uint64_t end, hlc stamp, bool waited_for) const {
+    commit out;
+    if (waited_for) out.driver_ = driver_;
+    if (waited_for && !driver_->area().empty()) out.keeps_ = driver_;
+    out.first_ = first;
+    out.end_ = end;
+    out.stamp_ = stamp;
+    return out;
+}
+
+result<commit> replica::transact_erased(const std::function<result<void>(transaction&)>& change,
+                                        bool waited_for) {
+    if (auto may = may_write(); !may) return fail(may.error());
+
+    left_inside left;
+    std::int64_t wait_ms = 0;
+    auto outcome = driver_->with_core_behind([&](core& c) -> result<commit> {
+        if (auto takes = driver_->takes_writes(); !takes) return fail(takes.error());
+        if (c.data.first_state.awaits() && waited_for) [[unlikely]] {
+            wait_ms = wait_for_first_state_ms(*driver_, c);
+            if (wait_ms > 0) return commit();
+        }
+        driver::entering inside(*driver_);
+        if (auto begun = c.begin_change(driver_->wall_ms()); !begun) return fail(begun.error());
+        struct roll_back {
+            core* open;
+            ~roll_back() {
+                if (open != nullptr) open->roll_back_change();
+            }
+        } unless_committed{&c};
+        transaction t(c, change_life_);
+        driver_->leave_in(left);
+        result<void> done = change(t);
+        if (driver_->left_by_fork()) return fail(driver_->why_closed()); // by `change`
+        if (t.failure()) return fail(*t.failure());
+        if (!done) return fail(done.error());
+        if (left.refused) return fail(*left.refused);
+        if (auto whole = c.data.changes.check_end(); !whole) return fail(whole.error());
+        core::committed made = c.end_change(true);
+        unless_committed.open = nullptr;
+        return commit_of(made.first, made.end, made.stamp, waited_for);
+    });
+    if (wait_ms > 0) [[unlikely]] {
+        wait_for_first_state(*driver_, wait_ms);
+        outcome = transact_erased(change, waited_for);
+    }
+    return outcome;
+}
+
+// The error for a write by a thread that is inside a transaction or a read of this replica.
+error replica::refuse_inside(const std::string& what) {
+    bool in_transaction = driver_->unlocked_core().data.history.own().is_open();
+    return driver_->refuse_inside(
+        {errc::nested_transaction,
+         what + (in_transaction
+                     ? " through the replica inside its own transaction: use the transaction that "
+                       "is open, as in t.counter(\"n\"), not r.counter(\"n\")"
+                     : " inside a read of the replica: write after it")});
+}
+
+result<void> replica::write(operation&& op) {
+    if (driver_->inside())
+        return fail(refuse_inside("a write to " + to_string(op.type) + " " + shown(op.path)));
+    auto done = transact_erased([&](transaction& t) { return t.apply(std::move(op)); },
+                                op.type.kind == type_kind::bounded_counter);
+    if (!done) return fail(done.error());
+    return {};
+}
+
+result<void> replica::together(const std::function<result<void>(store_access&)>& what) {
+    auto done = transact_erased([&](transaction& t) { return t.together(what); }, false);
+    if (!done) return fail(done.error());
+    return {};
+}
+
+void replica::prefer_throughput() { driver_->prefer_throughput(); }
+
+result<commit> replica::count_in_registers() {
+    return transact_erased([&](transaction&) -> result<void> {
+        core& open = driver_->unlocked_core();
+        if (open.state().find({&registers_key, 1}, {type_kind::lww_register}) != nullptr) return {};
+        if (auto good = open.data.changes.check_readable(4, "an area of Redis"); !good) return good;
+        return open.data.changes.write_reserved(registers_key, {{}, value(true)});
+    });
+}
+
+result<commit> replica::last_commit() const {
+    return driver_->with_open_core([&](core& c) -> result<commit> {
+        dot last = c.data.history.last_operation();
+        return commit_of(last, last.counter == 0 ? 0 : last.counter + 1, {});
+    });
+}
+
+result<void> replica::check(ack_level level) const {
+    return driver_->with_open_core([&](core& c) { return c.check(level); });
+}
+
+result<void> replica::read(const std::function<void(const state_view&)>& look) const {
+    if (driver_->inside()) {
+        look(driver_->unlocked_core().view());
+        return {};
+    }
+    if (auto alone = check_alone(); !alone) return alone;
+    left_inside left;
+    return driver_->with_core([&](core& c) -> result<void> {
+        if (driver_->closed()) return fail(driver_->why_closed());
+        driver_->see_time();
+        driver::entering inside(*driver_);
+        driver_->leave_in(left);
+        look(c.view());
+        if (left.refused) return fail(*left.refused);
+        return {};
+    });
+}
+
+result<void> replica::read_object(std::string_view key,
+                                  const std::function<void(const state_view&)>& look) const {
+    const area_ties& ties = driver_->ties();
+    if (ties.all && ties.all->in_use()) {
+        if (auto alone = check_alone(); !alone) return alone;
+    }
+    core& all = driver_->unlocked_core();
+    if (auto inside = all.basics.readers.enter(key, [this] { return driver_->inside(); })) {
+        const expiry_index& due = all.data.history.objects().expiries();
+        if (due.size() == 0 || due.is_current(all.basics.clocks.shared_ms(driver_->wall_ms()))) {
+            look(all.view_inside());
+            return {};
+        }
+    }
+    return read(look);
+}
+
+result<void> replica::read(const std::function<void(const keyspace&)>& look) const {
+    if (auto whole = check_whole(); !whole) return whole;
+    return read([&](const state_view& now) { look(now.objects); });
+}
+
+result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
+    if (auto whole = check_whole(); !whole) return fail(whole.error());
+    std::vector<std::string> out;
+    auto done = read([&](const state_view& now) {
+        const auto& children = now.objects.root().children();
+        for (auto at = children.lower_bound(child_ref{prefix, before_all_types});
+             at != children.end() && at->key.name().starts_with(prefix); ++at) {
+            std::string_view name = at->key.name();
+            if (is_reserved(name)) continue;
+            if (at->value.live() && (out.empty() || out.back() != name)) out.emplace_back(name);
+        }
+    });
+    if (!done) return fail(done.error());
+    return out;
+}
+
+result<subscription_id> replica::subscribe_key(std::string key, change_callback whom,
+                                               told_first first) {
+    return subscribe(std::move(whom), [&](core& c, change_callback pass) {
+        return c.subscribe({std::move(key), false}, std::move(pass), first);
+    });
+}
+
+result<subscription_id> replica::subscribe_prefix(std::string prefix, change_callback whom,
+                                                  told_first first) {
+    return subscribe(std::move(whom), [&](core& c, change_callback pass) {
+        return c.subscribe({std::move(prefix), true}, std::move(pass), first);
+    });
+}
+
+result<change_position> replica::position() const {
+    return driver_->with_open_core(
+        [](core& c) -> result<change_position> { return c.data.history.newest_position(); });
+}
+
+void replica::changes_since(change_position since, std::string prefix,
+                            std::function<void(result<missed_changes>)> done) const {
+    driver_->post_while_open(
+        std::move(done),
+        [since = std::move(since), wanted = subscription_filter{std::move(prefix), true}](
+            const auto& self, const auto& answer) { answer(read_missed(*self, since, wanted)); });
+}
+
+result<subscription_id> replica::subscribe_conflicts(conflict_callback whom) {
+    return subscribe(std::move(whom), [](core& c, conflict_callback pass) {
+        return c.subscribe_conflicts(std::move(pass));
+    });
+}
+
+result<subscription_id> replica::on_area(area_callback whom) {
+    if (!driver_->area().empty()) return fail(refusal_at_area());
+    return subscribe(std::move(whom), [&](core&, area_callback pass) -> result<subscription_id> {
+        return driver_->ties().all->subscribe(std::move(pass));
+    });
+}
+
+result<subscription_id> replica::on_primary_change(primary_callback whom) {
+    if (!driver_->area().empty()) return fail(refusal_at_area());
+    return subscribe(std::move(whom), [&](core&, primary_callback pass) -> result<subscription_id> {
+        return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
+            *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
+            [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }))};
+    });
+}
+
+result<std::vector<open_conflict>> replica::conflicts(std::string_view prefix, bool all) const {
+    std::vector<open_conflict> out;
+    auto done = read([&](const state_view& now) {
+        const auto& open = now.conflicts.all();
+        conflict_index::place from{{std::string(prefix)}, before_all_types};
+        for (auto at = open.lower_bound(from);
+             at != open.end() && at->first.path.front().starts_with(prefix); ++at) {
+            if (all || at->second.waits())
+                out.push_back(conflict_index::shown(now.objects, at->second));
+        }
+    });
+    if (!done) return fail(done.error());
+    return out;
+}
+
+result<commit> replica::resolve(const conflict& seen, const resolution& how) {
+    return transact_erased([&](transaction& t) { return t.resolve(seen, how); });
+}
+
+void replica::audit(audit_query asked, std::function<void(result<audit_page>)> done) {
+    driver_->find_audits(std::move(asked), driver_->outward(std::move(done)));
+}
+
+result<audit_page> replica::audit(audit_query asked) {
+    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
+    return waited_for<result<audit_page>>(
+        [&](auto answer) { audit(std::move(asked), std::move(answer)); });
+}
+
+void replica::unsubscribe(subscription_id id) {
+    if (driver_->left_by_fork()) return;
+    auto end = [&](core& c) {
+        // The gate is taken while the subscription keeps it alive. To find it gone afterwards would not
+        // order the writes of the last call before those of the caller.
+        auto found = driver_->gates().find(id);
+        auto calls = found == driver_->gates().end() ? nullptr : found->second.lock();
+        driver_->unsubscribe(c, id);
+        if (calls) calls->end();
+        return calls;
+    };
+    bool inside = driver_->inside();
+    auto calls = inside ? end(driver_->unlocked_core()) : driver_->with_core(end);
+    // Callbacks run on the loop. On the loop's thread, either the caller is that callback, or none is
+    // running.
+    if (!calls || driver_->run().in_loop_thread()) return;
+    if (!inside) {
+        calls->wait();
+    } else if (left_inside* left = driver_->left()) {
+        left->ended.push_back(std::move(calls));
+    }
+}
+
+result<snapshot_info> replica::snapshot() {
+    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
+    return waited_for<result<snapshot_info>>([&](auto answer) { snapshot(std::move(answer)); });
+}
+
+result<std::vector<peer_verification>> replica::verify(std::string_view peer) {
+    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
+    return waited_for<result<std::vector<peer_verification>>>(
+        [&](auto answer) { verify(peer, std::move(answer)); });
+}
+
+void replica::verify(std::string_view peer,
+                     std::function<void(result<std::vector<peer_verification>>)> done) {
+    once_linked([peer = std::string(peer), done = driver_->outward(std::move(done))](
+                    replica& linked) { linked.verify_now(peer, done); });
+}
+
+void replica::verify_now(std::string_view peer,
+                         std::function<void(result<std::vector<peer_verification>>)> done) {
+    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
+        std::optional<peer_id> whom;
+        if (!peer.empty()) {
+            auto found = c.links.peers.find(peer);
+            if (!found) return fail(found.error());
+            whom = *found;
+        }
+        c.links.digests.verify(
+            whom, driver_->now().after_ms(limits::check_ms_max),
+            [done](std::vector<peer_verification> all) { done(std::move(all)); });
+        return {};
+    });
+    if (!asked) done(fail(asked.error()));
+}
+
+result<void> replica::claim_rights(const std::vector<std::string>& gone) {
+    if (auto possible = driver_->may_wait(); !possible) return possible;
+    return waited_for<result<void>>([&](auto answer) { claim_rights(gone, std::move(answer)); });
+}
+
+void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
+    once_linked(
+        [gone = std::move(gone), done = driver_->outward(std::move(done))](replica& linked) {
+            driver& engine = linked.engine();
+            auto asked = engine.with_open_core([&](core& c) -> result<void> {
+                c.links.claims.claim(gone, engine.now().after_ms(limits::check_ms_max), done);
+                return {};
+            });
+            if (!asked) done(asked);
+        });
+}
+
+void replica::snapshot(std::function<void(result<snapshot_info>)> done) {
+    done = driver_->outward(std::move(done));
+    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
+        c.data.snapshots.take(std::move(done));
+        return {};
+    });
+    if (!asked) done(fail(asked.error()));
+}
+
+result<peer_id> replica::peer_of(std::string_view name_url_or_id) const {
+    if (driver_->inside()) {
+        return fail(driver_->refuse_inside(
+            {errc::nested_transaction, "work on peers outside of the transaction"}));
+    }
+    return driver_->with_open_core([&](core& c) { return c.links.peers.find(name_url_or_id); });
+}
+
+result<void> replica::command(std::string_view peer, bool pause) {
+    if (auto common = member(); common != driver_) return view_of(common)->command(peer, pause);
+    auto found = peer_of(peer);
+    if (!found) return fail(found.error());
+    driver_->post(peer_command{*found, pause});
+    return {};
+}
+
+result<void> replica::pause_peer(std::string_view peer) { return command(peer, true); }
+
+result<void> replica::resume_peer(std::string_view peer) { return command(peer, false); }
+
+result<void> replica::add_peer(const std::string& url) {
+    if (auto common = member(); common != driver_) return view_of(common)->add_peer(url);
+    if (driver_->closed()) return fail(driver_->why_closed());
+    if (auto good = check_peer(url); !good) return good;
+    if (driver_->inside()) {
+        return fail(driver_->refuse_inside(
+            {errc::nested_transaction, "add peers outside of the transaction"}));
+    }
+    auto given = driver_->with_core(
+        [&](core& c) { return c.links.neighbours.give_peer(url, driver_->now()); });
+    if (given) driver_->post(given_peer{url});
+    return given;
+}
+
+result<void> replica::check_peer(const std::string& url) const { return driver_->check_url(url); }
+
+result<void> replica::remove_peer(std::string_view peer) {
+    if (auto common = member(); common != driver_) return view_of(common)->remove_peer(peer);
+    auto found = peer_of(peer);
+    if (!found) return fail(found.error());
+    driver_->post(given_peer{{}, *found});
+    return {};
+}
+
+void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
+                        std::function<void(result<void>)> done) {
+    done = driver_->outward(std::move(done));
+    if (driver_->area().empty() && !driver_->closed()) {
+        // After the common area, wait for the other areas.
+        done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
+                done = std::move(done),
+                until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
+            auto engine = weak.lock();
+            if (!common || !engine) return done(common);
+            auto name = engine->with_open_core([&](core& c) -> result<std::string> {
+                return c.links.peers.find(peer).map(
+                    [&](peer_id id) { return c.links.peers[id].name; });
+            });
+            if (!name) return done(fail(name.error()));
+            engine->ties().all->when_peer(*name, what, until, done);
+        };
+    }
+    once_linked([peer = std::string(peer), what, timeout_ms, done = std::move(done)](
+                    replica& linked) { linked.when_peer_now(peer, what, timeout_ms, done); });
+}
+
+void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
+                            std::function<void(result<void>)> done) {
+    auto found = peer_of(peer);
+    if (!found) return done(fail(found.error()));
+    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
+        instant now = driver_->now();
+        c.wait_for_peer(*found, what, now, now.after_ms(timeout_ms), std::move(done));
+        return {};
+    });
+    if (!asked) done(asked);
+}
+
+result<void> replica::wait_for_peer(std::string_view peer, peer_wait what,
+                                    std::int64_t timeout_ms) {
+    if (auto possible = driver_->may_wait(); !possible) return possible;
+    return waited_for<result<void>>(
+        [&](auto answer) { when_peer(peer, what, timeout_ms, std::move(answer)); });
+}
+
+result<subscription_id> replica::on_peer_progress(progress_callback whom) {
+    // A peer that had everything for a moment is reported so, even if it lacks something again.
+    auto add = [](peer_progress& waiting, const peer_progress& fresh) {
+        waiting.has_all = waiting.has_all || fresh.has_all;
+        waiting.gave_all = waiting.gave_all || fresh.gave_all;
+    };
+    return subscribe(
+        std::move(whom), [&](core& c, progress_callback pass) -> result<subscription_id> {
+            return c.subscribe_progress(newest_only<peer_progress>(
+                *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add));
+        });
+}
+
+void replica::make_bundle(version_vector since,
+                          std::function<void(result<bundle_content>)> done) const {
+    driver_->post_while_open(
+        std::move(done), [since = std::move(since)](const auto& self, const auto& answer) {
+            weft::make_bundle(self, since, limits::bundle_bytes_target, answer);
+        });
+}
+
+void replica::take_bundle(bytes data, std::function<void(result<bundle_outcome>)> done) {
+    driver_->post_while_open(std::move(done), [data = shared_bytes(std::move(data))](
+                                                  const auto& self, const auto& answer) {
+        answer(self->bundles().take(data));
+    });
+}
+
+result<version_vector> replica::known_to(std::string_view member) const {
+    return driver_->with_open_core([&](core& c) { return c.links.holders.known_to(member); });
+}
+
+result<replica_id> replica::id_of(std::string_view member) const {
+    return driver_->with_open_core([&](core& c) { return c.links.peers.replica_of(member); });
+}
+
+result<replica_status> replica::status() const {
+    auto status_of = [&](core& c) {
+        if (auto synced = driver_->log().synced_end()) c.data.durability.advance(*synced);
+        return c.status(driver_->now());
+    };
+    if (driver_->inside()) {
+        core& open = driver_->unlocked_core();
+        (void)open.state(); // with all that the transaction wrote
+        return status_of(open);
+    }
+    auto out = driver_->with_core([&](core& c) -> result<replica_status> {
+        if (driver_->closed()) return fail(driver_->why_closed());
+        driver_->see_time();
+        return status_of(c);
+    });
+    if (out) {
+        out->log_bytes = driver_->log_bytes();
+        std::uint64_t other_parts = 0;
+        for (const held_log& part : out->log_held) other_parts += part.bytes;
+        if (!out->log_held.empty() && out->log_held.back().bytes == 0)
+            out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
+        out->writers_waiting = driver_->writers_waiting();
+        if (driver_->area().empty() && driver::entered_area() == nullptr)
+            out->areas = driver_->ties().all->totals();
+        out->areas.void_changes += driver_
+                                       ->with_open_core([](core& c) -> result<std::uint64_t> {
+                                           return c.links.forks.void_changes();
+                                       })
+                                       .value_or(0);
+        out->audit_bytes = driver_->audit_bytes();
+        out->backup = driver_->backup();
+        out->arriving_bytes = driver_->arriving_bytes();
+        out->snapshot_bytes_written = driver_->snapshot_bytes_written();
+    }
+    return out;
+}
+
+std::vector<std::string> replica::listening() const { return member()->listening(); }
+
+std::uint64_t replica::wall_ms() const { return driver_->wall_ms(); }
+
+const std::string& replica::name() const { return driver_->options().name; }
+
+bool replica::read_only() const { return driver_->options().read_only; }
+
+replica_id replica::id() const {
+    if (driver_->inside()) return driver_->unlocked_core().identity().id;
+    return driver_->with_core([](core& c) { return c.identity().id; });
+}
+
+result<void> replica::close() {
+    if (auto common = member(); common != driver_) return view_of(common)->close();
+    if (!driver_->area().empty()) return {}; // the member is gone
+    if (driver_->left_by_fork()) return fail(driver_->why_closed());
+    if (driver_->inside())
+        return fail(
+            driver_->refuse_inside({errc::nested_transaction, "close outside of the transaction"}));
+    if (driver_->run().in_loop_thread()) return driver_->close();
+    if (driver_->run().in_application_call()) { // the close waits for this call
+        close_then([](const result<void>&) {});
+        return {};
+    }
+    instant last =
+        driver_->now().after_ms(static_cast<std::int64_t>(driver_->options().close_ms_max));
+    result<void> outcome;
+    if (!driver_->ended()) {
+        outcome = waited_for<result<void>>([&](auto answer) {
+            driver_->run().post([engine = driver_, answer] { engine->finish(answer); });
+        });
+    }
+    driver_->wait_for_callbacks(last);
+    return outcome;
+}
+
+void replica::close_then(std::function<void(result<void>)> done) {
+    if (auto common = member(); common != driver_)
+        return view_of(common)->close_then(std::move(done));
+    if (!driver_->area().empty()) return done({}); // the member is gone
+    if (driver_->left_by_fork()) return done(fail(driver_->why_closed()));
+    driver_->run().post([engine = driver_, done = std::move(done)] {
+        engine->finish([calls = &engine->calls(), done](const result<void>& outcome) {
+            calls->add([done, outcome] { done(outcome); });
+        });
+    });
+}
+
+} // namespace weft

@@ -1,0 +1,37 @@
+#include "replica/api/store_access.hpp"
+
+#include "replica/state/object_path.hpp"
+
+namespace weft {
+namespace {
+
+class gone_store final : public store_access {
+    result<void> write(operation&& /*op*/) override { return refuse(); }
+    result<void> together(const std::function<result<void>(store_access&)>& /*what*/) override {
+        return refuse();
+    }
+    result<void> read(const std::function<void(const state_view&)>& /*look*/) const override {
+        return refuse();
+    }
+    static result<void> refuse() {
+        return fail(errc::closed, "the replica or the transaction that this handle is of is gone");
+    }
+};
+
+} // namespace
+
+store_access& access_ref::gone() {
+    static gone_store nothing;
+    return nothing;
+}
+
+result<void> view_access::write(operation&& op) {
+    return fail(errc::nested_transaction,
+                "a write to " + shown(op.path) + " inside a read: write after it");
+}
+
+result<void> view_access::together(const std::function<result<void>(store_access&)>& /*what*/) {
+    return fail(errc::nested_transaction, "a transaction inside a read: begin it after that");
+}
+
+} // namespace weft

@@ -1,0 +1,91 @@
+#pragma once
+#include "replica/api/life_mark.hpp"
+#include "replica/state/conflicts.hpp"
+#include "replica/state/object_path.hpp"
+
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace weft {
+
+// What a handle reads and writes through: a transaction or a replica.
+class store_access {
+public:
+    virtual ~store_access() = default;
+    virtual result<void> write(operation&& op) = 0;
+    // Runs `what` as one transaction, or inside the open one. An error of `what` fails that whole
+    // transaction.
+    virtual result<void> together(const std::function<result<void>(store_access&)>& what) = 0;
+    // Handles that `look` reads through see the same state.
+    virtual result<void> read(const std::function<void(const state_view&)>& look) const = 0;
+    // The same for a `look` that reads only the object `key` and its content. Several threads can do that at
+    // once, so `look` must not use the replica.
+    virtual result<void> read_object(std::string_view /*key*/,
+                                     const std::function<void(const state_view&)>& look) const {
+        return read(look);
+    }
+    // The same for a `look` that must run alone, such as one at a text or list.
+    virtual result<void> read_locked(std::string_view /*key*/,
+                                     const std::function<void(const state_view&)>& look) const {
+        return read(look);
+    }
+    // not_here_yet if the answer depends on a state that has not come.
+    [[nodiscard]] virtual result<void> check_known(const object_path& /*where*/) const {
+        return {};
+    }
+
+    // What handles read by: `check_known`, and then `read_object`, or `read_locked` for `read_alone_at`.
+    result<void> read_at(const object_path& where,
+                         const std::function<void(const state_view&)>& look) const {
+        auto known = check_known(where);
+        return known ? read_object(where.key(), look) : known;
+    }
+    result<void> read_alone_at(const object_path& where,
+                               const std::function<void(const state_view&)>& look) const {
+        auto known = check_known(where);
+        return known ? read_locked(where.key(), look) : known;
+    }
+};
+
+// For handles that are used inside the `look` of store_access::read_object: they read the same state.
+class view_access final : public store_access {
+public:
+    explicit view_access(const state_view& now) : now_(now) {}
+
+    result<void> write(operation&& op) override;
+    result<void> together(const std::function<result<void>(store_access&)>& what) override;
+    result<void> read(const std::function<void(const state_view&)>& look) const override {
+        look(now_);
+        return {};
+    }
+
+private:
+    const state_view& now_;
+};
+
+// A handle's reference to its store, which it either borrows or keeps alive. If a borrowed store has a
+// life_mark, a handle that outlives the store gets the error `closed`.
+class access_ref {
+public:
+    access_ref(store_access& borrowed) : to_(&borrowed) {}
+    access_ref(store_access& borrowed, const life_mark& life)
+        : to_(&borrowed), life_(&life.now()), borrowed_in_(*life_) {}
+    access_ref(store_access& to, std::shared_ptr<void> kept) : to_(&to), kept_(std::move(kept)) {}
+
+    [[nodiscard]] store_access& operator*() const {
+        return life_ == nullptr || *life_ == borrowed_in_ ? *to_ : gone();
+    }
+    [[nodiscard]] store_access* operator->() const { return &**this; }
+
+private:
+    [[nodiscard]] static store_access& gone();
+
+    store_access* to_;
+    std::shared_ptr<void> kept_; // what `to_` lies in, if the handle keeps that
+    const life_mark::counter* life_ = nullptr;
+    std::uint64_t borrowed_in_ = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,131 @@
+#pragma once
+#include "replica/api/document_handle.hpp"
+#include "replica/api/sequence_handles.hpp"
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace weft {
+
+// The bound of a bounded counter that is made when it is first written.
+struct counter_bound {
+    std::int64_t limit = 0;
+    bool at_most = false; // else at least
+};
+
+// What `put` writes into a field of a map: a value, members of a set or all elements of a list, or fields of
+// a map below.
+struct untyped_field {
+    std::string_view name;
+    std::variant<value, std::vector<value>, std::vector<untyped_field>> content;
+    std::optional<type_id> type = {}; // the one asked for, if any
+};
+
+// A handle on a name whose type is known only at run time. The program's commands, its HTTP interface and
+// `import` write through it.
+//
+//   type    the type given to `as`. Without one: the type of the object that is there, if it takes the write.
+//           Where nothing is: a register, a counter, or a set of the members' kind, as the write needs
+//   reads   in a transaction they see what it wrote before
+//   errors  wrong_type if no object of that name takes the write, which would otherwise silently make a
+//           second object beside them. not_found for removing what is not there. Otherwise as for typed
+//           handles
+class untyped_handle {
+public:
+    untyped_handle(access_ref access, object_path path)
+        : access_(std::move(access)), path_(std::move(path)) {}
+
+    // The same name, for objects of that type only. A remove_wins_map is made by `put` alone, and its fields
+    // are written only while it is there.
+    [[nodiscard]] untyped_handle as(std::optional<type_id> type) const;
+    // A field of the map of this name.
+    [[nodiscard]] untyped_handle field(std::string_view name) const {
+        return {access_, path_.child(name)};
+    }
+
+    // The object at a position of a list; wrong_type if a value stands there.
+    [[nodiscard]] result<untyped_handle> object_at(std::uint64_t at) const;
+    // Puts an object of its own into a list, which is made if it is not there. Without a position at the end.
+    result<untyped_handle> insert_object(std::optional<std::uint64_t> at, type_kind type) const;
+
+    // Writes a register, or a flag if `content` is true or false. An existing text takes a text, and an
+    // existing list takes a JSON array; only the differences are written.
+    result<void> set(value content) const;
+    // Inserts elements into a list, or text into a text; at the end if no position is given. Where nothing
+    // is, a list is made.
+    result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what) const;
+    // Replaces the element at a position of a list.
+    result<void> replace(std::uint64_t at, const value& what) const;
+    // Erases elements of a list, or characters of a text.
+    result<void> erase(std::uint64_t at, std::uint64_t count) const;
+    // Merges into a text the edits that were made on an earlier version of it, `shown`. Creates the text if
+    // it is not there.
+    result<void> merge(const std::vector<item_range>& shown,
+                       const std::vector<older_edit>& edits) const;
+    // Sets a whole text, with its formatting.
+    result<void> set_parts(const std::vector<text_part>& wanted) const;
+    // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists,
+    // or strings into texts. Returns how many were converted. Do it at one replica only: two replicas would
+    // write everything twice.
+    result<std::uint64_t> convert(type_kind to) const;
+    // These add and remove members of a set. If several sets have this name, the members' kind selects one.
+    result<void> add(std::span<const value> members) const;
+    result<void> remove_members(std::span<const value> members) const;
+    // As add_number, but wrong_type if the result is no integer. With `bound`, a missing counter is created
+    // as a bounded one. It starts at 0, or at the bound if 0 is beyond it. wrong_type if the counter exists
+    // with another bound.
+    result<std::int64_t> increment(std::int64_t by = 1,
+                                   std::optional<counter_bound> bound = {}) const;
+    // Adds an integer or a fraction to the register or counter of this name, and returns the new value. If
+    // the name is new, an integer creates a counter, and a fraction creates a register; but see
+    // replica::count_in_registers. A counter takes no fractions.
+    result<value> add_number(const value& by) const;
+    // As in object_handle.
+    result<void> expire_after(std::chrono::milliseconds life) const {
+        return expire(*access_, path_, life);
+    }
+    result<void> expire_at(std::int64_t unix_ms) const { return expire(*access_, path_, unix_ms); }
+    result<void> persist() const { return expire_at(never_ms); }
+    // Writes these fields of a map, as `set` and `add` would, but chooses all types in one read. Existing
+    // fields and elements that are not named stay. No name may come twice.
+    result<void> put(std::vector<untyped_field> fields) const;
+    // Removes every object of this name, or only that of the type given to `as`.
+    result<void> remove() const;
+
+    // The types of the objects of this name. A read without a type takes the first.
+    [[nodiscard]] result<std::vector<type_id>> types() const;
+    [[nodiscard]] const std::string& name() const& WEFT_BORROWED { return path_.last(); }
+    [[nodiscard]] std::string name() && { return path_.last(); }
+    // Calls `see` with the state and with the path of this name, for callers that read the state directly.
+    result<void> look(
+        const std::function<void(const state_view&, std::span<const std::string_view>)>& see) const;
+    // For messages: "'user:42' field 'name'".
+    [[nodiscard]] std::string place() const;
+
+private:
+    [[nodiscard]] result<type_id>
+    choose(const store_access& from, std::span<const type_kind> taking, type_id otherwise) const;
+    result<value> add_to(const value& by, std::optional<counter_bound> bound, bool whole) const;
+    result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
+    result<void> change_members(std::span<const value> members, action what) const;
+    [[nodiscard]] result<void> check_known(const store_access& all, type_id counter,
+                                           std::int64_t by) const;
+    result<void> increment_bounded(store_access& all, std::int64_t by,
+                                   std::optional<counter_bound> bound) const;
+    result<void> not_found(store_access& all, std::optional<type_id> type) const;
+
+    access_ref access_;
+    object_path path_;
+    std::optional<type_id> asked_; // as it is stored
+    bool is_document_ = false;     // a remove_wins_map is asked for
+};
+
+inline untyped_handle object_scope::untyped(std::string_view name) const {
+    return {access_, below(name)};
+}
+
+} // namespace weft

@@ -1,0 +1,122 @@
+#include "replica/cluster/area_holders.hpp"
+
+#include "base/reserved_key.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+area_holders::area_holders(const replica_options& options, turn& turn, member_formats& formats,
+                           durability& durability, history& history, first_state& first_state,
+                           local_changes& changes, membership& membership, peers& peers,
+                           sessions& sessions, expiry& expiry, interests& interests)
+    : options_(options), turn_(turn), formats_(formats), durability_(durability), history_(history),
+      first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
+      sessions_(sessions), expiry_(expiry), interests_(interests) {}
+
+void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expected) {
+    circle_ = std::move(circle);
+    expected_ = expected;
+    formats_.follow(circle_->older);
+    changes_.write_moments(circle_->knows_levels && circle_->older.empty());
+    read_partial();
+    count_holders();
+    look_for_first_state();
+}
+
+void area_holders::leave(bool leaves) {
+    if (std::exchange(leaves_, leaves) != leaves) turn_.again();
+    name_self();
+}
+
+// If the member takes the area again meanwhile, it names itself again.
+void area_holders::strike(const std::string& member) {
+    if (first_state_.awaits()) return;
+    (void)changes_.make(turn_.wall_ms,
+                        [&] { return changes_.write_reserved(holders_key, {{member}, {}}); });
+    read_partial();
+}
+
+void area_holders::tend() {
+    if (!circle_) return;
+    if (history_.take_reserved_change()) read_partial();
+    name_self();
+    if (membership_.is_stale(stale::count) || membership_.is_stale(stale::links)) count_holders();
+}
+
+instant area_holders::due() const {
+    bool is_stale = history_.reserved_changed() || membership_.is_stale(stale::count);
+    return circle_ && is_stale ? turn_.now : instant::never();
+}
+
+void area_holders::read_partial() {
+    std::vector<std::string> now;
+    if (const object* all = history_.state().find({&holders_key, 1}, {type_kind::map})) {
+        for (const auto& one : all->as<map_store>().children()) {
+            if (one.value.live()) now.emplace_back(one.key.name());
+        }
+    }
+    if (std::exchange(partial_, std::move(now)) != partial_) membership_.mark(stale::count);
+}
+
+// Waits for the first state, which may name this member already.
+void area_holders::name_self() {
+    if (first_state_.awaits() || durability_.disk_full()) return;
+    bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);
+    bool holds = options_.is_partial() && !leaves_;
+    if (named == holds) return;
+    catalogue_write entry{{options_.name}, holds ? std::optional<value>(true) : std::nullopt};
+    (void)changes_.make(turn_.wall_ms, [&] { return changes_.write_reserved(holders_key, entry); });
+    read_partial();
+}
+
+// Acknowledgements count the holders, and the log is kept for those that should be linked.
+void area_holders::count_holders() {
+    std::set<std::string> holders = circle_->full;
+    holders.insert(partial_.begin(), partial_.end());
+    std::erase_if(holders,
+                  [this](const std::string& name) { return circle_->gone.contains(name); });
+    holders.insert(options_.name);
+    membership_.take_list(holders, circle_->gone, circle_->complete_mesh, circle_->knows_members);
+    std::vector<std::string> full(circle_->full.begin(), circle_->full.end());
+    std::erase_if(full, [&](const std::string& name) { return !holders.contains(name); });
+    full.insert(full.end(), circle_->distant.begin(), circle_->distant.end());
+    expiry_.follow(circle_->clock, std::move(full), {holders.begin(), holders.end()});
+
+    holders.erase(options_.name);
+    for (const std::string& name : holders) {
+        if (!circle_->should_link.contains(name) || peers_.named(name)) continue;
+        auto fresh = peers_.free_entry(sessions_.used_entries());
+        if (fresh) peers_[*fresh].name = peers_[*fresh].url = name;
+    }
+    for (peer_entry& p : peers_) {
+        p.listed = p.configured = holders.contains(p.name);
+        p.counted_as = p.listed ? p.name : "";
+        p.plan.should_link = p.listed && circle_->should_link.contains(p.name);
+        if (!p.listed && !p.session) p = {};
+    }
+    holders.insert(durability::self_member);
+    durability_.of_members().keep_members(holders);
+    for (const peer_entry& p : peers_) {
+        if (p.listed) durability_.of_members().seen_by(p.counted_as, p.durable);
+    }
+    interests_.follow(circle_->ways, circle_->takes_all);
+    interests_.refresh();
+}
+
+// A partial member takes an area from full members. A full member takes it from whoever has it.
+void area_holders::look_for_first_state() {
+    if (!first_state_.awaits()) return;
+    bool asked = false;
+    for (const auto& [id, s] : sessions_) {
+        bool gives = !options_.is_partial() || s.is_full();
+        if (!s.open || !gives) continue;
+        if (!history_.applied().covers(s.greeting.their_start)) return;
+        asked = true;
+    }
+    if (!asked && expected_) return;
+    first_state_.end_waiting();
+    membership_.mark(stale::count);
+}
+
+} // namespace weft

@@ -1,0 +1,83 @@
+#pragma once
+#include "replica/history/expiry.hpp"
+#include "replica/history/local_changes.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/sessions.hpp"
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What the core of an area is told about the cluster. It comes from the core of the common area.
+struct member_circle {
+    // The members that hold all areas. A peer that never answered is named by its URL.
+    std::set<std::string> full;
+    std::set<std::string> gone;              // removed for good
+    std::set<std::string> should_link;       // the members that this one is to link with
+    std::map<std::string, std::string> ways; // as in interests::follow, and so is `takes_all`
+    bool takes_all = false;
+    bool complete_mesh = true;
+    bool knows_members = true;
+    std::vector<std::string> distant; // as in expiry::distant_members
+    std::vector<std::string> older;   // the members that hold areas, and are of format level 4
+    bool knows_levels = false;        // no member of an unknown format level may come
+    clock_standing clock;
+
+    bool operator==(const member_circle&) const = default;
+};
+
+// In the core of an area this part stands in for `enlisting` and `neighbours`. It owns who holds the area,
+// and decides when the area's first state is here.
+//
+// The holders are the full members, and the partial members that name themselves under a reserved key of the
+// area. So only holders of an area learn who else holds it.
+class area_holders {
+public:
+    area_holders(const replica_options& options, turn& turn, member_formats& formats,
+                 durability& durability, history& history, first_state& first_state,
+                 local_changes& changes, membership& membership, peers& peers, sessions& sessions,
+                 expiry& expiry, interests& interests);
+
+    // `expected`: a peer may have something of the area, so a first state is worth waiting for.
+    void tell(std::shared_ptr<const member_circle> circle, bool expected);
+    // While this member gives the area up, it does not name itself as a holder.
+    void leave(bool leaves);
+
+    // Takes a partial member out of the area's list of holders: the member has lost its disk.
+    void strike(const std::string& member);
+
+    void tend();
+    void look_for_first_state();
+    [[nodiscard]] instant due() const;
+
+    [[nodiscard]] const std::vector<std::string>& partial() const { return partial_; } // by name
+
+private:
+    void read_partial();
+    void name_self();
+    void count_holders();
+
+    const replica_options& options_;
+    turn& turn_;
+    member_formats& formats_;
+    durability& durability_;
+    history& history_;
+    first_state& first_state_;
+    local_changes& changes_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    expiry& expiry_;
+    interests& interests_;
+
+    std::shared_ptr<const member_circle> circle_; // null until `tell`
+    std::vector<std::string> partial_;
+    bool expected_ = true;
+    bool leaves_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,224 @@
+#include "replica/cluster/enlisting.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// Two processes with one replica id keep closing each other's links. A link that lives so long shows that
+// this replica's id is its own.
+constexpr std::int64_t alone_ms = 3 * std::int64_t{limits::backoff_ms_max};
+
+} // namespace
+
+enlisting::enlisting(const replica_options& options, random_generator& random, turn& turn,
+                     const member_formats& formats, const own_ids& ids,
+                     const durability& durability, history& history, const first_state& first_state,
+                     local_changes& changes, membership& membership, const peers& peers,
+                     const sessions& sessions, addresses& addresses)
+    : options_(options), random_(random), turn_(turn), formats_(formats), ids_(ids),
+      durability_(durability), history_(history), first_state_(first_state), changes_(changes),
+      membership_(membership), peers_(peers), sessions_(sessions), addresses_(addresses) {}
+
+void enlisting::is_served_at(std::string url) {
+    own_http_ = std::move(url);
+    membership_.mark(stale::own_entry);
+    turn_.again();
+}
+
+void enlisting::tend() {
+    if (history_.reserved_changed()) read_list();
+    if (turn_.now >= enlists_at_ && membership_.take(stale::own_entry) && enlist()) read_list();
+}
+
+instant enlisting::due() const {
+    if (history_.reserved_changed()) return turn_.now;
+    bool enlists = membership_.is_stale(stale::own_entry) && membership_.follows_list();
+    return enlists ? std::max(turn_.now, enlists_at_) : instant::never();
+}
+
+void enlisting::read_list() {
+    history_.take_reserved_change();
+    membership_.read_list();
+    addresses_.recall();
+}
+
+// The directory may be a copy of one that is in use, and such a copy must not write. Two processes with one
+// replica id keep closing each other's links, so a long-lived link shows that there is no second one. A
+// replica that has written for a caller since its start need not wait: one more write does no more harm.
+instant enlisting::writes_from() const {
+    if (first_state_.awaits() || durability_.disk_full()) return instant::never();
+    if (peers_.empty()) return {};
+    instant since = instant::never(); // when the oldest link opened
+    for (const auto& [id, s] : sessions_) {
+        if (s.caught_up) since = std::min(since, s.opened);
+    }
+    // A directory that was put back from a copy first learns from peers what it has lost.
+    if (since == instant::never()) return since;
+    bool may_be_copy = history_.wrote_only_before();
+    return since.after_ms(may_be_copy ? alone_ms : 0);
+}
+
+// Writes what the list lacks of this replica, and of members that cannot do so yet. True if it did.
+bool enlisting::enlist() {
+    if (!membership_.follows_list() || first_state_.awaits() || durability_.disk_full())
+        return false;
+    if (formats_.searches()) return false; // the end of the search brings us here again
+    if (!membership_.listed().exists && !membership_.founds())
+        return false; // a joining member waits for the list
+    instant from = writes_from();
+    if (from == instant::never() || membership_.was_removed(options_.name, ids_.id(), ids_.past()))
+        return false;
+    std::vector<catalogue_write> writes = missing_entries(false);
+    if (writes.empty()) return false;
+    if (turn_.now < from) {
+        membership_.mark(stale::own_entry);
+        enlists_at_ = from;
+        return false;
+    }
+    if (auto readable = check_catalogue_readable(); !readable) {
+        turn_.report_seldom(severity::warning, "member.not_listed", options_.name,
+                            readable.error().detail);
+        return false;
+    }
+    auto written = changes_.make(turn_.wall_ms, [&] { return write_catalogue(writes); });
+    return written.has_value();
+}
+
+// What the list has to be told of this replica; nothing if it has that.
+std::vector<catalogue_write> enlisting::own_entry() {
+    const listed_member* own = membership_.listed().find(options_.name);
+    member_settings known = own == nullptr ? member_settings{} : own->stated;
+    member_settings states{addresses_.own().url(), options_.region};
+    // These are stated only where they differ from the default, or were stated before.
+    if (known.priority || options_.priority != default_priority)
+        states.priority = options_.priority;
+    // A partial member also states that it observes: members of 0.1.0 know only that field.
+    if (known.observer || options_.observes()) states.observer = options_.observes();
+    if (known.partial || options_.is_partial()) states.partial = options_.is_partial();
+    if (known.http || !own_http_.empty()) states.http = addresses_.own().beside(own_http_);
+    if (own != nullptr && known.url == states.url && known.region == states.region &&
+        known.priority == states.priority && known.observer == states.observer &&
+        known.http == states.http && known.partial == states.partial)
+        return {};
+    std::vector<catalogue_write> writes = writes_of(options_.name, states, true);
+    if (own == nullptr) {
+        if (membership_.listed().is_gone(options_.name))
+            writes.push_back(return_of(options_.name, ids_.id()));
+        replace_old_name(writes);
+    }
+    return writes;
+}
+
+// Whether that is a linked member that the list does not have yet.
+bool enlisting::lacks(const session& s) const {
+    return s.caught_up && membership_.listed().find(s.name) == nullptr &&
+           !membership_.listed().is_gone(s.name);
+}
+
+// A member that has written before does not enter itself at once: see writes_from. Meanwhile the members
+// linked with it enter it, with what its Hello stated.
+std::vector<catalogue_write> enlisting::missing_entries(bool by_command) {
+    if (membership_.is_removed()) return {};
+    std::vector<catalogue_write> out = own_entry();
+    for (const auto& [id, s] : sessions_) {
+        bool was_used = s.greeting.their_start.at(s.their_id) > 0;
+        if (!lacks(s) || !(by_command || was_used)) continue;
+        member_settings states = s.greeting.states;
+        if (states.partial == true) {
+            states.observer = true;
+        } else {
+            states.partial.reset();
+        }
+        for (catalogue_write& one : writes_of(s.name, states, true)) out.push_back(std::move(one));
+    }
+    return out;
+}
+
+// A member that was renamed takes over its old entry, with what an operator has set there. But its directory
+// may be a copy that is to be another member, while the old one lives on: then the old entry stays.
+void enlisting::replace_old_name(std::vector<catalogue_write>& writes) {
+    auto before = history_.origins().find(ids_.predecessor());
+    if (before == history_.origins().end() || before->second.who.member == options_.name) return;
+    const listed_member* old = membership_.listed().find(before->second.who.member);
+    if (old == nullptr) return;
+    const std::string& name = old->what.name;
+    if (!ids_.rights().spends(ids_.predecessor())) {
+        turn_.report_seldom(severity::warning, "member.renamed", options_.name,
+                            "the list of members still has '" + name +
+                                "', the earlier name of this directory: if no member of that name "
+                                "lives, 'weft member remove " +
+                                name + "' takes it out");
+        return;
+    }
+    plan_shape shape = membership_.listed().shape;
+    auto rename = [&](std::string& part) {
+        if (part == name) part = options_.name;
+    };
+    rename(shape.hub);
+    for (planned_link& link : shape.links) {
+        rename(link.dialer);
+        rename(link.acceptor);
+    }
+    for (auto& more :
+         {removal_of(name, history_.known_of(name)), writes_of(options_.name, old->set, false),
+          shape == membership_.listed().shape ? std::vector<catalogue_write>() : writes_of(shape)})
+        writes.insert(writes.end(), more.begin(), more.end());
+}
+
+std::vector<member> enlisting::members_to_be() const {
+    std::vector<member> out = membership_.planned_members();
+    if (!membership_.is_removed() && membership_.listed().find(options_.name) == nullptr)
+        out.push_back({.name = options_.name,
+                       .url = addresses_.own().url(),
+                       .region = options_.region,
+                       .partial = options_.is_partial()});
+    for (const auto& [id, s] : sessions_) {
+        if (lacks(s))
+            out.push_back({.name = s.name,
+                           .url = *s.greeting.states.url,
+                           .region = *s.greeting.states.region,
+                           .partial = s.greeting.states.partial == true});
+    }
+    std::sort(out.begin(), out.end(),
+              [](const member& x, const member& y) { return x.name < y.name; });
+    return out;
+}
+
+result<void> enlisting::check_catalogue_readable() const {
+    return changes_.check_readable(2, "the list of members");
+}
+
+result<void> enlisting::check_joined() const {
+    if (first_state_.awaits()) {
+        return fail(
+            errc::outdated,
+            "this replica started empty and awaits the state of its peers, which may have a "
+            "list of members and a primary. Try again when its status says that it awaits "
+            "no state");
+    }
+    bool alone = std::none_of(sessions_.begin(), sessions_.end(),
+                              [](const auto& e) { return e.second.caught_up; });
+    if (membership_.listed().exists || options_.join.empty() || !alone) return {};
+    return fail(errc::unreachable,
+                "this replica has not joined its cluster yet: no member answers at " +
+                    options_.join.front() + ". 'weft status' says why");
+}
+
+result<void> enlisting::write_catalogue(std::span<const catalogue_write> writes) {
+    if (auto good = check_catalogue_readable(); !good) return good;
+    if (auto joined = check_joined(); !joined) return joined;
+    if (membership_.listed().id == 0 && read_catalogue(history_.state()).id == 0) {
+        auto id = write_of_id(random_.next() | 1U);
+        if (auto done = changes_.write_reserved(reserved_prefix, id); !done) return done;
+    }
+    for (const catalogue_write& one : writes) {
+        if (auto done = changes_.write_reserved(reserved_prefix, one); !done) return done;
+    }
+    return {};
+}
+
+} // namespace weft

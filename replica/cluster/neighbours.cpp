@@ -1,0 +1,387 @@
+#include "replica/cluster/neighbours.hpp"
+
+#include "base/limits.hpp"
+#include "topology/link_graph.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t needless_link_ms = 10'000;
+// The side that the plan does not tell to dial dials this much later.
+constexpr std::int64_t late_dial_ms = 500;
+// Many members that start together would dial each other all at once, and answer late. So a member with more
+// than a few links to make spreads its dials out, and the other side waits longer.
+constexpr std::size_t few = 8;
+constexpr std::uint64_t spread_ms = 30;         // for each member above these without a link
+constexpr std::int64_t late_dial_more_ms = 100; // for each member above these
+// While incoming links have not said Hello, this replica waits up to this long for a member that is to dial
+// it.
+constexpr std::int64_t await_dial_ms_max = 30'000;
+// A member that was removed while it was away is dialed for so long, to tell it.
+constexpr std::int64_t removal_notice_ms = 86'400'000;
+
+// The index of a member in a list that is sorted by name; the list's size if it is not there.
+std::size_t place_of(const std::vector<member>& sorted, std::string_view name) {
+    auto found =
+        std::lower_bound(sorted.begin(), sorted.end(), name,
+                         [](const member& m, std::string_view wanted) { return m.name < wanted; });
+    bool there = found != sorted.end() && found->name == name;
+    return there ? static_cast<std::size_t>(found - sorted.begin()) : sorted.size();
+}
+
+bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
+
+} // namespace
+
+neighbours::neighbours(const replica_options& options, random_generator& random, turn& turn,
+                       durability& durability, history& history, membership& membership,
+                       peers& peers, sessions& sessions, interests& interests,
+                       const addresses& addresses, hangups& hangups, const rights_claims& claims,
+                       removals& removals)
+    : options_(options), random_(random), turn_(turn), durability_(durability), history_(history),
+      membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
+      addresses_(addresses), hangups_(hangups), claims_(claims), removals_(removals) {}
+
+void neighbours::follow_list() {
+    trust_again();
+    if (!membership_.take(stale::links)) return;
+    find_links();
+    removals_.leave_removed();
+    interests_.refresh();
+}
+
+void neighbours::tend() {
+    leave_links();
+    dial_what_is_due();
+}
+
+instant neighbours::due() const {
+    if (membership_.is_stale(stale::links)) return turn_.now;
+    instant out = instant::never();
+    for (const peer_entry& p : peers_) {
+        if (p.listed && !p.plan.should_link && p.session && sessions_.at(*p.session).dialed)
+            out = std::min(out, p.plan.leave_at);
+        if (p.dialing.dials && !p.paused && !p.dialing.connecting && !p.session)
+            out = std::min(out, p.dialing.next_dial);
+        if (on_probation(p)) out = std::min(out, p.plan.trusted_at);
+    }
+    return out;
+}
+
+// ---- the plan
+
+// Decides whom this replica should be linked with. On a mesh, and while it claims rights, that is everybody.
+void neighbours::make_plan() {
+    planned_ = {};
+    if (membership_.listed().find(options_.name) == nullptr) return;
+    if (!claims_.under_way() && !membership_.complete_mesh()) {
+        follow_plan(membership_.planned_members());
+    } else {
+        for (const listed_member& one : membership_.listed().members) {
+            planned_.linked.insert(one.what.name);
+            if (options_.name < one.what.name) planned_.dialed.insert(one.what.name);
+        }
+    }
+    planned_.linked.erase(options_.name);
+}
+
+void neighbours::follow_plan(std::vector<member> members) {
+    auto& [wanted, dialed, all] = planned_;
+    // Two partial members stay without a link: else the death of the only full member would make a mesh of
+    // them all.
+    bool links_only_full =
+        members[place_of(members, options_.name)].partial && has_both_kinds(members);
+    auto with_everybody = [&] { // except members that neither side can dial
+        for (const member& one : members) {
+            if (links_only_full && one.partial) continue;
+            auto entry = peers_.named(one.name);
+            bool met = entry && (peers_[*entry].session || peers_[*entry].given);
+            if (met || !one.url.empty() || !addresses_.own().url().empty()) wanted.insert(one.name);
+        }
+        dialed = wanted;
+    };
+    for (bool more = true; more;) {
+        auto made = plan(members, membership_.listed().shape, 0);
+        if (!made) {
+            turn_.report_seldom(severity::warning, "topology.impossible", "",
+                                "the members cannot be linked as a " +
+                                    std::string(to_string(membership_.listed().shape.kind)) + ": " +
+                                    made.error().detail + ". They are linked as a mesh");
+            return with_everybody();
+        }
+        more = false;
+        for (std::string& name : made->neighbours(options_.name)) {
+            member& one = members[place_of(members, name)];
+            auto entry = peers_.named(name);
+            bool away = entry && peers_[*entry].plan.away;
+            more = more || (away && !one.down);
+            one.down = one.down || away;
+            bool dials = std::binary_search(made->links().begin(), made->links().end(),
+                                            planned_link{options_.name, name});
+            if (dials) dialed.insert(name);
+            wanted.insert(std::move(name));
+        }
+        all = std::move(*made);
+    }
+    // All neighbours are away: this replica looks for a link with every member.
+    bool linked = std::any_of(wanted.begin(), wanted.end(), [this](const std::string& name) {
+        auto entry = peers_.named(name);
+        if (!entry) return true; // it is dialed first
+        const peer_entry& p = peers_[*entry];
+        return !p.plan.away || on_probation(p);
+    });
+    if (!linked) with_everybody();
+}
+
+// On a plan without circles each run can come only one way, so every link is asked for all changes. Otherwise
+// a member's changes are asked for on the first link of the shortest way to it.
+void neighbours::find_ways() {
+    const std::vector<planned_link>& planned = planned_.all.links();
+    bool takes_all = !planned.empty() && planned.size() < membership_.listed().members.size();
+    if (planned.empty() || takes_all) return interests_.follow({}, takes_all);
+    std::vector<planned_link> links;
+    for (const planned_link& link : planned) {
+        if (link.dialer != options_.name && link.acceptor != options_.name) links.push_back(link);
+    }
+    for (const auto& [id, s] : sessions_) {
+        if (s.open) links.push_back({options_.name, s.name});
+    }
+    std::vector<member> members = membership_.planned_members();
+    link_graph graph(members, link_plan(0, std::move(links)));
+    std::size_t here = place_of(members, options_.name);
+    link_graph::ways ways;
+    graph.find_ways(here, ways);
+    std::vector<std::size_t> by(members.size(), here); // the first member on the way to each
+    std::map<std::string, std::string> asked;
+    for (std::size_t to : ways.order) {
+        if (to == here) continue;
+        by[to] = ways.before[to] == here ? to : by[ways.before[to]];
+        asked[members[to].name] = members[by[to]].name;
+    }
+    interests_.follow(std::move(asked), false);
+}
+
+std::set<std::string> neighbours::relays() const {
+    std::vector<member> members = membership_.planned_members();
+    link_graph graph(members, planned_.all);
+    std::set<std::string> out;
+    for (std::size_t place = 0; place < members.size(); ++place) {
+        if (graph.relays(place)) out.insert(members[place].name);
+    }
+    return out;
+}
+
+// ---- the peer table
+
+// The entry of a listed member: one that bears its name, or one that was given with its URL and did not
+// answer yet.
+peer_entry* neighbours::entry_for(const member& listed) {
+    auto first = [this](auto fits) {
+        auto found = std::find_if(peers_.begin(), peers_.end(), fits);
+        return found == peers_.end() ? nullptr : &*found;
+    };
+    peer_entry* found = first([&](const peer_entry& p) { return p.name == listed.name; });
+    peer_entry* given = first([&](const peer_entry& p) {
+        return !listed.url.empty() && p.url == listed.url &&
+               (p.name.empty() || (p.given && !peers_.is_of_other_member(p, listed.name)));
+    });
+    if (found != nullptr && given != nullptr && found != given) { // it came by itself, too
+        if (!given->session) given->session = found->session;
+        for (auto& [id, s] : sessions_) {
+            if (s.peer == peers_.id_of(*found)) s.peer = peers_.id_of(*given);
+        }
+        peers_.merge(peers_.id_of(*found), peers_.id_of(*given));
+    }
+    if (given != nullptr) found = given;
+    if (found == nullptr) {
+        auto fresh = peers_.free_entry(sessions_.used_entries());
+        if (!fresh) return nullptr;
+        found = &peers_[*fresh];
+        found->url = listed.url.empty() ? listed.name : listed.url;
+    }
+    found->name = listed.name;
+    found->plan.dialable = !listed.url.empty() || found->given;
+    if (!listed.url.empty() && !found->given) found->url = listed.url;
+    return found;
+}
+
+void neighbours::enter_neighbours() {
+    membership_.mark(stale::count);
+    for (const std::string& name : planned_.linked) {
+        const listed_member* one = membership_.listed().find(name);
+        if (one == nullptr || entry_for(one->what) != nullptr) continue;
+        turn_.report_seldom(severity::warning, "member.not_linked", name,
+                            "too many members to be linked with all that the plan has");
+        return;
+    }
+}
+
+// Whether the peer is about to be a member: it joins at this replica, or this one at it.
+bool neighbours::joins(const peer_entry& p) const {
+    const session* s = p.session ? sessions_.find(*p.session) : nullptr;
+    return s != nullptr && s->open && (p.joins || s->greeting.joins);
+}
+
+// Members are counted by name; a peer that was given, and that the list does not have, by its URL.
+void neighbours::count_members() {
+    std::set<std::string> names{durability::self_member};
+    for (const listed_member& one : membership_.listed().members) {
+        if (one.what.name == options_.name) continue;
+        names.insert(one.what.name);
+        auto unnamed = std::find_if(peers_.begin(), peers_.end(), [&](const peer_entry& p) {
+            return p.given && p.name.empty() && p.url == one.what.url;
+        });
+        if (unnamed != peers_.end() && !peers_.named(one.what.name)) unnamed->name = one.what.name;
+    }
+    for (peer_entry& p : peers_) {
+        bool gone = !p.name.empty() && membership_.listed().is_gone(p.name);
+        p.listed = !p.name.empty() && membership_.listed().find(p.name) != nullptr;
+        p.configured = !gone && (p.listed || p.given);
+        // A peer that joined counts until the list exists, also while its link is down. Otherwise this disk
+        // alone could be a majority.
+        bool joined = !membership_.listed().exists && !p.name.empty() && p.counted_as == p.name;
+        p.counted_as = p.configured && !p.listed ? p.url : "";
+        if (p.listed || (!p.configured && !gone && (joined || joins(p)))) p.counted_as = p.name;
+        if (!p.counted_as.empty()) names.insert(p.counted_as);
+        if (!gone) {
+            p.plan.calls_until = {};
+        } else if (p.plan.calls_until == instant{}) {
+            p.plan.calls_until = turn_.now.after_ms(p.session ? 1 : removal_notice_ms);
+        }
+    }
+    durability_.of_members().keep_members(names);
+    for (const peer_entry& p : peers_) {
+        if (!p.counted_as.empty()) durability_.of_members().seen_by(p.counted_as, p.durable);
+    }
+}
+
+// ---- links
+
+void neighbours::find_links() {
+    if (membership_.take(stale::plan)) {
+        make_plan();
+        enter_neighbours();
+    }
+    if (membership_.take(stale::count)) count_members();
+    find_ways();
+    bool planned = membership_.listed().find(options_.name) != nullptr;
+    bool alone = std::none_of(sessions_.begin(), sessions_.end(),
+                              [](const auto& e) { return e.second.open; });
+    auto unlinked = static_cast<std::size_t>(
+        std::count_if(peers_.begin(), peers_.end(), [this](const peer_entry& p) {
+            return p.listed && !p.session && planned_.linked.contains(p.name);
+        }));
+    std::size_t many = std::max(unlinked, few) - few;
+    std::size_t all = std::max(planned_.linked.size(), few) - few;
+    for (peer_entry& p : peers_) {
+        bool was_wanted = p.plan.should_link;
+        bool did_dial = p.dialing.dials;
+        p.plan.should_link = p.listed && planned ? planned_.linked.contains(p.name) : p.configured;
+        // Addresses to join by are dialed only without any link: the list of members has better ones.
+        p.dialing.dials =
+            (p.plan.should_link && (p.plan.dialable || p.given)) || (p.joins && alone);
+        if (p.plan.calls_until != instant{})
+            p.dialing.dials = p.plan.dialable && turn_.now < p.plan.calls_until;
+        if (!p.plan.should_link) p.plan.away = false;
+        if (p.plan.should_link && !was_wanted) p.plan.should_link_since = turn_.now;
+        if (p.dialing.dials && !did_dial) {
+            bool waits = p.listed && planned && !planned_.dialed.contains(p.name);
+            auto later = static_cast<std::int64_t>(many > 0 ? random_.below(many * spread_ms) : 0);
+            if (waits) later += late_dial_ms + static_cast<std::int64_t>(all) * late_dial_more_ms;
+            p.dialing.next_dial = std::max(p.dialing.next_dial, turn_.now.after_ms(later));
+        }
+        if (was_wanted && !p.plan.should_link)
+            p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
+        bool used = !p.listed || p.plan.should_link || p.given || p.joins || p.paused ||
+                    p.dialing.connecting;
+        if (!used && !p.session) p = {};
+    }
+}
+
+void neighbours::trust_again() {
+    for (peer_entry& p : peers_) {
+        if (!on_probation(p) || turn_.now < p.plan.trusted_at) continue;
+        p.plan.away = false;
+        if (membership_.follows_list()) membership_.mark(stale::plan);
+    }
+}
+
+void neighbours::leave_links() {
+    std::vector<session_id> needless;
+    auto is_listed_partial = [this](const std::string& name) {
+        const listed_member* one = membership_.listed().find(name);
+        return one != nullptr && one->what.partial;
+    };
+    for (peer_entry& p : peers_) {
+        if (!p.listed || p.plan.should_link || !p.session || turn_.now < p.plan.leave_at) continue;
+        const session& s = sessions_.at(*p.session);
+        // A member that has become a full one needs a link that lasts, to tell the list.
+        bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
+                           (!options_.is_partial() && is_listed_partial(options_.name));
+        if (is_promoted) p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
+        if (s.dialed && !is_promoted) needless.push_back(*p.session);
+    }
+    for (session_id id : needless)
+        hangups_.drop(id, {errc::closed, "the plan has no such link"}, false);
+}
+
+void neighbours::dial_what_is_due() {
+    // An incoming link that has not said Hello yet may be from the member that is to dial this replica.
+    bool some_hello_pending = std::any_of(sessions_.begin(), sessions_.end(), [](const auto& e) {
+        return !e.second.open && !e.second.dialed;
+    });
+    for (peer_entry& p : peers_) {
+        if (!p.dialing.dials || p.paused || p.dialing.connecting || p.session ||
+            p.dialing.next_dial > turn_.now)
+            continue;
+        bool awaited = p.listed && !p.given && !planned_.dialed.contains(p.name) &&
+                       turn_.now.ms_since(p.plan.should_link_since) < await_dial_ms_max;
+        if (some_hello_pending && awaited) {
+            p.dialing.next_dial = turn_.now.after_ms(limits::heartbeat_ms);
+            continue;
+        }
+        p.dialing.connecting = true;
+        turn_.ask(dial{peers_.id_of(p), p.url});
+    }
+}
+
+// ---- what an operator says
+
+void neighbours::on_peer_command(const peer_command& command) {
+    peer_entry& p = peers_[command.peer];
+    if (p.paused == command.pause) return;
+    p.paused = command.pause;
+    turn_.report(severity::info, command.pause ? "peer.paused" : "peer.resumed", p.shown_name());
+    if (!command.pause) {
+        p.blocked.reset();
+        p.dialing.next_dial = turn_.now;
+        return;
+    }
+    hangups_.drop_those([&](const session& s) { return s.peer == command.peer; },
+                        {errc::closed, "paused by an operator"}, true);
+}
+
+void neighbours::on_given_peer(const given_peer& asked) {
+    membership_.mark(stale::count);
+    membership_.mark(stale::links);
+    if (!asked.ends) { // it is in the list already
+        turn_.report(severity::info, "peer.added", asked.url);
+        return;
+    }
+    peer_entry& p = peers_[*asked.ends];
+    std::string who = p.shown_name();
+    p.given = false;
+    if (p.listed) { // the plan says whether it stays linked
+        turn_.report(severity::info, "peer.removed", who + ": the list of members still has it");
+        return;
+    }
+    hangups_.drop_those([&](const session& s) { return s.peer == asked.ends; },
+                        {errc::closed, "it is no peer any more"}, true);
+    if (p.configured) durability_.of_members().remove_member(p.counted_as);
+    p = {};
+    turn_.report(severity::info, "peer.removed", who);
+}
+
+} // namespace weft

@@ -1,0 +1,95 @@
+#pragma once
+#include "base/random.hpp"
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/cluster/removals.hpp"
+#include "replica/cluster/rights_claims.hpp"
+#include "replica/event.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/addresses.hpp"
+#include "replica/links/hangups.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+#include "topology/plan.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns the links that the plan and the operator give this replica, and `peer_entry::plan`. Decides whom it
+// dials, which links it leaves, and which peers count as members.
+//
+//   should link   a member that this replica should have a link with; no other listed member has an entry in
+//                 the peer table. The side that the plan names dials at once. The other side dials a little
+//                 later, in case it alone can reach the first
+//   away          a member that should be linked, but whose link is down. The plan is then made again as if
+//                 that member relayed nothing, and the links of both plans are wanted. So members that lose
+//                 the hub of a star dial the next best hub at once, and all choose the same one without
+//                 talking. A member that comes and goes must stay for a while before others depend on it
+//                 again, twice as long each time
+//   partial       a partial member that lost all its links dials every full member, and no partial one
+//   leave         a link that is needed no longer stays a while, and then the side that dialed it closes it
+//   joins         a joining peer counts as a member until the list of members exists, also without a link
+class neighbours {
+public:
+    neighbours(const replica_options& options, random_generator& random, turn& turn,
+               durability& durability, history& history, membership& membership, peers& peers,
+               sessions& sessions, interests& interests, const addresses& addresses,
+               hangups& hangups, const rights_claims& claims, removals& removals);
+
+    // Follows the list of members, if the list or a link changed.
+    void follow_list();
+    // Closes the links that the plan does not have, and dials the peers whose time has come.
+    void tend();
+    [[nodiscard]] instant due() const;
+    // Adds a peer while the replica runs; the event `given_peer` is to follow. over_limit: there are too
+    // many.
+    [[nodiscard]] result<void> give_peer(const std::string& url, instant now) {
+        return peers_.give(url, false, now, sessions_.used_entries());
+    }
+    // An operator pauses or resumes a peer; adds or removes one.
+    void on_peer_command(const peer_command& command);
+    void on_given_peer(const given_peer& asked);
+    // The members that carry changes for others, by the plan.
+    [[nodiscard]] std::set<std::string> relays() const;
+
+private:
+    void make_plan();
+    void follow_plan(std::vector<member> members);
+    void find_ways();
+    [[nodiscard]] peer_entry* entry_for(const member& listed);
+    void enter_neighbours();
+    [[nodiscard]] bool joins(const peer_entry& p) const;
+    void count_members();
+    void find_links();
+    void trust_again();
+    void leave_links();
+    void dial_what_is_due();
+
+    const replica_options& options_;
+    random_generator& random_;
+    turn& turn_;
+    durability& durability_;
+    history& history_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    interests& interests_;
+    const addresses& addresses_;
+    hangups& hangups_;
+    const rights_claims& claims_;
+    removals& removals_;
+
+    struct {
+        std::set<std::string> linked; // members that this replica should be linked with
+        std::set<std::string> dialed; // those of them that it dials at once
+        link_plan all{0, {}};         // the links of all members; empty for a mesh
+    } planned_;
+};
+
+} // namespace weft

@@ -1,0 +1,177 @@
+#include "replica/history/arbiter.hpp"
+
+#include "base/reused.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace weft {
+namespace {
+
+// The value that a resolution gave. The content of a register's write has moved into the state by now.
+std::optional<value> given_by(const keyspace& state, const operation& op, dot at) {
+    auto present = [](const value& v) { return is_present(v) ? std::optional(v) : std::nullopt; };
+    if (!is_register(op.type.kind)) return present(op.argument);
+    const object* there = state.find_record(op.path, op.type);
+    if (there == nullptr) return std::nullopt;
+    for (const auto& e : there->as<register_store<value>>()) {
+        if (e.at == at) return present(e.payload.content);
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+arbiter::arbiter(const replica_options& options, turn& turn, read_gate& readers,
+                 const clocks& clocks, subscribers& subscribers, const own_ids& ids)
+    : options_(options), turn_(turn), clocks_(clocks), subscribers_(subscribers), ids_(ids),
+      conflicts_(options_.conflict_rules) {
+    // A rule may call a function of the application, which may call the replica again: that needs the lock.
+    if (!conflicts_.rules().empty()) readers.shut();
+}
+
+// ---- the start
+
+void arbiter::had_rules_since(std::optional<log_index> at) {
+    rules_since_ = at;
+    decided_.records = at == log_index{};
+}
+
+void arbiter::load(const keyspace& state, log_index at, hlc newest) {
+    decided_.records = rules_since_ && *rules_since_ <= at;
+    conflicts_.load(state, newest.ms());
+}
+
+void arbiter::replay_reaches(log_index run) {
+    if (!decided_.records && rules_since_ && run >= *rules_since_)
+        decide_anew(run, clocks_.last().ms());
+}
+
+void arbiter::start(log_index run) {
+    replay_reaches(run); // the audit trail skips decisions that it has already
+    decides_anew_ = !std::exchange(decided_.records, true);
+}
+
+// Today's rules apply from here on: they decide all conflicts that are open.
+void arbiter::decide_anew(log_index run, std::uint64_t at_ms) {
+    std::size_t before = begin_decisions();
+    for (audit_entry& entry : conflicts_.decisions()) decided_.entries.push_back(std::move(entry));
+    end_decisions(before, run, hlc::at_ms(at_ms));
+    decided_.records = true;
+}
+
+// ---- changes
+
+void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stamp,
+                    contested where) {
+    if (op.what == action::resolve) {
+        // A resolution on a map settles a clash of types under the map's name, and nothing inside the map.
+        bool clash = op.type.kind == type_kind::map;
+        touched_.push_back({{owned_path(op.path), clash ? conflict_index::whole_name : op.type},
+                            op.extra->who,
+                            op.extra->settles,
+                            {at, stamp, std::nullopt}});
+        touched_.back().given.content = given_by(state, op, at);
+    } else if (where.object || conflicts_.rules().may_bound(op.path, op.type)) {
+        touched_.push_back({{owned_path(op.path), op.type}});
+    }
+    for (std::size_t depth = 0; depth < op.path.size() && where.names >> depth != 0; ++depth) {
+        if ((where.names >> depth & 1U) != 0)
+            touched_.push_back(
+                {{owned_path(op.path.first(depth + 1)), conflict_index::whole_name}});
+    }
+    if (where.flipped) touch_key(state, op.path[0], false);
+    if (op.what != action::remove) return;
+    for (conflict_index::place& gone : conflicts_.at_and_below(op.path))
+        touched_.push_back({std::move(gone)});
+}
+
+void arbiter::touch_key(const keyspace& state, std::string_view key, bool hidden) {
+    if (!conflicts_.all().empty()) {
+        for (conflict_index::place& open : conflicts_.at_and_below({&key, 1}))
+            touched_.push_back({std::move(open)});
+    }
+    if (hidden) return;
+    for (conflict_index::place& found : conflicts_.contested_in(state, key))
+        touched_.push_back({std::move(found)});
+}
+
+void arbiter::settle_unrecorded(const keyspace& state, std::uint64_t at_ms) {
+    bool records = std::exchange(decided_.records, false);
+    settle(state, {}, at_ms);
+    decided_.records = records;
+}
+
+void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) {
+    // A place may have been touched several times. The entry of a resolution is kept.
+    std::sort(touched_.begin(), touched_.end(), [](const auto& a, const auto& b) {
+        return std::tie(a.where, b.who) < std::tie(b.where, a.who);
+    });
+    touched_.erase(std::unique(touched_.begin(), touched_.end(),
+                               [](const auto& a, const auto& b) { return a.where == b.where; }),
+                   touched_.end());
+    std::size_t before = begin_decisions();
+    conflicts_.update(state, touched_, at_ms, decided_);
+    empty_for_reuse(touched_);
+    end_decisions(before, run, hlc::at_ms(at_ms));
+}
+
+void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms) {
+    std::size_t before = begin_decisions();
+    conflicts_.rebuild(state, at_ms, decided_);
+    end_decisions(before, run, hlc::at_ms(at_ms));
+}
+
+// ---- decisions
+
+// Gives the number of entries that were there before.
+std::size_t arbiter::begin_decisions() {
+    decided_.tells = subscribers_.of_conflicts();
+    return decided_.entries.size();
+}
+
+void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
+    for (audit_entry& entry : std::span(decided_.entries).subspan(before)) {
+        entry.at = std::max(clocks_.last(), stamp);
+        entry.run = run;
+    }
+    for (const conflict_event& event : decided_.events) subscribers_.tell(turn_, event);
+    empty_for_reuse(decided_.events);
+}
+
+void arbiter::hand_out_audits() {
+    if (decided_.entries.empty()) return;
+    for (audit_entry& entry : decided_.entries) {
+        entry.replica = ids_.id();
+        entry.member = options_.name;
+        if (entry.failed.empty()) continue;
+        std::string where;
+        for (const std::string& part : entry.path) where += (where.empty() ? "" : "/") + part;
+        std::string what = to_string(entry.type) + " '" + where + "'";
+        // Of a crossed bound, the last reason is the bound itself.
+        bool bound = entry.kind == conflict_kind::bound;
+        if (bound)
+            turn_.report_seldom(severity::warning, "conflict.bound_crossed", what,
+                                entry.failed.back());
+        if (!bound || entry.failed.size() > 1) {
+            turn_.report_seldom(severity::warning, "conflict.strategy_failed", what,
+                                entry.failed.front());
+        }
+    }
+    turn_.ask(record_audit{std::exchange(decided_.entries, {})});
+}
+
+std::vector<audit_entry> arbiter::open_audits(log_index run) const {
+    std::vector<audit_entry> out = conflicts_.decisions();
+    for (audit_entry& entry : out) entry.run = run;
+    return out;
+}
+
+result<subscription_id> arbiter::subscribe(const keyspace& state, conflict_callback whom) {
+    bool first = !subscribers_.of_conflicts();
+    auto added = subscribers_.add(std::move(whom));
+    if (added && first) conflicts_.show(state);
+    return added;
+}
+
+} // namespace weft

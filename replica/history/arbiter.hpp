@@ -1,0 +1,95 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/clocks.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/read_gate.hpp"
+#include "replica/state/conflicts.hpp"
+#include "replica/subscribers.hpp"
+#include "replica/turn.hpp"
+
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+namespace weft {
+
+// Owns the index of conflicts, and the decisions that are not in the audit trail yet. Finds where a change
+// may have left a conflict, and has the rules decide there.
+//
+// In all calls `run` is the log index of the run that is being applied, or of the open run.
+class arbiter {
+public:
+    arbiter(const replica_options& options, turn& turn, read_gate& readers, const clocks& clocks,
+            subscribers& subscribers, const own_ids& ids);
+
+    [[nodiscard]] const conflict_index& conflicts() const { return conflicts_; }
+    void know(replica_id which, const incarnation& who) { conflicts_.know(which, who); }
+
+    // Called before the replay, unless today's conflict rules always applied. `at` is the log index since
+    // which they apply; nothing if that is unknown. The replay records no decisions about earlier runs.
+    // Conflicts that are still open at `at` are decided there. If the replay ends before `at`, the first step
+    // decides them.
+    void had_rules_since(std::optional<log_index> at);
+    // A snapshot was loaded.
+    void load(const keyspace& state, log_index at, hlc newest);
+    // The replay has come to that run.
+    void replay_reaches(log_index run);
+    void start(log_index run);
+    // Whether the first step decides all open conflicts by new rules.
+    [[nodiscard]] bool decides_anew() const { return decides_anew_; }
+    void begin_step(log_index run) {
+        if (std::exchange(decides_anew_, false)) decide_anew(run, turn_.wall_ms);
+    }
+
+    // An operation was applied, and left `where` contested.
+    void note(const keyspace& state, const operation& op, dot at, hlc stamp, contested where) {
+        bool may_touch = where || conflicts_.rules().may_bound(op.path, op.type) ||
+                         (op.what == action::remove && !conflicts_.all().empty());
+        if (may_touch) touch(state, op, at, stamp, where);
+    }
+    // Whether the change touched places that may be in conflict. If so, call `settle` when the change ends.
+    [[nodiscard]] bool is_touched() const { return !touched_.empty(); }
+    void settle(const keyspace& state, log_index run, std::uint64_t at_ms);
+    void roll_back() { touched_.clear(); }
+    // The objects of that key were hidden, or are shown again.
+    void touch_key(const keyspace& state, std::string_view key, bool hidden);
+    // As `settle`, for objects that expired or are shown again. That is no decision, so the audit trail gets
+    // no entry.
+    void settle_unrecorded(const keyspace& state, std::uint64_t at_ms);
+    // The whole state was replaced.
+    void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms);
+
+    // Asks to record the decisions that were made.
+    void hand_out_audits();
+    // Takes the decisions that the replay made. They do not say yet which replica recorded them.
+    [[nodiscard]] std::vector<audit_entry> take_audits() {
+        return std::exchange(decided_.entries, {});
+    }
+    void give_back_audits(std::vector<audit_entry> all) { decided_.entries = std::move(all); }
+    // An entry for each open conflict. The caller fills in from the audit trail since when each is open, and
+    // gives the entries to `date`.
+    [[nodiscard]] std::vector<audit_entry> open_audits(log_index run) const;
+    void date(std::span<const audit_entry> open) { conflicts_.date(open); }
+    [[nodiscard]] result<subscription_id> subscribe(const keyspace& state, conflict_callback whom);
+
+private:
+    void decide_anew(log_index run, std::uint64_t at_ms);
+    void touch(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
+    [[nodiscard]] std::size_t begin_decisions();
+    void end_decisions(std::size_t before, log_index run, hlc stamp);
+
+    const replica_options& options_;
+    turn& turn_;
+    const clocks& clocks_;
+    subscribers& subscribers_;
+    const own_ids& ids_;
+
+    conflict_index conflicts_;
+    std::vector<conflict_index::touched> touched_; // by the change under way
+    conflict_index::outcome decided_;              // entries that are not handed out yet
+    std::optional<log_index> rules_since_ = log_index{};
+    bool decides_anew_ = false;
+};
+
+} // namespace weft

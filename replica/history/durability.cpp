@@ -1,0 +1,163 @@
+#include "replica/history/durability.hpp"
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+
+namespace weft {
+
+durability::durability(const replica_options& options, turn& turn)
+    : options_(options), turn_(turn) {
+    of_members_.add_member(self_member);
+}
+
+void durability::start(log_index log_end, const version_vector& applied) {
+    durable_end_ = log_end;
+    durable_ = applied;
+    undurable_.clear();
+    of_members_.seen_by(self_member, durable_);
+}
+
+void durability::start_afresh(log_index log_end, const version_vector& applied) {
+    of_members_.forget_seen();
+    start(log_end, applied);
+}
+
+void durability::stand_in(const std::vector<dot>& first_void, std::optional<dot> instead) {
+    for (dot first : first_void) void_[first.replica] = {first.counter, instead};
+    for (auto& over : waiting_.redirect([this](dot last) { return waited_for(last); }))
+        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+}
+
+result<dot> durability::waited_for(dot last) const {
+    auto found = void_.find(last.replica);
+    if (found == void_.end() || last.counter < found->second.first) return last;
+    if (found->second.instead) return waited_for(*found->second.instead);
+    return fail(errc::dot_reused, "change " + to_string(last) +
+                                      " was made on the wrong side of a fork, and not all such "
+                                      "changes were written again: 'weft void' lists the others");
+}
+
+void durability::advance(log_index durable_end) {
+    while (durable_end_ < durable_end && !undurable_.empty()) {
+        durable_.advance(undurable_.front().replica, undurable_.front().counter);
+        undurable_.pop_front();
+        durable_end_ = next(durable_end_);
+    }
+}
+
+void durability::synced(log_index durable_end) {
+    syncing_ = false;
+    advance(durable_end);
+    of_members_.seen_by(self_member, durable_);
+}
+
+void durability::written(const version_vector& operations) {
+    durable_.join(operations);
+    of_members_.seen_by(self_member, durable_);
+}
+
+void durability::note_disk(bool full) {
+    if (std::exchange(disk_full_, full) == full) return;
+    turn_.report(full ? severity::error : severity::info, "disk.space",
+                 full ? "the disk is full: local writes and remote changes are refused "
+                        "until there is space; reads and sending go on"
+                      : "the disk has space again");
+}
+
+void durability::want_sync() {
+    if (syncing_ || undurable_.empty() || disk_full_ || syncs_held_) {
+        next_sync_ = instant::never();
+        return;
+    }
+    bool now = options_.sync == sync_policy::commit || turn_.now >= next_sync_ ||
+               (options_.sync == sync_policy::none && sync_asked_);
+    if (now) {
+        syncing_ = true;
+        sync_asked_ = false;
+        next_sync_ = instant::never();
+        turn_.ask(sync_log{});
+    } else if (next_sync_ == instant::never()) {
+        next_sync_ = turn_.now.after_ms(options_.sync == sync_policy::interval
+                                            ? limits::sync_interval_ms
+                                            : limits::lazy_sync_interval_ms);
+    }
+}
+
+std::optional<durability::sync_needed> durability::needed_for(bool sealed,
+                                                              log_index log_end) const {
+    // Two waiters may both be this caller: its previous change may still be listed, because a caller can
+    // learn of a sync before the core does.
+    if (waiting_.size() > 2) return std::nullopt;
+    return sync_needed{sealed ? log_end : next(log_end), !sealed || !syncing_};
+}
+
+// ---- callers
+
+std::size_t durability::members_for(ack_level level, bool knows_members) const {
+    if (level.what == ack_level::kind::majority)
+        return of_members_.members() == 1 && knows_members ? 1 : acknowledgements::majority;
+    return std::max<std::size_t>(level.members, 1);
+}
+
+result<void> durability::check(ack_level level, bool knows_members) const {
+    std::size_t members = members_for(level, knows_members);
+    if (members == acknowledgements::majority || members <= of_members_.members()) return {};
+    if (!options_.join.empty() && !knows_members) return {}; // there may be as many
+    return fail(errc::invalid_argument, "replicated(" + std::to_string(members) + ") of " +
+                                            std::to_string(of_members_.members()) +
+                                            " configured members can never be reached");
+}
+
+void durability::wait(const open_change::made& change, ack_level level, bool knows_members,
+                      instant deadline, acknowledgements::callback whom) {
+    if (waiting_.size() >= limits::waiters_max) {
+        turn_.ask(answer{std::move(whom),
+                         fail(errc::over_limit, "too many callers wait already: this one does "
+                                                "not; its change is made, unknown how far")});
+        return;
+    }
+    bool at_once = level.what == ack_level::kind::memory || change.end == change.first.counter;
+    if (at_once) {
+        turn_.ask(answer{std::move(whom), {}});
+        return;
+    }
+    if (auto possible = check(level, knows_members); !possible) {
+        turn_.ask(answer{std::move(whom), std::move(possible)});
+        return;
+    }
+    auto valid = waited_for({change.first.replica, change.end - 1});
+    if (!valid) return turn_.ask(answer{std::move(whom), fail(valid.error())});
+    dot last = *valid;
+    std::size_t members = members_for(level, knows_members);
+    bool asks_others = members > 1 && !waiting_.for_others();
+    // If the change is not durable yet, a sync is due or is asked for here. The end of that sync brings a
+    // step.
+    sync_asked_ = true;
+    if (options_.sync == sync_policy::none || durable_.covers(last) || asks_others ||
+        deadline < waiting_.deadline()) {
+        turn_.again();
+    }
+    waiting_.wait(last, members, deadline, std::move(whom));
+}
+
+void durability::answer_callers(bool knows_members) {
+    waiting_.knows_members(knows_members);
+    for (auto& over : waiting_.collect(durable_, of_members_, turn_.now)) {
+        if (!over.outcome && disk_full_)
+            over.outcome.error().detail += ". The disk is full here: it waits for space";
+        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+    }
+}
+
+void durability::cancel(const error& why) {
+    for (auto& over : waiting_.cancel(why))
+        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+}
+
+void durability::check_invariants(log_index log_end, const version_vector& applied) const {
+    WEFT_CHECK(applied.covers(durable_));
+    WEFT_CHECK(static_cast<std::uint64_t>(durable_end_) + undurable_.size() ==
+               static_cast<std::uint64_t>(log_end));
+}
+
+} // namespace weft

@@ -1,0 +1,120 @@
+#pragma once
+#include "clock/stability.hpp"
+#include "replica/api/options.hpp"
+#include "replica/history/acknowledgement.hpp"
+#include "replica/history/open_change.hpp"
+#include "replica/turn.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace weft {
+
+// Owns what is durable, here and at other members, and the callers who wait for an acknowledgement. Decides
+// when the log is synced, and how many members a level such as `majority` asks for.
+class durability {
+public:
+    durability(const replica_options& options, turn& turn);
+
+    // This replica's name in `of_members`. Others are there as peer_entry::counted_as.
+    static inline const std::string self_member;
+
+    // All that the start replayed is durable.
+    void start(log_index log_end, const version_vector& applied);
+    // The same for a log that begins anew. What members were known to have may be of another history.
+    void start_afresh(log_index log_end, const version_vector& applied);
+    // Own changes from these operations on are void. Who waits for one, now or later, waits for `instead`,
+    // the last change that was written again. Without that, the wait fails.
+    void stand_in(const std::vector<dot>& first_void, std::optional<dot> instead);
+    // No sync is begun while the log is about to be replaced.
+    void hold_syncs(bool held) { syncs_held_ = held; }
+    // The log's next run ends with that operation.
+    void logged(dot last) { undurable_.push_back(last); }
+    // A run before `end` spends rights: under every sync policy it is sent only once it is durable.
+    void spent_before(log_index end) { spent_end_ = end; }
+    // The log is durable up to there. The next step does what follows from it.
+    void advance(log_index durable_end);
+    // The same, as the answer to the sync that `want_sync` asked for.
+    void synced(log_index durable_end);
+    // A durable snapshot holds these operations.
+    void written(const version_vector& operations);
+    void note_disk(bool full);
+
+    [[nodiscard]] const version_vector& durable() const { return durable_; }
+    // What peers are told to be durable here. A member that gives an area up confirms nothing beyond `most`,
+    // because it is about to erase it. Nothing: no such limit.
+    void confirm_at_most(std::optional<version_vector> most) {
+        confirms_at_most_ = std::move(most);
+    }
+    [[nodiscard]] const version_vector& confirmed() {
+        if (!confirms_at_most_) return durable_;
+        confirmed_ = durable_;
+        confirmed_.meet(*confirms_at_most_);
+        return confirmed_;
+    }
+    [[nodiscard]] log_index durable_end() const { return durable_end_; }
+    [[nodiscard]] log_index spent_end() const { return spent_end_; }
+    [[nodiscard]] bool disk_full() const { return disk_full_; }
+    // Who counts as a member, and what each has on its disk.
+    [[nodiscard]] stability& of_members() { return of_members_; }
+    [[nodiscard]] const stability& of_members() const { return of_members_; }
+
+    // Somebody waits for the disk.
+    void ask_for_sync() { sync_asked_ = true; }
+    void want_sync();
+    // While own changes have to wait for a sync under way, they gather in the open run.
+    [[nodiscard]] bool gathers() const { return options_.sync == sync_policy::commit && syncing_; }
+    // The sync that makes a change durable here. Nothing if several callers wait: then none of them does the
+    // sync, so none holds up the rest.
+    struct sync_needed {
+        log_index end{};   // the log has to be durable up to here
+        bool next = false; // that needs a sync that was not asked for yet
+    };
+    [[nodiscard]] std::optional<sync_needed> needed_for(bool sealed, log_index log_end) const;
+
+    // `knows_members` is membership::knows_members in the three calls below.
+    // invalid_argument if no change can ever be acknowledged at that level.
+    [[nodiscard]] result<void> check(ack_level level, bool knows_members) const;
+    // Calls back, through an effect, when the change is acknowledged at that level.
+    void wait(const open_change::made& change, ack_level level, bool knows_members,
+              instant deadline, acknowledgements::callback whom);
+    // Answers the callers whose wait is over.
+    void answer_callers(bool knows_members);
+    [[nodiscard]] bool has_callers() const { return waiting_.size() > 0; }
+    [[nodiscard]] bool waits_for_others() const { return waiting_.for_others(); }
+    void cancel(const error& why);
+
+    [[nodiscard]] instant due() const { return std::min(waiting_.deadline(), next_sync_); }
+    void check_invariants(log_index log_end, const version_vector& applied) const;
+
+private:
+    [[nodiscard]] std::size_t members_for(ack_level level, bool knows_members) const;
+    [[nodiscard]] result<dot> waited_for(dot last) const;
+
+    const replica_options& options_;
+    turn& turn_;
+
+    log_index durable_end_{0};
+    log_index spent_end_{0}; // behind the newest own run that spends rights
+    version_vector durable_;
+    std::optional<version_vector> confirms_at_most_;
+    version_vector confirmed_;
+    std::deque<dot> undurable_; // the last operation of each run from `durable_end_` on
+    bool syncing_ = false;
+    bool sync_asked_ = false;
+    bool syncs_held_ = false;
+    instant next_sync_ = instant::never();
+    bool disk_full_ = false;
+    stability of_members_;
+    acknowledgements waiting_;
+    struct void_part {
+        std::uint64_t first = 0;
+        std::optional<dot> instead;
+    };
+    std::map<replica_id, void_part> void_;
+};
+
+} // namespace weft

@@ -1,0 +1,64 @@
+#include "replica/history/first_state.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+first_state::first_state(turn& turn) : turn_(turn) {}
+
+void first_state::meet(const std::string& peer, const version_vector& has) {
+    if (std::exchange(is_put_off_, false)) turn_.store_identity();
+    if (!looks_) return;
+    auto known = of_peers_.find(peer);
+    if (known != of_peers_.end()) {
+        known->second = has; // what it lost since is awaited no more
+    } else if (!has.empty()) {
+        if (of_peers_.empty()) {
+            turn_.report(
+                severity::info, "state.awaited",
+                "this replica started empty and gets the state of '" + peer +
+                    "': until it is here, reads miss some of it, and removes that find nothing "
+                    "are refused");
+        }
+        of_peers_.emplace(peer, has);
+    }
+}
+
+void first_state::end_waiting() {
+    awaits_ = looks_ = false;
+    of_peers_.clear();
+    turn_.store_identity();
+}
+
+bool first_state::look(const version_vector& applied, dialed_peers dialed) {
+    bool lacks =
+        dialed.unanswered || std::any_of(of_peers_.begin(), of_peers_.end(),
+                                         [&](const auto& e) { return !applied.covers(e.second); });
+    if (awaits_ && !lacks) {
+        bool alone = of_peers_.empty();
+        bool is_unsure = alone && !dialed.all_linked;
+        std::string text = alone ? "no peer that was reached has anything: it goes on as the first"
+                                 : "has the state of its peers";
+        if (is_unsure) text += ". A peer that has not answered may have data that is missing here";
+        turn_.report(is_unsure ? severity::warning : severity::info,
+                     alone ? "state.none" : "state.here",
+                     "this replica started empty, and " + text);
+    }
+    bool changed = std::exchange(awaits_, lacks) != lacks;
+    if (changed) turn_.store_identity();
+    looks_ = lacks || (of_peers_.empty() && !dialed.all_linked);
+    if (!looks_) of_peers_.clear();
+    return changed;
+}
+
+std::string why_awaited(const replica_options& options) {
+    std::string out = options.area.empty() ? "this replica started empty and awaits the state of "
+                                             "its peers, which may have it. Try "
+                                             "again when its status says that it awaits no state"
+                                           : "the state of area '" + options.area +
+                                                 "' has not come. Try again once it is here";
+    if (options.is_partial()) return out;
+    return out + ". If this is the first member of a new cluster, start it once with --new-cluster";
+}
+
+} // namespace weft

@@ -1,0 +1,57 @@
+#pragma once
+#include "clock/version_vector.hpp"
+#include "replica/api/options.hpp"
+#include "replica/turn.hpp"
+
+#include <map>
+#include <string>
+
+namespace weft {
+
+// Owns what a replica that started empty awaits of its peers.
+//
+// Such a replica does not know yet what its cluster has. It waits until it has met a peer, and then until it
+// has all that its peers had when they met. If they had nothing, it goes on as the first of its cluster,
+// until a peer comes that has something.
+class first_state {
+public:
+    explicit first_state(turn& turn);
+
+    void start(bool started_empty) { awaits_ = looks_ = started_empty; }
+    // The replica lacks a state, and was started without peers. It waits again at a start with peers.
+    void put_off() { is_put_off_ = true; }
+    // A peer said Hello, and has these operations.
+    void meet(const std::string& peer, const version_vector& has);
+    // Of the peers that this replica dials.
+    struct dialed_peers {
+        bool all_linked = true;
+        bool unanswered = false; // one was not tried yet, or no peer at all has answered
+    };
+    // While this is true, each step calls `look`.
+    [[nodiscard]] bool looks() const { return looks_; }
+    // True if `awaits` changed.
+    [[nodiscard]] bool look(const version_vector& applied, dialed_peers dialed);
+
+    // In an area, area_holders decides in place of `look`.
+    void end_waiting();
+
+    [[nodiscard]] bool awaits() const { return awaits_; }
+    [[nodiscard]] bool is_lacking() const {
+        return awaits_ || is_put_off_;
+    } // replica_identity::awaits_state
+    // Whether the replica awaits a state that a peer is known to have.
+    [[nodiscard]] bool is_on_its_way() const { return awaits_ && !of_peers_.empty(); }
+
+private:
+    turn& turn_;
+
+    bool awaits_ = false;
+    bool looks_ = false;
+    bool is_put_off_ = false;
+    std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
+};
+
+// Why a replica with these options cannot tell yet what there is, with the remedy.
+[[nodiscard]] std::string why_awaited(const replica_options& options);
+
+} // namespace weft

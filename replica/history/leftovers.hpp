@@ -1,0 +1,52 @@
+#pragma once
+#include "replica/history/local_changes.hpp"
+#include "replica/links/sessions.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns the registers whose leftovers (crdt/summed_register.hpp) this replica may have to end. Decides when it
+// says `forget`.
+//
+//   own rows     cannot grow once this replica has seen the write that took them
+//   ended ids    an id has ended if it has a successor, or if its member was removed. Its rows can grow only
+//                by runs that some member has already. A member that is linked with all others can rule that
+//                out
+class leftovers {
+public:
+    leftovers(const replica_options& options, turn& turn, const own_ids& ids, history& history,
+              local_changes& changes, const membership& membership, const peers& peers,
+              const sessions& sessions);
+
+    void tend();
+    [[nodiscard]] instant due() const;
+
+private:
+    using place = std::vector<std::string>;
+
+    [[nodiscard]] instant next_look() const;
+    void find_all(const map_store& in, place& path);
+    [[nodiscard]] bool has_all_of(replica_id ended) const;
+    // False if leftovers of ended ids stay there for now.
+    bool look_at(const place& where, const std::set<replica_id>& ended);
+    [[nodiscard]] std::set<replica_id> ended_ids() const;
+
+    const replica_options& options_;
+    turn& turn_;
+    const own_ids& ids_;
+    history& history_;
+    local_changes& changes_;
+    const membership& membership_;
+    const peers& peers_;
+    const sessions& sessions_;
+
+    std::set<place> to_look_at_;
+    std::set<place> waiting_for_links_; // places with rows of ended ids
+    std::size_t ended_id_count_ = 0;    // when the whole state was searched last
+    instant next_look_;
+};
+
+} // namespace weft

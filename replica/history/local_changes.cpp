@@ -1,0 +1,612 @@
+#include "replica/history/local_changes.hpp"
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/state/object_path.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace weft {
+namespace {
+
+// The largest value of an operation that a caller may give, and text that is text.
+result<void> check_value(const operation& op) {
+    const value& v = op.argument;
+    if (v.is_absent() && op.what != action::resolve)
+        return fail(errc::invalid_argument, "no value; remove it instead");
+    if (op.what == action::resolve && (op.extra == nullptr || !is_utf8(op.extra->who) ||
+                                       op.extra->who.size() > limits::who_bytes_max)) {
+        return fail(errc::invalid_argument, "who resolves it is said in at most " +
+                                                std::to_string(limits::who_bytes_max) +
+                                                " bytes of UTF-8");
+    }
+    if (v.content_bytes() > limits::value_bytes_max) {
+        return fail(errc::over_limit, "value of " + std::to_string(v.content_bytes()) +
+                                          " bytes, limit " +
+                                          std::to_string(limits::value_bytes_max));
+    }
+    if (auto text = v.as_text(); text && !is_utf8(*text)) {
+        return fail(errc::invalid_argument, "text that is not UTF-8; store it as bytes");
+    }
+    if (v.as_object())
+        return fail(errc::invalid_argument, "the name of an object in a list is no value");
+    return {};
+}
+
+result<void> check_path(std::span<const std::string_view> path) {
+    if (path.size() > 1 + limits::map_depth_max) {
+        return fail(errc::over_limit, "map nested " + std::to_string(path.size() - 1) +
+                                          " deep, limit " + std::to_string(limits::map_depth_max));
+    }
+    for (std::string_view name : path) {
+        if (name.empty()) return fail(errc::invalid_argument, "empty key or field");
+        if (name.size() > limits::key_bytes_max) {
+            return fail(errc::over_limit, "key or field of " + std::to_string(name.size()) +
+                                              " bytes, limit " +
+                                              std::to_string(limits::key_bytes_max));
+        }
+        if (!is_utf8(name)) return fail(errc::invalid_argument, "key or field that is not UTF-8");
+    }
+    return {};
+}
+
+// An edit of a text or list, which a caller may also give as bytes.
+result<void> check_edit(const operation& op, author_id author) {
+    auto content = op.argument.as_binary();
+    if (!content) return fail(errc::invalid_argument, "an edit is given as bytes");
+    byte_reader in(*content);
+    if (op.what == action::insert) {
+        (void)decode_insertion(in, author);
+    } else {
+        (void)decode_ranges(in, author);
+    }
+    if (in.good() && in.at_end()) return {};
+    return fail(errc::invalid_argument, "an edit that does not decode: " + in.problem());
+}
+
+result<void> check_below_key(const operation& op) {
+    type_kind kind = op.type.kind;
+    const char* why = nullptr;
+    if (may_lie_at(kind, op.path)) [[likely]] {
+        if (op.what != action::write || !is_member_name(op.path[1])) return {};
+        auto score = value_traits<double>::unwrap(op.argument);
+        if (score && !std::isnan(*score)) return {};
+        why = "a score is a number";
+    } else if (kind == type_kind::expiry) {
+        why = "only a whole object expires, and no field of it";
+    } else if (kind == type_kind::remove_wins_map) {
+        why = "a remove_wins_map has a key of its own, and is no field";
+    } else {
+        why = "a sorted_set has a key of its own, and each of its members has a score and no more";
+    }
+    return fail(errc::invalid_argument, shown(op.path) + ": " + why);
+}
+
+bool adds_state(action what) {
+    return what != action::remove && what != action::remove_element && what != action::reset &&
+           what != action::transfer && what != action::retract && what != action::resolve &&
+           what != action::erase;
+}
+
+std::string joined_path(std::span<const std::string_view> path) {
+    std::string out;
+    for (std::string_view part : path)
+        out += (out.empty() ? "" : "/") +
+               std::string(is_object_name(part) ? "element" : member_in(part));
+    return out;
+}
+
+// wrong_type if the counter was made with other bounds only.
+result<void> has_bound(const bounded_store& counter, const bounded_spec& wanted) {
+    const auto& all = counter.instances();
+    bool alike = std::any_of(all.begin(), all.end(), [&](const auto& one) {
+        return one.spec.bound == wanted.bound && one.spec.at_most == wanted.at_most;
+    });
+    if (alike) return {};
+    auto shown = [](const bounded_spec& spec) {
+        return (spec.at_most ? "at most " : "at least ") + std::to_string(spec.bound);
+    };
+    return fail(errc::wrong_type,
+                "it was made with the bound " + shown(counter.chosen()->spec) + ", not " +
+                    shown(wanted) +
+                    ", and a bound never changes; leave it out, or use another key");
+}
+
+// Whether an element of a list stands for the object at `path`. Mostly that is the item that first did.
+bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
+    const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
+    if (list == nullptr) return false;
+    const sequence& items = list->as<sequence_store>().items();
+    bool found = items.is_shown(item_in_object_name(path.back()));
+    if (found) return true;
+    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+        found = element != nullptr && element->as_object() == path.back();
+        return !found;
+    });
+    return found;
+}
+
+// The live counters, incremented registers, texts and lists at and below a path. A removal says of each what
+// it takes away: dots alone do not tell.
+void find_counted(const object& here, type_id type, std::vector<std::string_view>& path,
+                  std::vector<std::pair<std::vector<std::string_view>, type_id>>& out) {
+    if (std::holds_alternative<counter_store>(here.data()) || here.summed() != nullptr ||
+        std::holds_alternative<sequence_store>(here.data())) {
+        if (here.live()) out.emplace_back(path, type);
+    } else if (const auto* map = std::get_if<map_store>(&here.data())) {
+        for (const auto& child : map->children()) {
+            path.push_back(child.key.name());
+            find_counted(child.value, child.key.type(), path, out);
+            path.pop_back();
+        }
+    }
+}
+
+} // namespace
+
+local_changes::local_changes(const replica_options& options, member_formats& formats,
+                             const own_ids& ids, const durability& durability,
+                             const arbiter& arbiter, history& history,
+                             const first_state& first_state,
+                             std::function<std::string()> unmet_peer)
+    : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
+      history_(history), first_state_(first_state), unmet_peer_(std::move(unmet_peer)) {}
+
+local_changes::~local_changes() {
+    if (options_.memory) options_.memory->count(counted_bytes_, 0);
+}
+
+void local_changes::count_memory() {
+    std::uint64_t now_bytes = history_.state_bytes() + history_.own().pending_state_bytes();
+    if (options_.memory && now_bytes != counted_bytes_)
+        options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+}
+
+result<void> local_changes::begin(std::uint64_t wall_ms) {
+    if (history_.own().is_open())
+        return fail(errc::nested_transaction, "a transaction is already open");
+    if (durability_.disk_full()) {
+        return fail(errc::disk_full, "no space for the log; free some, then writes work again");
+    }
+    if (history_.own().next_counter() == 1 && history_.id_table_full()) {
+        return fail(errc::over_limit, "nothing can be written under the new id " +
+                                          to_string(ids_.id()) + ": " + too_many_origins().detail +
+                                          "; peers' changes are taken, and reads go on");
+    }
+    emptied_.clear();
+    unlisted_.clear();
+    allowed_bytes_ = options_.state_bytes_max;
+    if (const memory_budget* all = options_.memory.get()) {
+        std::uint64_t of_others = all->used_bytes() - counted_bytes_;
+        std::uint64_t limit = all->limit_bytes();
+        allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
+    }
+    history_.begin_change(wall_ms);
+    return {};
+}
+
+result<void> local_changes::make(std::uint64_t wall_ms, const std::function<result<void>()>& write,
+                                 open_change::made* made) {
+    if (auto begun = begin(wall_ms); !begun) return begun;
+    auto written = write();
+    if (!written) {
+        history_.roll_back_change();
+        return written;
+    }
+    open_change::made change = history_.end_change();
+    if (made != nullptr) *made = change;
+    return {};
+}
+
+result<void> local_changes::apply(operation&& op) {
+    WEFT_CHECK(history_.own().is_open() && !op.path.empty());
+    auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
+    if (op.type.kind == type_kind::expiry) [[unlikely]] {
+        if (op.amount != 0) { // a lifetime in place of a moment
+            std::int64_t at_ms = 0;
+            if (__builtin_add_overflow(history_.now_ms(), std::exchange(op.amount, 0), &at_ms))
+                at_ms = never_ms;
+            op.argument = value::of_time_ms(at_ms);
+        }
+        if (joins_last_write(op)) return {};
+    }
+    if (op.moment > 0) [[unlikely]]
+        return apply_expiring(std::move(op));
+    op.moment = 0;
+    if (auto good = check_path(op.path); !good) return good;
+    if (is_reserved(op.path.front()) && !writes_reserved_)
+        return fail(errc::invalid_argument, "keys that begin so are weft's own: take another");
+    if (auto good = check_value(op); !good)
+        return fail(good.error().code, where() + good.error().detail);
+    if (std::uint32_t level = level_of(op.argument.kind()); level > 1) {
+        auto kind = "a value of kind " + std::string(to_string(op.argument.kind()));
+        if (auto good = check_readable(level, where() + kind); !good) return good;
+        formats_.may_hold(level);
+    }
+    if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
+        return remove_seen(op.path.front());
+    const keyspace& state = history_.objects();
+    if (op.in_document && op.path.size() == 1) op.in_document = false;
+    // Members that cannot read what the state holds already do not count: see old_members.
+    if (needs_format_3(op) && !state.may_hold_level_4() && op.what != action::remove) {
+        auto what = op.type.kind == type_kind::expiry              ? "an expiry"
+                    : is_of_sorted_set(op.path, op.type)           ? "a sorted_set"
+                    : is_register(op.type.kind) && !op.in_document ? "an increment of a register"
+                                                                   : "a remove_wins_map";
+        if (auto good = check_readable(run_format_3_level, shown(op.path.first(1)) + ": " + what);
+            !good)
+            return good;
+    }
+    if (std::uint32_t level = level_of_object(op); level > 1 && level <= types_level) {
+        if (auto good = check_readable(level, where() + "its type"); !good) return good;
+        formats_.may_hold(level);
+    }
+    // Of an expiry, `reset` ends objects that are hidden. It is no operation of a run.
+    bool ends_expired = op.type.kind == type_kind::expiry && op.what == action::reset;
+    bool is_ours =
+        op.what == action::forget || (op.what == action::reset && is_register(op.type.kind));
+    if ((!applies_to(op.what, op.type.kind) && !ends_expired) || is_ours) {
+        bool for_ever = op.type.kind == type_kind::bounded_counter && op.what == action::remove;
+        bool counts = applies_to(action::increment, op.type.kind) && !is_register(op.type.kind);
+        return fail(errc::wrong_type,
+                    where() +
+                        (for_ever ? "a bounded counter is never removed"
+                                  : "does not know " + std::string(to_string(op.what))) +
+                        (counts && op.what == action::write ? "; 'weft incr' adds to it" : ""));
+    }
+    bool needs_spec = op.type.kind == type_kind::bounded_counter;
+    if (needs_spec && op.extra == nullptr) {
+        return fail(errc::invalid_argument,
+                    where() + "the counter's bound and creator are missing");
+    }
+    if (is_set(op.type.kind)
+            ? op.type.element < element_kind::boolean || op.type.element > element_kind::any
+            : op.type.element != element_kind::any) {
+        return fail(errc::wrong_type, where() + "no such type: its element kind is not one of it");
+    }
+    if (op.type.kind == type_kind::bounded_counter && op.path.size() > 1) {
+        return fail(errc::invalid_argument, where() + "a bounded counter cannot be in a map");
+    }
+    if (op.path.size() > 1) {
+        if (auto good = check_below_key(op); !good) return good;
+        if (adds_state(op.what)) note_unlisted(op);
+    }
+    if (is_set(op.type.kind) && op.what != action::remove &&
+        !admits(op.type.element, op.argument)) {
+        return fail(errc::wrong_type, where() + "an element of kind " +
+                                          std::string(to_string(op.argument.kind())) +
+                                          " does not fit");
+    }
+    // What is pending counts, too, and is applied only where that decides.
+    if (adds_state(op.what) && op.type.kind != type_kind::expiry &&
+        history_.state_bytes() + history_.own().pending_state_bytes() >= allowed_bytes_) {
+        if (auto room = make_room(); !room)
+            return fail(room.error().code, where() + room.error().detail);
+    }
+    if (!state.may_hold_level_4() && !op.in_document && history_.own().pending().moments() == 0)
+        [[likely]]
+        return write(std::move(op));
+    carries_later_ = false;
+    if (auto ready = prepare(op); !ready) return ready;
+    std::string_view key = op.path.front();
+    bool removes_key =
+        op.what == action::remove && op.path.size() == 1 && op.type.kind != type_kind::list_objects;
+    bool carries_later = carries_later_;
+    if (auto written = write(std::move(op)); !written) return written;
+    if (carries_later) history_.carry_later();
+    return removes_key ? drop_unused_moment(key) : result<void>();
+}
+
+bool local_changes::needs_room() {
+    count_memory();
+    has_refused_ = has_refused_ && history_.state_bytes() > options_.state_bytes_max;
+    return has_refused_ || (options_.memory && options_.memory->needs_room());
+}
+
+// weft's own entries are small, and are written also when the state is full.
+result<void> local_changes::make_room() {
+    constexpr std::size_t freed_max = 1'000; // for one write
+    if (writes_reserved_) return {};
+    if (history_.own().has_pending()) history_.apply_pending();
+    for (std::size_t freed = 0; history_.state_bytes() > allowed_bytes_ || allowed_bytes_ == 0;
+         ++freed) {
+        if (freed < freed_max && free_one_ && free_one_()) continue;
+        if (allowed_bytes_ < options_.state_bytes_max) {
+            count_memory();
+            memory_budget& all = *options_.memory;
+            all.note_refusal();
+            return fail(errc::over_budget,
+                        "the states of all areas hold " + std::to_string(all.shown_bytes()) +
+                            " bytes, " +
+                            (all.is_of_system()
+                                 ? "and the system has no more memory for this process; remove "
+                                   "something or give it more"
+                                 : "their limit is " + std::to_string(all.shown_limit_bytes()) +
+                                       "; remove something or raise --memory-bytes-max"));
+        }
+        has_refused_ = true;
+        return fail(errc::over_budget, "the state holds " + std::to_string(history_.state_bytes()) +
+                                           " bytes, its limit is " +
+                                           std::to_string(options_.state_bytes_max) +
+                                           "; remove something or raise the limit");
+    }
+    return {};
+}
+
+result<void> local_changes::write(operation&& op) {
+    auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
+    bool blind = op.what == action::write || op.what == action::enable ||
+                 op.what == action::disable || op.what == action::add ||
+                 op.what == action::retract || op.what == action::resolve;
+    if (op.type.kind == type_kind::expiry) {
+        history_.apply_pending();
+        return change_expiry(op);
+    }
+    if (blind) {
+        if (auto room = history_.own().has_room(); !room) return room;
+        bool takes_none =
+            op.what == action::enable || op.what == action::disable || op.what == action::retract;
+        if (takes_none) op.argument = {}; // the run does not hold it
+        history_.add_pending(std::move(op));
+        return {};
+    }
+    history_.apply_pending();
+    // Of a bounded counter; the ids before may have what lacks.
+    auto refused = [&](const object& counter, error why) -> result<void> {
+        const auto* one = counter.as<bounded_store>().find(op.extra->spec);
+        std::uint64_t unclaimed = one == nullptr ? 0 : one->rights_of(ids_.rights().unclaimed());
+        if (unclaimed > 0) {
+            why.detail += "; " + std::to_string(unclaimed) +
+                          " are of ids that this replica had before: see 'weft claim --help'";
+        }
+        return fail(why.code, where() + why.detail);
+    };
+    auto not_yet = [this](const std::string& what) {
+        return fail(options_.area.empty() ? errc::outdated : errc::not_here_yet,
+                    what + ": " + why_awaited(options_));
+    };
+    auto nothing_found = [&]() -> result<void> {
+        if (!first_state_.awaits()) return {};
+        std::string what = "nothing under '" + joined_path(op.path) + "'";
+        if (op.what == action::remove_element)
+            what = "no " + to_string(op.argument) + " in " + to_string(op.type) + " '" +
+                   joined_path(op.path) + "'";
+        return not_yet(what + " yet");
+    };
+    const object* there = history_.objects().find_record(op.path, op.type);
+    switch (op.what) {
+        case action::increment:
+            if (is_register(op.type.kind)) {
+                auto added = add_to_register(op, there);
+                if (!added) added.error().detail.insert(0, where());
+                return added;
+            }
+            if (op.type.kind == type_kind::bounded_counter) {
+                if (there == nullptr) return fail(errc::not_found, where() + "not created yet");
+                // If this replica's disk was lost, its peers may know a counter of that name, whose rights
+                // are spent. Releases up to 0.2.0 could create it again meanwhile.
+                if (first_state_.awaits() && op.extra->spec.spends(op.amount))
+                    return not_yet(where() + "nothing is taken from it yet");
+                auto holder = [this](replica_id id) {
+                    auto known = history_.origins().find(id);
+                    if (known == history_.origins().end()) return to_string(id);
+                    const std::string& member = known->second.who.member;
+                    return member == options_.name ? std::string() : member; // see `refused`
+                };
+                auto allowed = there->as<bounded_store>().check_add(
+                    ids_.rights().spendable(), op.extra->spec, op.amount, holder);
+                if (!allowed) return refused(*there, allowed.error());
+                if (op.extra->spec.spends(op.amount)) history_.spends();
+            } else {
+                if (op.type.kind == type_kind::grow_counter && op.amount < 0) {
+                    return fail(errc::invalid_argument, where() + "cannot fall");
+                }
+                if (there != nullptr &&
+                    there->as<counter_store>().would_overflow(ids_.id(), op.amount)) {
+                    return fail(errc::over_limit,
+                                where() + "this replica's sum would leave 64 bits");
+                }
+            }
+            return history_.apply_own(op);
+        case action::create:
+            if (op.type.kind == type_kind::remove_wins_map) {
+                if (there != nullptr)
+                    return {}; // a second creation would outlive a remove of the first
+                if (history_.objects().find(op.path.first(1), {type_kind::map}) == nullptr)
+                    return create_document(op);
+                return fail(errc::wrong_type, shown(op.path.first(1)) +
+                                                  " holds a map, and a remove_wins_map is written; "
+                                                  "delete what is there first");
+            }
+            if (op.extra->spec.creator != ids_.id() || !op.extra->spec.valid() ||
+                op.extra->spec.initial_rights() > std::uint64_t{1} << 62U) {
+                return fail(errc::invalid_argument,
+                            where() + "starts beyond its bound or too far from it");
+            }
+            // The cluster may have the counter, with rights that are spent.
+            if (there == nullptr && first_state_.awaits())
+                return not_yet(where() + "not created yet");
+            // Made already, by an earlier life, another thread or another replica: a second creation would
+            // mint its rights again.
+            if (there != nullptr) {
+                auto made = has_bound(there->as<bounded_store>(), op.extra->spec);
+                if (!made) return fail(made.error().code, where() + made.error().detail);
+                return {};
+            }
+            return history_.apply_own(op);
+        case action::transfer: {
+            if (there == nullptr) return fail(errc::not_found, where() + "not created yet");
+            auto allowed = there->as<bounded_store>().check_transfer(
+                ids_.rights().spendable(), op.extra->spec,
+                op.amount <= 0 ? 0 : static_cast<std::uint64_t>(op.amount));
+            if (!allowed) return refused(*there, allowed.error());
+            history_.spends();
+            return history_.apply_own(op);
+        }
+        case action::insert:
+        case action::erase:
+            if (auto good = check_edit(op, author_of(ids_.id())); !good)
+                return fail(good.error().code, where() + good.error().detail);
+            return history_.apply_own(op);
+        case action::remove_element:
+            // An add-wins set keeps no mark, so removing what is not there says nothing.
+            if (op.type.kind == type_kind::add_wins_set &&
+                (there == nullptr ||
+                 there->as<add_wins_store<value>>().find(op.argument) == nullptr)) {
+                return nothing_found();
+            }
+            return history_.apply_own(op);
+        case action::reset:
+        case action::remove: {
+            if (there == nullptr) return nothing_found();
+            if (op.type.kind == type_kind::list) { // and the objects that stand in it
+                operation all;
+                all.path = op.path;
+                all.type = {type_kind::list_objects};
+                all.what = action::remove;
+                const object* objects = history_.objects().find_record(all.path, all.type);
+                if (objects != nullptr && !dots_of(*objects).empty()) {
+                    if (auto done = apply(std::move(all)); !done) return done;
+                    there = history_.objects().find_record(op.path, op.type);
+                }
+            }
+            std::vector<owned_place> kept;
+            bool is_document = shown_type(op.type, *there).kind == type_kind::remove_wins_map;
+            if (arbiter_.conflicts().rules().any_keeps_removes() && !is_document &&
+                !ends_expired_) {
+                std::vector<std::string> at(op.path.begin(), op.path.end());
+                find_kept(*there, op.type, at, kept);
+                // A register leaves its mark, and a map those of the registers in it, once it is gone.
+                if (keeps_removes(op.path, op.type)) return retract(kept);
+            }
+            std::vector<std::string_view> path(op.path.begin(), op.path.end());
+            std::vector<std::pair<std::vector<std::string_view>, type_id>> counted;
+            find_counted(*there, op.type, path, counted);
+            for (const auto& [at, type] : counted) {
+                auto done =
+                    is_register(type.kind) ? take_sums(at) : history_.apply_own(emptying(at, type));
+                if (!done) return done;
+            }
+            there = history_.objects().find_record(op.path, op.type);
+            bool counts =
+                op.type.kind == type_kind::counter || op.type.kind == type_kind::grow_counter;
+            if (counts || there == nullptr) return {};
+            bool nothing_there = true;
+            there->for_each_dot([&](dot) { nothing_there = false; });
+            if (nothing_there) return nothing_found();
+            if (auto done = history_.apply_own(op); !done) return done;
+            return retract(kept);
+        }
+        case action::write:
+        case action::enable:
+        case action::disable:
+        case action::add:
+        case action::retract:
+        case action::forget:
+        case action::resolve: break; // see above
+    }
+    return {};
+}
+
+result<void> local_changes::write_reserved(std::string_view key, const catalogue_write& what) {
+    std::vector<std::string_view> path{key};
+    path.insert(path.end(), what.fields.begin(), what.fields.end());
+    operation op;
+    op.path = path;
+    op.type = {type_kind::lww_register};
+    op.what = what.content ? action::write : action::remove;
+    if (what.content) op.argument = *what.content;
+    writes_reserved_ = true;
+    result<void> done = apply(std::move(op));
+    writes_reserved_ = false;
+    return done;
+}
+
+// Who never answered may be of an older release, too.
+result<void> local_changes::check_readable(std::uint32_t level, const std::string& what) const {
+    if (auto good = formats_.check_readable(level, what); !good) return good;
+    std::string unmet = unmet_peer_();
+    if (unmet.empty()) return {};
+    return fail(
+        errc::unreachable,
+        what + " is not written before the peer " + unmet +
+            " answered once: its release may be too old to read it. Start that peer, or "
+            "start this replica without it (--peer): name it to join (--join), or add it later");
+}
+
+// ---- objects in lists
+
+void local_changes::note_unlisted(const operation& op) {
+    for (std::size_t depth = 1; depth < op.path.size(); ++depth) {
+        auto path = op.path.first(depth + 1);
+        if (is_object_name(path.back()) && !is_listed(history_.objects(), path))
+            unlisted_.insert(owned_path(path));
+    }
+}
+
+// An undo writes an object first, and then inserts its element again.
+result<void> local_changes::check_listed() {
+    for (const auto& one : unlisted_) {
+        std::vector<std::string_view> path = path_views(one);
+        if (is_listed(history_.state(), path)) continue;
+        return fail(errc::not_found,
+                    shown(path) + " was deleted from its list, so nobody would read this write");
+    }
+    return {};
+}
+
+// ---- removals
+
+// What takes away all that is seen of a counter, text or list.
+operation local_changes::emptying(std::span<const std::string_view> path, type_id type) const {
+    operation out;
+    out.path = path;
+    out.type = type;
+    const object& there = *history_.objects().find_record(path, type);
+    if (const auto* items = std::get_if<sequence_store>(&there.data())) {
+        byte_writer all;
+        encode_ranges(all, items->items().clocks(), author_of(ids_.id()));
+        out.what = action::erase;
+        out.argument = value::of_bytes(all.view());
+    } else {
+        out.what = action::reset;
+        out.extra = std::make_unique<operation_extra>();
+        out.extra->rows = there.as<counter_store>().reset();
+    }
+    return out;
+}
+
+bool local_changes::keeps_removes(std::span<const std::string_view> path, type_id type) const {
+    if (!is_register(type.kind)) return false;
+    const rule* by = arbiter_.conflicts().rules().find_how(path, type);
+    return by != nullptr && by->keeps_removes;
+}
+
+void local_changes::find_kept(const object& here, type_id type, std::vector<std::string>& path,
+                              std::vector<owned_place>& out) const {
+    if (const auto* map = std::get_if<map_store>(&here.data())) {
+        for (const auto& child : map->children()) {
+            path.emplace_back(child.key.name());
+            find_kept(child.value, child.key.type(), path, out);
+            path.pop_back();
+        }
+    } else if (here.live() && keeps_removes(path_views(path), type)) {
+        out.emplace_back(path, type);
+    }
+}
+
+result<void> local_changes::retract(std::span<const owned_place> kept) {
+    for (const auto& [at, type] : kept) {
+        std::vector<std::string_view> path = path_views(at);
+        operation one;
+        one.path = path;
+        one.type = type;
+        one.what = action::retract;
+        if (auto done = apply(std::move(one)); !done) return done;
+    }
+    return {};
+}
+
+} // namespace weft

@@ -1,0 +1,121 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/cluster/catalogue.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/arbiter.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/first_state.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+
+#include <functional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// The open change is the history's. This part decides what a change of this replica may do. Checks each
+// operation against limits, types, rights and the formats that members read, and turns a removal into the
+// operations that it takes.
+class local_changes {
+public:
+    local_changes(const replica_options& options, member_formats& formats, const own_ids& ids,
+                  const durability& durability, const arbiter& arbiter, history& history,
+                  const first_state& first_state, std::function<std::string()> unmet_peer);
+
+    ~local_changes();
+    local_changes(const local_changes&) = delete;
+    local_changes& operator=(const local_changes&) = delete;
+
+    // Tells the member's memory budget what the state takes.
+    void count_memory();
+    // Begins a change. `apply` adds operations, and history::end_change or history::roll_back_change ends it.
+    [[nodiscard]] result<void> begin(std::uint64_t wall_ms);
+    // Limits and budgets are checked here. The state shows the operation at once.
+    [[nodiscard]] result<void> apply(operation&& op);
+    // An error if the open change, as it is now, must not be committed.
+    [[nodiscard]] result<void> check_end() {
+        return unlisted_.empty() ? result<void>() : check_listed();
+    }
+    // A change of its own: all that `write` does, or nothing where that fails.
+    [[nodiscard]] result<void> make(std::uint64_t wall_ms,
+                                    const std::function<result<void>()>& write,
+                                    open_change::made* made = nullptr);
+    // In the open change, below a key of weft's own.
+    [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
+    // In the open change, whether the objects are hidden or not.
+    [[nodiscard]] result<void> remove_expired(std::string_view key);
+    [[nodiscard]] result<void> remove_moment(std::string_view key);
+    [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
+    // Whether all members read moments that come with a write. The core says so after each step.
+    void write_moments(bool allowed) { writes_moments_ = allowed; }
+    // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
+    // false if there is none to remove.
+    void when_full(std::function<bool()> free_one) { free_one_ = std::move(free_one); }
+    // Whether a write was refused for lack of memory, and would still be.
+    [[nodiscard]] bool needs_room();
+    // An error, with the remedy, unless all members can read `what`, which is of that format level.
+    [[nodiscard]] result<void> check_readable(std::uint32_t level, const std::string& what) const;
+
+private:
+    using owned_place = std::pair<std::vector<std::string>, type_id>;
+
+    // `op` has passed the checks that need no state.
+    [[nodiscard]] result<void> write(operation&& op);
+    [[nodiscard]] result<void> make_room();
+    void note_unlisted(const operation& op);
+    [[nodiscard]] result<void> check_listed();
+
+    // local_values.cpp
+    // Writes what must come before `op`, and says in `op` whether it lies in a document.
+    [[nodiscard]] result<void> prepare(operation& op);
+    [[nodiscard]] result<void> take_sums(std::span<const std::string_view> path);
+    [[nodiscard]] result<void> add_to_register(operation& op, const object* there);
+    [[nodiscard]] result<void> create_document(const operation& op);
+    [[nodiscard]] result<void> remove_seen(std::string_view key);
+
+    // local_expiry.cpp
+    [[nodiscard]] result<void> apply_expiring(operation&& op);
+    [[nodiscard]] bool joins_last_write(const operation& op);
+    [[nodiscard]] result<void> prepare_expiry(operation& op);
+    [[nodiscard]] result<void> drop_outlived_moments(std::string_view key);
+    [[nodiscard]] result<void> change_expiry(const operation& op);
+    [[nodiscard]] result<void> write_moment(std::string_view key, std::int64_t moment_ms);
+    [[nodiscard]] result<void> end_expired(std::string_view key);
+    [[nodiscard]] result<void> remove_objects(std::string_view key);
+    [[nodiscard]] result<void> drop_unused_moment(std::string_view key);
+
+    [[nodiscard]] operation emptying(std::span<const std::string_view> path, type_id type) const;
+    [[nodiscard]] bool keeps_removes(std::span<const std::string_view> path, type_id type) const;
+    void find_kept(const object& here, type_id type, std::vector<std::string>& path,
+                   std::vector<owned_place>& out) const;
+    [[nodiscard]] result<void> retract(std::span<const owned_place> kept);
+
+    const replica_options& options_;
+    member_formats& formats_;
+    const own_ids& ids_;
+    const durability& durability_;
+    const arbiter& arbiter_;
+    history& history_;
+    const first_state& first_state_;
+
+    // Gives the URL of a configured peer that never answered; empty if there is none.
+    std::function<std::string()> unmet_peer_;
+    std::function<bool()> free_one_;
+    std::uint64_t counted_bytes_ = 0; // in the member's budget
+    std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
+    bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
+    // Objects that the open change wrote while no element of their list stood for them.
+    std::set<std::vector<std::string>> unlisted_;
+    bool writes_reserved_ = false;
+    bool writes_moments_ = false;
+    bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
+    bool ends_expired_ = false;  // such a remove is not kept, whatever rules say
+    // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
+    std::set<std::string, std::less<>> emptied_;
+    byte_writer increment_; // of a register, while it is applied
+};
+
+} // namespace weft

@@ -1,0 +1,143 @@
+// What local_changes does about increments of registers, and documents.
+#include "base/limits.hpp"
+#include "replica/history/local_changes.hpp"
+#include "replica/state/object_path.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+namespace weft {
+namespace {
+
+// What a rule makes of the concurrent values of a register, if that is one number.
+std::optional<double> ruled_number(const conflict_index& conflicts,
+                                   std::span<const std::string_view> path, const object* there) {
+    if (there == nullptr || there->writes()->size() < 2) return std::nullopt;
+    auto ruled = conflicts.read(path, {type_kind::lww_register}, *there->writes());
+    if (!ruled || ruled->values.size() != 1) return std::nullopt;
+    auto number = sum_of(ruled->values.front(), 0.0);
+    return number ? number->as_double() : std::nullopt;
+}
+
+} // namespace
+
+result<void> local_changes::prepare(operation& op) {
+    const keyspace& state = history_.objects();
+    std::string_view key = op.path.front();
+    if (op.type.kind == type_kind::expiry) return {};
+    if (auto ready = prepare_expiry(op); !ready) return ready;
+    bool is_field = op.path.size() > 1 && op.type.kind != type_kind::remove_wins_map;
+    bool must_be_there = op.in_document && is_field;
+    op.in_document = is_field && container_of(op.path[1]).kind == type_kind::map &&
+                     state.creations_of(key) != nullptr;
+    if (must_be_there && !op.in_document) {
+        return fail(errc::not_found, "no remove_wins_map " + shown(op.path.first(1)) +
+                                         ": it was removed, or never put. Only a put of the whole "
+                                         "object creates it");
+    }
+    bool replaces =
+        op.what == action::write || op.what == action::retract || op.what == action::resolve;
+    if (replaces && op.type.kind == type_kind::lww_register && state.may_hold_sums())
+        return take_sums(op.path);
+    return {};
+}
+
+// ---- registers
+
+result<void> local_changes::take_sums(std::span<const std::string_view> path) {
+    const object* there = history_.objects().find_record(path, {type_kind::lww_register});
+    if (there == nullptr || there->summed() == nullptr) return {};
+    std::vector<sum_row> rows = there->summed()->taken_by(ids_.id());
+    if (rows.empty()) return {};
+    history_.apply_pending();
+    byte_writer out;
+    encode_taken(out, rows);
+    return history_.apply_own(
+        operation_at(path, type_kind::lww_register, action::reset, value::of_bytes(out.view())));
+}
+
+result<void> local_changes::add_to_register(operation& op, const object* there) {
+    value by = op.argument.kind() == value_kind::null ? value(op.amount) : op.argument;
+    if (by.kind() != value_kind::integer && by.kind() != value_kind::real)
+        return fail(errc::invalid_argument,
+                    to_string(by) + " is no integer of 64 bits, and no fraction");
+    const auto* newest = there == nullptr ? nullptr : latest(*there->writes());
+    const value zero(0);
+    const value& now = newest == nullptr ? zero : newest->payload.content;
+    if (!sum_of(now, by)) {
+        if (sum_of(now, zero)) return fail(errc::over_limit, "the sum is no number of 64 bits");
+        return fail(errc::wrong_type,
+                    "it holds a value of kind " + std::string(to_string(now.kind())) +
+                        ", and only a finite number is added to; set it to one first");
+    }
+    bool is_whole = by.kind() == value_kind::integer;
+    register_increment what;
+    what.by =
+        is_whole ? number_sum{by.as_int().value_or(0)} : number_sum{0, by.as_double().value_or(0)};
+    if (const summed_register* sums = there == nullptr ? nullptr : there->summed()) {
+        // A row lives or goes as a whole, so all of it must have seen the same creations.
+        const creation_store* made =
+            op.in_document ? history_.objects().creations_of(op.path[0]) : nullptr;
+        what = sums->increment(ids_.id(), what.by,
+                               made == nullptr ? 0 : made->newest_beginning(ids_.id()));
+    }
+    increment_.clear();
+    encode(increment_, what);
+    op.argument = value::lent(value_kind::binary, increment_.view());
+    op.amount = what.by.whole;
+    std::optional<double> before = ruled_number(arbiter_.conflicts(), op.path, there);
+    if (auto applied = history_.apply_own(op); !applied || !before) return applied;
+    // The increment counts in each of the concurrent values. With most rules the result then grows by exactly
+    // the increment.
+    double wanted = *before + by.as_double().value_or(static_cast<double>(op.amount));
+    auto after =
+        ruled_number(arbiter_.conflicts(), op.path, history_.objects().find(op.path, op.type));
+    if (!after || std::abs(*after - wanted) <= 1e-9 * std::abs(wanted)) return {};
+    return fail(errc::wrong_type,
+                "it holds concurrent values, and their rule would count the increment "
+                "otherwise than once; set it to one value first");
+}
+
+result<void> local_changes::forget(std::span<const std::string_view> path, replica_id whose) {
+    history_.apply_pending();
+    operation op = operation_at(path, type_kind::lww_register, action::forget);
+    op.extra = std::make_unique<operation_extra>();
+    op.extra->to = whose;
+    return history_.apply_own(op);
+}
+
+// ---- documents
+
+// A new document is marked as never expiring, so that an expiry meant for an earlier document does not apply
+// to it.
+result<void> local_changes::create_document(const operation& op) {
+    auto made = history_.apply_own(op);
+    if (!made || history_.objects().moment_of(op.path.front()) != never_ms) return made;
+    return write_moment(op.path.front(), never_ms);
+}
+
+// Removing a document would also remove edits that this replica has not seen. So its fields are removed, and
+// it gets a carried moment that has come: it is hidden, and is removed like every expired object. A
+// concurrent edit outlives that moment, and so shows the document again. Members before format level 5 keep
+// it, empty.
+result<void> local_changes::remove_seen(std::string_view key) {
+    const keyspace& state = history_.state();
+    if (state.creations_of(key) == nullptr)
+        return apply(operation_at({&key, 1}, type_kind::map, action::remove));
+    const map_store fields = state.find({&key, 1}, {type_kind::map})->as<map_store>();
+    for (const auto& field : fields.children()) {
+        const std::array path{key, field.key.name()};
+        if (!field.value.live()) continue;
+        operation removal = operation_at(path, {}, action::remove);
+        removal.type = field.key.type();
+        if (auto done = apply(std::move(removal)); !done) return done;
+    }
+    if (!writes_moments_ || history_.state().types_at({&key, 1}).size() > 1) return {};
+    operation ending = operation_at({&key, 1}, type_kind::expiry, action::remove);
+    ending.moment = carried(
+        std::max(history_.now_ms() - std::int64_t{limits::clock_drift_ms_max}, std::int64_t{1}));
+    return history_.apply_own(ending);
+}
+
+} // namespace weft

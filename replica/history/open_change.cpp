@@ -1,0 +1,134 @@
+#include "replica/history/open_change.hpp"
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+
+namespace weft {
+namespace {
+
+// How many operations of ended changes may be pending. Applying more would keep the loop, or a reader, from
+// the state for longer than a few microseconds.
+constexpr std::size_t pending_max = 64;
+
+} // namespace
+
+void open_change::start(replica_id self, std::uint64_t next_counter, version_vector dependencies) {
+    WEFT_CHECK(!open_ && run_.empty());
+    self_ = self;
+    next_counter_ = next_counter;
+    dependencies_ = std::move(dependencies);
+}
+
+void open_change::begin(hlc stamp, const version_vector& applied, bool lists) {
+    WEFT_CHECK(!open_);
+    stamp_ = stamp;
+    lists_ = lists;
+    if (run_.empty()) run_first_ = next_counter_;
+    std::vector<version_vector::entry> grown = applied.above(dependencies_, self_);
+    dependencies_before_.reset();
+    if (!grown.empty()) dependencies_before_ = dependencies_;
+    for (const auto& e : grown) dependencies_.advance(e.replica, e.counter);
+    run_.begin_change(stamp_, grown);
+    first_ = next_counter_;
+    open_ = true;
+}
+
+result<void> open_change::has_room() const {
+    if (run_.change_operations() < limits::change_operations_max &&
+        run_.change_bytes() < limits::change_bytes_max - limits::value_bytes_max * 2) {
+        return {};
+    }
+    return fail(errc::over_limit, "a transaction holds at most " +
+                                      std::to_string(limits::change_operations_max) +
+                                      " operations and about 6 MiB; split it");
+}
+
+void open_change::add_pending(operation&& op) {
+    if (lists_) describe(op, list_);
+    run_.add(op);
+    takes_moment_ = op.what == action::write;
+    pending_.add(std::move(op), run_);
+    ++next_counter_;
+}
+
+bool open_change::set_moment(std::string_view key, std::int64_t moment_ms) {
+    if (!takes_moment_ || !same_name(run_.name(run_.path().front()), key)) return false;
+    if (lists_) list_.push_back(describe_expiry(key, moment_ms));
+    owes_moment_ = false;
+    run_.set_moment(moment_ms); // may move the bytes of `key`
+    pending_.set_moment(moment_ms);
+    return true;
+}
+
+void open_change::look_up_moment(const keyspace& state) {
+    owes_moment_ = false;
+    std::string_view key = run_.name(run_.path().front());
+    std::int64_t moment_ms = pending_.moment_of(key, run_);
+    if (moment_ms == 0) moment_ms = state.moment_of(key);
+    if (moment_ms == never_ms) return;
+    if (!state.shows_expirable(key) && !pending_.had_key(key, run_)) {
+        (void)set_moment(key, never_ms); // the moment was meant for an object that is gone
+        return;
+    }
+    run_.set_moment(carried(moment_ms));
+    pending_.set_moment(carried(moment_ms));
+}
+
+contested open_change::apply(const operation& op, keyspace& state, const version_vector& applied) {
+    WEFT_CHECK(op.moment <= 0);
+    if (lists_) describe(op, list_);
+    run_.add(op);
+    contested out = state.apply(op, {self_, next_counter_++}, stamp_, applied, &undo_);
+    if (lists_ && (op.what == action::insert || op.what == action::erase))
+        list_.back().shown = state.shown();
+    return out;
+}
+
+std::uint64_t open_change::pending_state_bytes() const {
+    constexpr std::uint64_t beside_content = 512; // of an operation, with the maps on its path
+    return has_pending() ? run_.body_bytes() + pending_.size() * beside_content : 0;
+}
+
+bool open_change::may_end_pending() const {
+    return undo_.steps.empty() && list_.empty() && pending_.size() < pending_max;
+}
+
+std::vector<object_change> open_change::end(keyspace& state) {
+    WEFT_CHECK(open_ && !owes_moment_ && (!has_pending() || may_end_pending()));
+    run_.end_change();
+    pending_.end_change(stamp_);
+    if (!undo_.steps.empty()) {
+        state.tidy(undo_);
+        undo_.clear();
+    }
+    open_ = takes_moment_ = false;
+    std::vector<object_change> out;
+    out.swap(list_);
+    return out;
+}
+
+void open_change::roll_back(keyspace& state) {
+    WEFT_CHECK(open_);
+    pending_.roll_back_change();
+    state.roll_back(std::exchange(undo_, {}));
+    run_.roll_back_change();
+    next_counter_ = first_;
+    if (dependencies_before_) dependencies_ = std::move(*dependencies_before_);
+    list_.clear();
+    open_ = takes_moment_ = owes_moment_ = false;
+}
+
+bool open_change::is_full() const {
+    return run_.body_bytes() >= limits::run_bytes_target ||
+           run_.operations() >= limits::run_operations_target;
+}
+
+bytes open_change::seal(run_hash previous, const incarnation& who, codec wanted) {
+    return run_.seal(self_, run_first_, previous, who, wanted);
+}
+
+void open_change::check_invariants(std::uint64_t sealed) const {
+    WEFT_CHECK(next_counter_ == sealed + 1 + run_.operations() + run_.change_operations());
+}
+
+} // namespace weft

@@ -1,0 +1,151 @@
+#include "replica/history/retention.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace weft {
+
+void retention::start(log_index log_first, std::vector<snapshot_info> there) {
+    log_first_ = log_first;
+    snapshots_ = std::move(there);
+    found_ = {};
+    verify_older_ = true;
+}
+
+// ---- snapshots
+
+void retention::add(const snapshot_info& written) {
+    remove(written.at);
+    snapshots_.push_back(written);
+    verify_older_ = true;
+    cut_wanted_ = true;
+}
+
+bool retention::remove(log_index at) {
+    return std::erase_if(snapshots_, [at](const snapshot_info& s) { return s.at == at; }) > 0;
+}
+
+std::vector<log_index> retention::drop_old(const fetchers& of) {
+    std::vector<log_index> gone;
+    for (std::size_t i = 0; i + kept() < snapshots_.size();) {
+        log_index at = snapshots_[i].at;
+        bool is_held = std::any_of(holds_.begin(), holds_.end(),
+                                   [at](const auto& e) { return e.second.from == at; });
+        if (is_held || !of(at).empty()) {
+            ++i;
+            continue;
+        }
+        gone.push_back(at);
+        snapshots_.erase(snapshots_.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+    return gone;
+}
+
+std::vector<held_snapshot> retention::held_snapshots(const fetchers& of) const {
+    std::vector<held_snapshot> out;
+    for (std::size_t newer = snapshots_.size(); const snapshot_info& one : snapshots_) {
+        std::string why = "what a start reads";
+        if (--newer == 1) why = "to fall back on if the newest is damaged";
+        if (newer >= limits::snapshots_kept) {
+            std::string names = of(one.at);
+            why = names.empty() ? "being removed" : "fetched by " + names;
+            for (const auto& [id, hold] : holds_) {
+                if (hold.from == one.at) why = "for " + hold.why;
+            }
+        }
+        out.push_back({one, std::move(why)});
+    }
+    return out;
+}
+
+void retention::want_verified(turn& step) {
+    if (!verify_older_ || verifying_ || snapshots_.size() < limits::snapshots_kept) return;
+    verify_older_ = false;
+    verifying_ = true;
+    step.ask(verify_snapshot{snapshots_[snapshots_.size() - limits::snapshots_kept].at});
+}
+
+std::size_t retention::kept() const { return only_newest_ ? 1 : limits::snapshots_kept; }
+
+// ---- the log
+
+void retention::disk_full() {
+    full_ = cut_wanted_ = true;
+    next_cut_ = {};
+}
+
+void retention::has_space() { full_ = only_newest_ = false; }
+
+result<log_hold> retention::hold(log_index from, std::string why) {
+    if (from < log_first_) {
+        return fail(errc::outdated, "the log begins at run " +
+                                        std::to_string(static_cast<std::uint64_t>(log_first_)) +
+                                        ": what is before it is in snapshots only");
+    }
+    log_hold fresh{next_hold_++};
+    holds_[fresh] = {from, std::move(why)};
+    return fresh;
+}
+
+void retention::release(log_hold which) {
+    if (holds_.erase(which) > 0) cut_wanted_ = true;
+}
+
+std::optional<log_index> retention::look_for_cut(instant now) {
+    if (looking_for_cut_ || now < next_cut_) return std::nullopt;
+    next_cut_ = now.after_ms(limits::log_cut_ms);
+    cut_wanted_ = false;
+    if (full_ && snapshots_.size() < limits::snapshots_kept) only_newest_ = true;
+    if (snapshots_.size() < kept()) return std::nullopt;
+    looking_for_cut_ = true;
+    log_index before = snapshots_.front().at;
+    for (const auto& [id, one] : holds_) before = std::min(before, one.from);
+    return before;
+}
+
+bool retention::cut(const run_log::droppable& found) {
+    looking_for_cut_ = false;
+    bool held_since = std::any_of(holds_.begin(), holds_.end(),
+                                  [&](const auto& e) { return e.second.from < found.first; });
+    cut_wanted_ = found.going_bytes > 0 || held_since; // so that status knows when that is gone
+    if (full_ && found.going_bytes == 0 && !std::exchange(only_newest_, true)) {
+        cut_wanted_ = true;
+        next_cut_ = {};
+    }
+    if (held_since) return false;
+    found_ = found;
+    if (found.first <= log_first_) return false;
+    log_first_ = found.first;
+    return true;
+}
+
+std::string retention::with_holds(std::string why) const {
+    for (const auto& [id, one] : holds_) {
+        why += "; from run " + std::to_string(static_cast<std::uint64_t>(one.from)) + " on for " +
+               one.why;
+    }
+    return why;
+}
+
+std::vector<held_log> retention::held_log_parts(log_index end, const behind& who) const {
+    std::vector<held_log> out;
+    auto add = [&](log_index first, log_index until, std::uint64_t size, std::string why) {
+        if (first < until) {
+            out.push_back({static_cast<std::uint64_t>(first), static_cast<std::uint64_t>(until),
+                           size, std::move(why)});
+        }
+    };
+    if (snapshots_.size() < limits::snapshots_kept) {
+        add(log_first_, end, 0, with_holds("until there are two snapshots"));
+        return out;
+    }
+    log_index needed = std::max(found_.needed, log_first_);
+    if (found_.going_bytes > 0) add(found_.oldest, log_first_, found_.going_bytes, "being removed");
+    add(log_first_, needed, found_.held_bytes, "not confirmed by " + who(found_.lacked));
+    add(needed, end, 0, with_holds("what follows the oldest snapshot"));
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,93 @@
+#pragma once
+#include "replica/api/status.hpp"
+#include "replica/runtime/log.hpp"
+#include "replica/turn.hpp"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+enum class log_hold : std::uint64_t {};
+
+// Owns the list of snapshots on the disk and the holds on the log. Decides what stays of both, and for whom.
+//
+//   snapshots   the newest two, one of which may turn out to be damaged; older ones while peers fetch them
+//   log         the log after the oldest snapshot stays, and so does held log. Older log stays while some
+//               member has not confirmed it, until the log is too large
+//   full disk   first the log that is kept for members is dropped. Then the older snapshot is dropped, with
+//               the log before the newest
+//
+// The core removes the files that this class gives up, after it has stored an identity that no longer lists
+// them.
+class retention {
+public:
+    // Who fetches the snapshot at that log index, for people; empty if nobody does.
+    using fetchers = std::function<std::string(log_index)>;
+    // Who did not confirm all of these operations, for people.
+    using behind = std::function<std::string(const version_vector&)>;
+
+    // What a start found.
+    void start(log_index log_first, std::vector<snapshot_info> there);
+
+    // Oldest first.
+    [[nodiscard]] const std::vector<snapshot_info>& snapshots() const { return snapshots_; }
+    // A snapshot that was written. It takes the place of one at the same log index.
+    void add(const snapshot_info& written);
+    // False if it is not there.
+    bool remove(log_index at);
+    // Takes out the snapshots that nobody needs any more, and gives their log indexes.
+    [[nodiscard]] std::vector<log_index> drop_old(const fetchers& of);
+    [[nodiscard]] std::vector<held_snapshot> held_snapshots(const fetchers& of) const;
+    // Asks for a check of the fallback snapshot, which may rot unseen: once after each start, and whenever
+    // another snapshot becomes the fallback. The newest snapshot needs none: the start read it, or it was
+    // just written.
+    void want_verified(turn& step);
+    void verified() { verifying_ = false; }
+
+    [[nodiscard]] log_index log_first() const { return log_first_; } // the oldest run that is kept
+    // Keeps the log from that run on, however large it grows, and a snapshot at that index if there is one.
+    // `why` is for people. A hold ends with `release`, or with the process. outdated if that run is gone.
+    [[nodiscard]] result<log_hold> hold(log_index from, std::string why);
+    void release(log_hold which);
+    // Call disk_full each time the disk refuses a write, and has_space once it has space again.
+    void disk_full();
+    void has_space();
+    [[nodiscard]] bool is_disk_full() const { return full_; }
+    // If it is time to look for log that may be dropped: the run before which to look. `cut` takes the
+    // answer.
+    [[nodiscard]] std::optional<log_index> look_for_cut(instant now);
+    // True if the log begins later from here on.
+    [[nodiscard]] bool cut(const run_log::droppable& found);
+    [[nodiscard]] instant due() const { return cut_wanted_ ? next_cut_ : instant::never(); }
+    // All of the log up to `end`, oldest first. The bytes of the last part are what the others leave.
+    [[nodiscard]] std::vector<held_log> held_log_parts(log_index end, const behind& who) const;
+
+private:
+    [[nodiscard]] std::size_t kept() const;
+
+    struct held {
+        log_index from{};
+        std::string why;
+    };
+    [[nodiscard]] std::string with_holds(std::string why) const;
+
+    std::vector<snapshot_info> snapshots_;
+    bool verify_older_ = false; // the one to fall back on
+    bool verifying_ = false;
+
+    log_index log_first_{0};
+    std::map<log_hold, held> holds_;
+    std::uint64_t next_hold_ = 1;
+    instant next_cut_;             // when to look again what of the log may go
+    bool cut_wanted_ = false;      // there may be something since then
+    bool looking_for_cut_ = false; // an answer is to come
+    run_log::droppable found_;     // the newest answer
+    bool full_ = false;            // the disk is full
+    bool only_newest_ = false;     // dropping the log that is kept for members made too little room
+};
+
+} // namespace weft

@@ -1,0 +1,218 @@
+#include "replica/history/snapshots.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+snapshots::snapshots(const replica_options& options, turn& turn, const member_formats& formats,
+                     durability& durability, history& history)
+    : options_(options), turn_(turn), formats_(formats), durability_(durability),
+      history_(history) {}
+
+void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
+    retention_.start(log_first, std::move(there));
+    restart_interval();
+}
+
+void snapshots::restart_interval() {
+    if (options_.snapshot_interval_ms > 0)
+        interval_due_ =
+            turn_.now.after_ms(static_cast<std::int64_t>(options_.snapshot_interval_ms));
+}
+
+void snapshots::take(callback whom) {
+    if (next_waiters_.size() >= limits::waiters_max) {
+        auto refused = [whom = std::move(whom)](const result<void>& why) {
+            whom(fail(why.error()));
+        };
+        turn_.ask(answer{refused, fail(errc::over_limit, "too many callers wait already")});
+        return;
+    }
+    next_waiters_.push_back(std::move(whom));
+    turn_.again();
+}
+
+void snapshots::take_for_peer(bool reads_old_only) {
+    for_old_reader_ = reads_old_only;
+    if (!under_way_ && next_waiters_.empty()) take([](const result<snapshot_info>&) {});
+}
+
+// ---- when one is taken
+
+bool snapshots::grew_since_newest() const {
+    const auto& all = retention_.snapshots();
+    return for_old_reader_ || history_.tail().end() > (all.empty() ? log_index{0} : all.back().at);
+}
+
+// When the next snapshot is due, if nobody asks for one and nothing more is written.
+instant snapshots::next_due() const {
+    if (under_way_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
+    std::uint64_t most = options_.snapshot_log_bytes;
+    if (!options_.area.empty()) // thousands of small areas must not each keep a long log
+        most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
+    bool by_size = most > 0 && bytes_since() >= most;
+    return std::max(by_size || replacing_ ? turn_.now : interval_due_, not_before_);
+}
+
+instant snapshots::due() const { return std::min(next_due(), retention_.due()); }
+
+void snapshots::tend() {
+    want_snapshot();
+    retention_.want_verified(turn_);
+}
+
+void snapshots::want_snapshot() {
+    if (durability_.disk_full() && grew_since_newest()) return refuse_callers();
+    if (!under_way_) {
+        bool asked = !next_waiters_.empty();
+        if (asked && !grew_since_newest()) {
+            const auto& all = retention_.snapshots();
+            answer_all(next_waiters_, all.empty() ? snapshot_info{} : all.back());
+            return;
+        }
+        if (!asked && turn_.now < next_due()) return;
+        under_way_ = true;
+        taken_ = history_.image();
+        logged_at_taken_ = history_.logged_bytes();
+        // Later callers wait for the next snapshot; this one may lack their changes.
+        current_waiters_ = std::exchange(next_waiters_, {});
+    }
+    // A snapshot that is visible proves that the log was durable up to it.
+    if (!taken_) return;
+    if (durability_.durable_end() >= taken_->header.at) {
+        // Peers fetch the file as it is, so all members must be able to read its format.
+        bool all_read_it =
+            !for_old_reader_ && formats_.unable_to_read(level_of(newest_image_format)).empty();
+        taken_->format = all_read_it ? newest_image_format : image_format::whole_vectors;
+        if (!all_read_it) old_format_.insert(taken_->header.at);
+        turn_.ask(write_snapshot{*std::exchange(taken_, std::nullopt)});
+    } else {
+        durability_.ask_for_sync();
+    }
+}
+
+// The disk is full: nobody waits for a snapshot until there is space. A snapshot of a joined state is kept.
+void snapshots::refuse_callers() {
+    error why{errc::disk_full, "no snapshot is written until there is space"};
+    answer_all(next_waiters_, fail(why));
+    if (!taken_ || writes_joined_) return;
+    taken_.reset();
+    under_way_ = false;
+    answer_all(current_waiters_, fail(why));
+}
+
+void snapshots::on_written(const snapshot_written& written,
+                           const retention::fetchers& fetchers_of) {
+    // After a snapshot of a joined state none is taken until that state is ours.
+    under_way_ = std::exchange(writes_joined_, false);
+    if (written.failed) {
+        not_before_ = turn_.now.after_ms(limits::snapshot_retry_ms);
+        turn_.report(severity::warning, "snapshot.failed",
+                     to_string(*written.failed) + "; the log is kept, and another is tried in " +
+                         std::to_string(limits::snapshot_retry_ms / 1000) + " s");
+        answer_all(current_waiters_, fail(*written.failed));
+        return;
+    }
+    replacing_ = for_old_reader_ = false;
+    retention_.add(written.what);
+    logged_at_newest_ = logged_at_taken_;
+    restart_interval();
+    turn_.report(severity::info, "snapshot.written",
+                 "at log run " + std::to_string(static_cast<std::uint64_t>(written.what.at)) +
+                     ", " + std::to_string(written.what.size_bytes) + " bytes");
+    if (!drop_old(fetchers_of)) turn_.store_identity();
+    answer_all(current_waiters_, written.what);
+}
+
+void snapshots::answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome) {
+    for (auto& whom : std::exchange(whose, {})) {
+        turn_.ask(
+            answer{[whom = std::move(whom), outcome](const result<void>&) { whom(outcome); }, {}});
+    }
+}
+
+void snapshots::cancel(const error& why) {
+    answer_all(current_waiters_, fail(why));
+    answer_all(next_waiters_, fail(why));
+}
+
+void snapshots::begin_join() {
+    under_way_ = true;
+    logged_at_taken_ = history_.logged_bytes();
+}
+
+void snapshots::write_joined(const state_image& joined) {
+    taken_ = joined;
+    writes_joined_ = true;
+}
+
+void snapshots::end_join() { under_way_ = writes_joined_ = false; }
+
+void snapshots::start_afresh(const snapshot_info& only) {
+    end_join();
+    start(only.at, {only});
+    logged_at_newest_ = history_.logged_bytes();
+    replace_lost(); // one to fall back on
+}
+
+// ---- what may go
+
+// The identity is stored first, without the dropped snapshots. So a file that the identity lists, and that is
+// missing, was really lost.
+bool snapshots::drop_old(const retention::fetchers& fetchers_of) {
+    auto gone = retention_.drop_old(fetchers_of);
+    if (gone.empty()) return false;
+    turn_.store_identity();
+    for (log_index at : gone) turn_.ask(remove_snapshot{at});
+    return true;
+}
+
+void snapshots::remove(log_index at) {
+    retention_.remove(at);
+    turn_.store_identity();
+    turn_.ask(remove_snapshot{at});
+}
+
+void snapshots::lose(log_index at, const error& why) {
+    if (!retention_.remove(at)) return;
+    turn_.store_identity();
+    turn_.ask(set_aside_snapshot{at, why});
+    replace_lost();
+}
+
+void snapshots::on_verified(const snapshot_verified& verified) {
+    retention_.verified();
+    if (!verified.failed || verified.failed->code == errc::not_found) return; // it has gone since
+    if (verified.failed->code == errc::log_damaged) return lose(verified.at, *verified.failed);
+    turn_.report(severity::warning, "snapshot.unreadable", to_string(*verified.failed));
+}
+
+void snapshots::disk_has_space() {
+    retention_.has_space();
+    if (retention_.snapshots().size() == 1) replace_lost(); // one to fall back on
+}
+
+void snapshots::want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all) {
+    if (auto before = retention_.look_for_cut(turn_.now))
+        turn_.ask(
+            find_log_cut{std::min(*before, needed), seen_by_all(), retention_.is_disk_full()});
+}
+
+void snapshots::on_log_cut_found(const log_cut_found& cut, const retention::behind& who_lacks) {
+    const run_log::droppable& found = cut.what;
+    if (!retention_.cut(found)) return;
+    history_.raise_floor(found.floor);
+    if (found.by_limit) {
+        turn_.report(severity::warning, "log.limit",
+                     "the log reached its limit, or the disk has little space: its runs before " +
+                         std::to_string(static_cast<std::uint64_t>(found.first)) + " go, though " +
+                         who_lacks(found.floor) +
+                         " did not confirm them and may have to fetch the state instead");
+    }
+    turn_.store_identity();
+    turn_.ask(drop_log{found.first});
+}
+
+} // namespace weft

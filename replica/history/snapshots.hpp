@@ -1,0 +1,111 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/event.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/retention.hpp"
+#include "replica/turn.hpp"
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns the snapshot that is under way, the callers who wait for one, and the `retention` of snapshots and
+// log. Decides when a snapshot is due, and in which format it is written.
+//
+// Taking one copies a pointer, because copies of a state share their nodes (base/ordered_map). The loop
+// writes the copy a chunk at a time, once the log is durable up to it. A start reads the newest good
+// snapshot, and applies the log after it.
+class snapshots {
+public:
+    snapshots(const replica_options& options, turn& turn, const member_formats& formats,
+              durability& durability, history& history);
+
+    void start(log_index log_first, std::vector<snapshot_info> there);
+    // Takes a snapshot as soon as possible; calls back, through an effect, when it is durable. If nothing
+    // happened since the newest snapshot, the answer is that one.
+    using callback = std::function<void(result<snapshot_info>)>;
+    void take(callback whom);
+    // A peer asks for a state and none fits it: takes a snapshot, unless one comes anyway.
+    void take_for_peer(bool reads_old_only);
+    // Whether a peer that reads only the older format can read that snapshot.
+    [[nodiscard]] bool has_old_format(log_index at) const { return old_format_.contains(at); }
+    // A snapshot was lost: the next one is due as soon as it would differ from the newest that is left.
+    void replace_lost() { replacing_ = true; }
+    // The file of a snapshot is damaged: it is put aside, and another snapshot is taken.
+    void lose(log_index at, const error& why);
+    // Removes a snapshot that is of no use.
+    void remove(log_index at);
+    // Removes the snapshots that nobody needs any more. False if there were none.
+    bool drop_old(const retention::fetchers& fetchers_of);
+
+    // A state transfer writes its joined state as a snapshot. No other is taken from begin_join to end_join.
+    void begin_join();
+    void write_joined(const state_image& joined);
+    void end_join();
+    // The log begins anew, behind that snapshot. All others are gone.
+    void start_afresh(const snapshot_info& only);
+
+    void on_written(const snapshot_written& written, const retention::fetchers& fetchers_of);
+    void on_verified(const snapshot_verified& verified);
+    void on_log_cut_found(const log_cut_found& cut, const retention::behind& who_lacks);
+    // The disk refused a write, or has space again.
+    void disk_is_full() { retention_.disk_full(); }
+    void disk_has_space();
+
+    // Begins the snapshot that is due, and has it written once the log is durable up to it.
+    void tend();
+    // Asks the log which part may be dropped. Runs from `needed` on stay, and so do runs that some member
+    // lacks.
+    void want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all);
+    [[nodiscard]] instant due() const;
+    void cancel(const error& why);
+
+    // As in retention.
+    [[nodiscard]] result<log_hold> hold(log_index from, std::string why) {
+        return retention_.hold(from, std::move(why));
+    }
+    void release(log_hold which) { retention_.release(which); }
+    [[nodiscard]] const retention& kept() const { return retention_; }
+    [[nodiscard]] bool under_way() const { return under_way_; }
+    // Of the log since the newest snapshot.
+    [[nodiscard]] std::uint64_t bytes_since() const {
+        return history_.logged_bytes() - logged_at_newest_;
+    }
+
+private:
+    void restart_interval();
+    [[nodiscard]] bool grew_since_newest() const;
+    [[nodiscard]] instant next_due() const;
+    void want_snapshot();
+    void refuse_callers();
+    void answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome);
+
+    const replica_options& options_;
+    turn& turn_;
+    const member_formats& formats_;
+    durability& durability_;
+    history& history_;
+
+    retention retention_;
+    // history::logged_bytes at the newest snapshot, and at the one under way.
+    std::uint64_t logged_at_newest_ = 0;
+    std::uint64_t logged_at_taken_ = 0;
+    bool replacing_ = false;
+    bool for_old_reader_ = false;    // a peer needs a snapshot in the older format
+    std::set<log_index> old_format_; // the snapshots that this process wrote in that format
+    bool under_way_ = false;
+    bool writes_joined_ = false;              // the snapshot under way is that of a joined state
+    std::optional<state_image> taken_;        // waits until the log is durable up to it
+    instant interval_due_ = instant::never(); // by interval
+    instant not_before_;                      // after a failure
+    std::vector<callback> current_waiters_;   // wait for the snapshot under way
+    std::vector<callback> next_waiters_;      // wait for the next snapshot
+};
+
+} // namespace weft

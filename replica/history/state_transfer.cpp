@@ -1,0 +1,282 @@
+#include "replica/history/state_transfer.hpp"
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// Applied to the joined state between two events.
+constexpr std::size_t catch_up_bytes = 1U << 20U;
+
+} // namespace
+
+state_transfer::state_transfer(turn& turn, read_gate& readers, clocks& clocks,
+                               subscribers& subscribers, const own_ids& ids,
+                               const durability& durability, arbiter& arbiter, history& history,
+                               snapshots& snapshots)
+    : turn_(turn), readers_(readers), clocks_(clocks), subscribers_(subscribers), ids_(ids),
+      durability_(durability), arbiter_(arbiter), history_(history), snapshots_(snapshots) {}
+
+// ---- receiving
+
+void state_transfer::drop_needless(const std::function<bool(replica_id)>& log_reaches) {
+    // The process before this one had joined that state, and ended before it removed the file.
+    if (staged_ && !incoming_ && log_reaches(staged_->what.from)) {
+        staged_.reset();
+        turn_.ask(discard_staged{});
+    }
+    bool receiving = incoming_ && incoming_->at == transfer_phase::receiving;
+    if (receiving && log_reaches(incoming_->what.from)) { // others' logs brought what it lacks
+        turn_.report(severity::info, "transfer.needless",
+                     "the state of '" + incoming_->peer +
+                         "': other logs brought what its log lacks");
+        incoming_.reset();
+        turn_.ask(discard_staged{});
+    }
+}
+
+bool state_transfer::may_fetch() const {
+    if (incoming_ && incoming_->at != transfer_phase::receiving) return false;
+    return turn_.now >= not_before_ && !durability_.disk_full();
+}
+
+void state_transfer::fetch(session_id link, replica_id from, const std::string& member) {
+    bool resumes = incoming_ && incoming_->what.from == from;
+    if (!resumes) {
+        incoming_ = incoming_state{};
+        incoming_->what.from = from;
+        if (staged_ && staged_->what.from == from) {
+            incoming_->what = staged_->what;
+            incoming_->staged = staged_->bytes;
+            incoming_->of_earlier_life = true;
+        }
+        staged_.reset();
+        turn_.report(severity::info, "transfer.begin",
+                     "the log of '" + member +
+                         "' does not reach this replica any more: its state is "
+                         "fetched" +
+                         (incoming_->staged > 0 ? " from where it was cut" : ""));
+    }
+    incoming_state& t = *incoming_;
+    t.peer = member;
+    t.from = link;
+    t.moved = turn_.now;
+    if (t.staged > 0 && t.staged == t.what.snapshot.size) { // all came, then the process ended
+        t.at = transfer_phase::waiting;
+        return;
+    }
+    t.asked = t.staged + limits::transfer_window_bytes;
+    turn_.ask(send_message{link, state_request{t.what.snapshot, t.staged, t.asked}});
+}
+
+void state_transfer::fetch_instead(session_id link, replica_id from, const std::string& member) {
+    if (!incoming_ || !incoming_->replaces) {
+        incoming_ = incoming_state{};
+        incoming_->what.from = from;
+        incoming_->replaces = true;
+        staged_.reset();
+    }
+    fetch(link, from, member);
+}
+
+bool state_transfer::end_replacing() {
+    if (!incoming_ || !incoming_->replaces) return true;
+    if (incoming_->at == transfer_phase::joining) return false;
+    if (incoming_->at == transfer_phase::writing) snapshots_.end_join();
+    turn_.ask(release_state{std::move(incoming_->joined.image.objects)});
+    discard();
+    return true;
+}
+
+void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
+    if (!incoming_ || incoming_->from != link || incoming_->at != transfer_phase::receiving) return;
+    incoming_state& t = *incoming_;
+    if (chunk.snapshot != t.what.snapshot) {
+        if (chunk.offset != 0) return; // of an earlier request
+        if (t.staged > 0) {
+            turn_.report(severity::warning, "transfer.anew",
+                         "the state of '" + t.peer + "', of which " + std::to_string(t.staged) +
+                             " bytes had come, is not kept there any more: a newer one is fetched "
+                             "from its beginning");
+        }
+        t.what.snapshot = chunk.snapshot;
+        t.of_earlier_life = false;
+        t.staged = 0;
+        t.asked = limits::transfer_window_bytes;
+    }
+    if (chunk.offset != t.staged) return;
+    turn_.ask(stage_state{t.what, chunk.offset, chunk.data});
+    t.staged += chunk.data.view.size();
+    t.moved = turn_.now;
+    if (t.staged == t.what.snapshot.size) {
+        t.at = transfer_phase::waiting;
+        return;
+    }
+    if (t.asked - t.staged > limits::transfer_window_bytes / 2 || t.asked >= t.what.snapshot.size)
+        return;
+    std::uint64_t until = t.staged + limits::transfer_window_bytes;
+    turn_.ask(send_message{link, state_request{t.what.snapshot, t.asked, until}});
+    t.asked = until;
+}
+
+void state_transfer::on_refused(session_id link) {
+    if (incoming_ && incoming_->from == link && incoming_->at == transfer_phase::receiving)
+        incoming_->from.reset();
+}
+
+void state_transfer::discard() {
+    incoming_.reset();
+    turn_.ask(discard_staged{});
+}
+
+void state_transfer::on_staging_failed(const staging_failed& failed) {
+    // The join may have been asked for already, right behind the last piece.
+    if (incoming_ && incoming_->at <= transfer_phase::joining) give_up(failed.why);
+}
+
+void state_transfer::give_up(const error& why) {
+    turn_.report(severity::warning, "transfer.failed",
+                 "the state of '" + incoming_->peer + "': " + to_string(why) +
+                     "; what came of it is thrown away");
+    if (incoming_->at >= transfer_phase::joining) snapshots_.end_join();
+    turn_.ask(release_state{std::move(incoming_->joined.image.objects)});
+    incoming_.reset();
+    std::int64_t wait_ms = std::int64_t{limits::transfer_stall_ms} << std::min(failures_++, 6U);
+    not_before_ = turn_.now.after_ms(wait_ms);
+    turn_.ask(discard_staged{});
+}
+
+// The peer is not at fault if some bytes came to an earlier process: these may have been damaged here.
+std::optional<state_transfer::blame> state_transfer::refuse(const error& why) {
+    std::optional<blame> out;
+    if (incoming_->from && !incoming_->of_earlier_life) out = blame{*incoming_->from, why};
+    give_up(why);
+    return out;
+}
+
+// ---- joining
+
+// The joined state is written as a snapshot. So no other snapshot may be under way, or begin, until the
+// joined state is ours.
+void state_transfer::join_when_ready() {
+    if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.under_way()) return;
+    incoming_->at = transfer_phase::joining;
+    snapshots_.begin_join();
+    turn_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
+}
+
+std::optional<state_transfer::blame> state_transfer::on_joined(const state_joined& joined) {
+    if (!incoming_ || incoming_->at != transfer_phase::joining) return std::nullopt;
+    if (!joined.outcome) {
+        const error& why = joined.outcome.error();
+        if (why.code != errc::io_failed && why.code != errc::disk_full) return refuse(why);
+        give_up(why);
+        return std::nullopt;
+    }
+    if (incoming_->replaces) {
+        incoming_->at = transfer_phase::writing;
+        incoming_->joined = *joined.outcome;
+        return std::nullopt;
+    }
+    for (const image_origin& o : joined.outcome->image.header.origins) {
+        if (o.id == ids_.id() && o.counter >= history_.own().next_counter()) {
+            // The peer's next heartbeat says so, too, and then the id changes.
+            give_up(
+                {errc::dot_reused, "it holds operations of this replica's id that are not here"});
+            return std::nullopt;
+        }
+    }
+    incoming_state& t = *incoming_;
+    t.at = transfer_phase::writing;
+    t.joined = *joined.outcome;
+    t.written = t.joined.image.header.vector();
+    t.next = t.joined.image.header.at;
+    clocks_.observe(t.joined.newest);
+    t.joined.image.header.newest = clocks_.last();
+    snapshots_.write_joined(t.joined.image);
+    return std::nullopt;
+}
+
+bool state_transfer::fails_with(const snapshot_written& written) {
+    if (!incoming_ || incoming_->at != transfer_phase::writing) return false;
+    if (written.failed) {
+        give_up(*written.failed);
+        return true;
+    }
+    incoming_->at = transfer_phase::catching_up;
+    return false;
+}
+
+// ---- catching up
+
+bool state_transfer::catches_up() const {
+    return incoming_ && incoming_->at == transfer_phase::catching_up && !incoming_->reading;
+}
+
+instant state_transfer::due() const { return catches_up() ? turn_.now : instant::never(); }
+
+// Applies the next run of our log to the joined state. If that fails, its snapshot is of no use.
+result<void> state_transfer::take_next(const shared_bytes& run) {
+    auto header = read_run_header(run.view);
+    WEFT_CHECK(header.has_value());
+    auto applied = apply_run(incoming_->joined.image, *header, run);
+    if (!applied) {
+        snapshots_.remove(incoming_->joined.image.header.at);
+        return fail(applied.error());
+    }
+    incoming_->next = next(incoming_->next);
+    return {};
+}
+
+std::optional<state_transfer::blame> state_transfer::on_log_read(const log_read& read) {
+    if (!incoming_ || !incoming_->reading || read.first != incoming_->next) return std::nullopt;
+    incoming_->reading = false;
+    for (const shared_bytes& run : read.runs) {
+        if (auto taken = take_next(run); !taken) return refuse(taken.error());
+    }
+    return std::nullopt;
+}
+
+std::optional<state_transfer::blame> state_transfer::catch_up() {
+    if (!catches_up()) return std::nullopt;
+    incoming_state& t = *incoming_;
+    const log_tail& tail = history_.tail();
+    std::size_t done_bytes = 0;
+    while (t.next < tail.end() && done_bytes < catch_up_bytes) {
+        if (!tail.holds_bytes_of(t.next)) {
+            t.reading = true;
+            turn_.ask(read_log{session_id{}, t.next, {}, catch_up_bytes});
+            break;
+        }
+        const shared_bytes& run = tail.at(t.next).bytes;
+        done_bytes += run.view.size();
+        if (auto taken = take_next(run); !taken) return refuse(taken.error());
+    }
+    return std::nullopt;
+}
+
+bool state_transfer::stand_on_joined() {
+    if (!catches_up() || incoming_->next != history_.tail().end()) return false;
+    read_gate::change meanwhile(readers_);
+    incoming_state done = std::move(*incoming_);
+    incoming_.reset();
+    failures_ = 0;
+    snapshots_.end_join();
+    std::uint64_t operations =
+        done.joined.image.header.vector().operations_beyond(history_.applied());
+    history_.replace(std::move(done.joined.image), done.written);
+    turn_.ask(discard_staged{});
+    const keyspace& state = history_.objects();
+    std::size_t keys = done.joined.changed ? done.joined.changed->size() : state.objects();
+    turn_.report(severity::info, "transfer.done",
+                 "the state of '" + done.peer + "' was joined with this one: " +
+                     std::to_string(operations) + " operations, " + std::to_string(keys) + " keys");
+    subscribers_.add_state(done.peer, std::move(done.joined.changed));
+    arbiter_.rebuild(state, history_.tail().end(), turn_.wall_ms);
+    return true;
+}
+
+} // namespace weft

@@ -1,0 +1,380 @@
+#include "replica/history/way_back.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/api/object_content.hpp"
+#include "replica/state/object_path.hpp"
+
+#include <array>
+
+namespace weft {
+namespace {
+
+class way_back_finder {
+public:
+    way_back_finder(std::vector<std::string> path, const version_vector& begun_at,
+                    const conflict_index& conflicts, way_back& out, bool only_adds)
+        : path_(std::move(path)), begun_at_(begun_at), conflicts_(conflicts), only_adds_(only_adds),
+          out_(out) {}
+
+    void go(type_id type, const object_times& of) {
+        if (only_adds_ && !lacks(type, of)) return;
+        if (type.kind == type_kind::list_objects) return each_child(of);
+        bool was = is_live(of.then);
+        bool is = is_live(of.now);
+        if (is_same(type, of)) return;
+        if (type.kind == type_kind::bounded_counter) return compare_bounded(type, of);
+        if (!was && !is) return;
+        if (!is && is_live(of.begun)) {
+            ++out_.kept; // somebody removed it since
+        } else if (!was) {
+            remove(type, of);
+        } else if (is_container(type.kind)) {
+            if (!is && of.then->as<map_store>().creations() != nullptr) {
+                path_.emplace_back(creations_field);
+                add({type_kind::remove_wins_map}, action::create);
+                path_.pop_back();
+            }
+            each_child(of);
+        } else if (is_register(type.kind)) {
+            write_register(type, of);
+        } else if (is_set(type.kind)) {
+            change_set(type, of);
+        } else if (is_sequence(type.kind)) {
+            change_items(type, of);
+        } else if (is_plain_counter(type.kind)) {
+            change_counter(type, of);
+        } else {
+            change_flag(type, of);
+        }
+    }
+
+private:
+    static bool is_live(const object* one) { return one != nullptr && one->live(); }
+
+    // Whether the object is unchanged between `then` and `begun`. A map is compared field by field, later.
+    static bool is_same(type_id type, const object_times& of) {
+        bool was = is_live(of.then);
+        if (was != is_live(of.begun)) return false;
+        return !was || (!is_container(type.kind) && *of.then == *of.begun);
+    }
+
+    // With `only_adds_`: whether some of the old object has to be added.
+    bool lacks(type_id type, const object_times& of) {
+        if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
+        bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
+                      is_plain_counter(type.kind) || is_set(type.kind);
+        if (!is_live(of.now) || merges) return true;
+        if (type.kind == type_kind::lww_register && written(of.now).empty()) // only increments
+            add_difference(type, read(type, of.then).value_or(0), surviving_sum(of));
+        ++out_.kept;
+        return false;
+    }
+
+    template <class Store>
+    bool is_newer(const Store& there) const {
+        bool out = false;
+        there.for_each_dot([&](dot at) { out = out || !begun_at_.covers(at); });
+        return out;
+    }
+
+    void add(type_id type, action what, value argument = {}, std::int64_t amount = 0) {
+        out_.steps.push_back({path_, type, what, std::move(argument), amount});
+    }
+
+    void refuse(type_id type) { out_.impossible.push_back(to_string(type) + " " + shown(views())); }
+
+    std::vector<std::string_view> views() const { return {path_.begin(), path_.end()}; }
+
+    void compare_bounded(type_id type, const object_times& of) {
+        auto read = [](const object* one) {
+            const auto* chosen = one == nullptr ? nullptr : one->as<bounded_store>().chosen();
+            return chosen == nullptr ? std::optional<std::int64_t>() : chosen->read();
+        };
+        if (read(of.then) != read(of.begun)) refuse(type);
+    }
+
+    // For an object that did not exist then.
+    void remove(type_id type, const object_times& of) {
+        // The remove of a document would also take edits that are still on their way.
+        bool is_document = shown_type(type, *of.now).kind == type_kind::remove_wins_map;
+        if (!is_newer(*of.now)) return add(type, is_document ? action::retract : action::remove);
+        if (is_container(type.kind)) return each_child({nullptr, of.begun, of.now});
+        if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
+        if (type.kind == type_kind::counter) return change_counter(type, of);
+        if (is_sequence(type.kind)) return change_items(type, of);
+        if (type.kind == type_kind::lww_register) take_back_increments(type, of);
+        ++out_.kept;
+    }
+
+    void each_child(const object_times& of) {
+        auto children = [](const object* one) {
+            return one == nullptr ? nullptr : &one->as<map_store>();
+        };
+        const map_store* then = children(of.then);
+        const map_store* begun = children(of.begun);
+        const map_store* now = children(of.now);
+        auto find = [](const map_store* in, child_ref name) {
+            return in == nullptr ? nullptr : in->find(name);
+        };
+        auto visit = [&](const map_store* all, const map_store* but) {
+            if (all == nullptr) return;
+            for (const auto& child : all->children()) {
+                child_ref name{child.key.name(), child.key.type()};
+                if (find(but, name) != nullptr) continue;
+                path_.emplace_back(name.name);
+                go(name.type, {find(then, name), find(begun, name), find(now, name)});
+                path_.pop_back();
+            }
+        };
+        visit(then, nullptr);
+        visit(now, then);
+    }
+
+    std::optional<value> read(type_id type, const object* one) const {
+        if (!is_live(one)) return std::nullopt;
+        return one_value_in(*one, views(), type, conflicts_);
+    }
+
+    // A conflict returns as the one value that readers saw.
+    void write_register(type_id type, const object_times& of) {
+        if (is_live(of.now)) {
+            if (of.then->data() == of.now->data()) return;
+            bool settled = of.now->writes()->size() == 1;
+            if (settled && read(type, of.then) == read(type, of.now)) return;
+            if (is_newer(*of.now)) {
+                ++out_.kept;
+                return take_back_increments(type, of);
+            }
+        }
+        if (auto content = read(type, of.then)) {
+            add(type, action::write, std::move(*content));
+        } else if (is_live(of.now)) {
+            add(type, action::remove);
+        }
+    }
+
+    // The writes of a register, without its increments.
+    static register_store<value> written(const object* one) {
+        if (!is_live(one)) return {};
+        return one->summed() != nullptr ? one->summed()->writes() : *one->writes();
+    }
+
+    // Where a register was only incremented or removed, later increments stay on top, as in a counter.
+    void take_back_increments(type_id type, const object_times& of) {
+        if (written(of.begun) != written(of.now)) return;
+        if (written(of.begun).empty() || written(of.begun) == written(of.then))
+            add_difference(type, read(type, of.then).value_or(0), read(type, of.begun).value_or(0));
+    }
+
+    // The increments of `then` that a deletion had not seen. They are still there, so they do not come back.
+    static value surviving_sum(const object_times& of) {
+        if (of.then->summed() == nullptr || of.begun == nullptr || of.begun->summed() == nullptr)
+            return 0;
+        std::uint64_t whole = 0; // wraps, as the rows do
+        double fraction = 0;
+        for (const sum_row& old : of.then->summed()->rows()) {
+            const sum_row* left = of.begun->summed()->row(old.replica, old.first_op);
+            if (left == nullptr || left->taken_op >= old.last_op) continue;
+            whole += static_cast<std::uint64_t>(old.sum.whole) -
+                     static_cast<std::uint64_t>(left->taken.whole);
+            fraction += old.sum.fraction - left->taken.fraction;
+        }
+        auto sum = static_cast<std::int64_t>(whole);
+        return fraction == 0 ? value(sum) : value(static_cast<double>(sum) + fraction);
+    }
+    // The same of a counter.
+    static std::int64_t surviving_count(const object_times& of) {
+        if (of.begun == nullptr) return 0;
+        std::uint64_t sum = 0;
+        for (const counter_store::row& old : of.then->as<counter_store>().rows()) {
+            const counter_store::row* left = of.begun->as<counter_store>().find(old.replica);
+            if (left != nullptr && left->reset_op < old.last_op)
+                sum += static_cast<std::uint64_t>(old.sum) -
+                       static_cast<std::uint64_t>(left->reset_sum);
+        }
+        return static_cast<std::int64_t>(sum);
+    }
+
+    // Increments a register by `then` less `begun`, if both are numbers.
+    void add_difference(type_id type, const value& then, const value& begun) {
+        std::int64_t by = 0;
+        if (then.kind() == value_kind::integer && begun.kind() == value_kind::integer) {
+            if (__builtin_sub_overflow(*then.as_int(), *begun.as_int(), &by)) return refuse(type);
+            if (by != 0) add(type, action::increment, {}, by);
+        } else if (auto a = sum_of(then, 0.0), b = sum_of(begun, 0.0); a && b && *a != *b) {
+            add(type, action::increment, *a->as_double() - *b->as_double());
+        }
+    }
+
+    // What was added since stays on top.
+    void change_counter(type_id type, const object_times& of) {
+        auto count = [](const object* one) {
+            return is_live(one) ? one->as<counter_store>().read() : 0;
+        };
+        std::int64_t by = 0;
+        std::int64_t had = only_adds_ ? surviving_count(of) : count(of.begun);
+        if (__builtin_sub_overflow(count(of.then), had, &by)) return refuse(type);
+        if (type.kind == type_kind::grow_counter && by < 0) return refuse(type);
+        if (is_live(of.now) && is_newer(*of.now)) ++out_.kept;
+        if (by != 0 || !is_live(of.now)) add(type, action::increment, {}, by);
+    }
+
+    // Deletes what was inserted since, and writes again, where it was, what was deleted since.
+    void change_items(type_id type, const object_times& of) {
+        const sequence& now = sequence_items_in(of.now);
+        std::vector<item_range> inserted;
+        for (const item_range& part : now.shown_in(sequence_items_in(of.begun).clocks())) {
+            if (is_live(of.then)) {
+                add_missing(part, sequence_items_in(of.then).shown_in({part}), inserted);
+            } else {
+                inserted.push_back(part);
+            }
+        }
+        if (!inserted.empty()) {
+            byte_writer out;
+            encode_ranges(out, inserted, no_item.author); // it names every author
+            add(type, action::erase, value::of_bytes(out.view()));
+        }
+        if (!is_live(of.then)) return;
+        sequence_items_in(of.then).for_each_run([&](const item_run& run) {
+            if (run.deleted) return;
+            item_range all{run.first.author, run.first.clock, run.first.clock + run.items()};
+            std::vector<item_range> gone;
+            add_missing(all, sequence_items_in(of.begun).shown_in({all}), gone);
+            for (const item_range& part : gone)
+                write_again(type, sequence_items_in(of.then), part, now);
+        });
+        if (!is_live(of.now))
+            add(type, action::insert, value::of_bytes(encoded({}))); // an empty one
+    }
+    // Appends the parts of `all` that `some` does not cover. `some` are parts of `all`, in order.
+    static void add_missing(const item_range& all, const std::vector<item_range>& some,
+                            std::vector<item_range>& to) {
+        std::uint64_t at = all.first;
+        for (const item_range& part : some) {
+            if (part.first > at) to.push_back({all.author, at, part.first});
+            at = part.end;
+        }
+        if (at < all.end) to.push_back({all.author, at, all.end});
+    }
+    void write_again(type_id type, const sequence& then, const item_range& part,
+                     const sequence& now) {
+        item_run run;
+        sequence::gap where = now.gap_behind({part.author, part.end - 1});
+        run.after = where.after;
+        run.before = where.before;
+        std::string text;
+        std::vector<value> elements;
+        then.content_of(part, text, elements);
+        run.kind = !text.empty()                                        ? item_kind::text
+                   : then.mark_at({part.author, part.first}) != nullptr ? item_kind::mark
+                                                                        : item_kind::element;
+        run.text = text;
+        std::span<const value> left = elements;
+        do { // the later ones behind the first
+            run.values = left.first(values_at_once(run.kind, left));
+            left = left.subspan(run.values.size());
+            bool first = left.size() + run.values.size() == elements.size();
+            add(type, action::insert, value::of_bytes(encoded(run, !first)));
+        } while (!left.empty());
+    }
+    static bytes encoded(item_run run, bool goes_on = false) {
+        run.first = no_item;
+        byte_writer out;
+        encode_insertion(out, run, goes_on);
+        return out.take();
+    }
+
+    void change_flag(type_id type, const object_times& of) {
+        auto is_on = [&](const object* one) { return is_live(one) && flag_is_on(*one, type.kind); };
+        bool on = is_on(of.then);
+        if (is_live(of.now) && on == is_on(of.now)) return;
+        if (is_live(of.now) && is_newer(*of.now)) {
+            ++out_.kept;
+        } else {
+            add(type, on ? action::enable : action::disable);
+        }
+    }
+
+    void change_set(type_id type, const object_times& of) {
+        for_each_set_element(of.then, [&](const value& element, const auto&) {
+            if (set_has_element(of.now, element)) return;
+            if (set_has_element(of.begun, element)) {
+                ++out_.kept; // somebody removed it since
+            } else {
+                add(type, action::add, element);
+            }
+        });
+        if (only_adds_) return;
+        bool grows = false;
+        for_each_set_element(of.now, [&](const value& element, const auto& dots) {
+            if (set_has_element(of.then, element)) return;
+            if (is_newer(dots)) {
+                ++out_.kept;
+            } else if (type.kind == type_kind::grow_set) {
+                grows = true;
+            } else {
+                add(type, action::remove_element, element);
+            }
+        });
+        if (grows) refuse(type);
+    }
+
+    std::vector<std::string> path_;
+    const version_vector& begun_at_;
+    const conflict_index& conflicts_;
+    bool only_adds_;
+    way_back& out_;
+};
+
+} // namespace
+
+operation back_step::at(std::span<const std::string_view> views) const {
+    operation out;
+    out.path = views;
+    out.type = type;
+    out.what = what;
+    out.argument = argument;
+    out.amount = amount;
+    return out;
+}
+
+void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,
+                   const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
+                   bool only_adds) {
+    way_back_finder(path, begun_at, conflicts, out, only_adds).go(type, of);
+}
+
+std::string concurrent_reverts(const keyspace& state) {
+    const object* there =
+        state.find(std::array{archive_key, counting_revert_field}, {type_kind::lww_register});
+    std::string out;
+    if (there == nullptr || there->writes()->size() < 2) return out;
+    for (const auto& one : *there->writes())
+        out +=
+            (out.empty() ? "" : " and ") + std::string(one.payload.content.as_text().value_or(""));
+    return out;
+}
+
+void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
+                       const keyspace& now, std::size_t first, way_back& out) {
+    auto has_object = [&](const keyspace& in) {
+        const auto& all = in.root().children();
+        auto at = all.lower_bound(child_ref{key, before_all_types});
+        while (at != all.end() && at->key.name() == key && !at->value.unhidden().live()) ++at;
+        return at != all.end() && at->key.name() == key;
+    };
+    std::int64_t is_ms = now.moment_of(key);
+    std::int64_t wanted_ms = is_ms == begun.moment_of(key) ? then.moment_of(key) : is_ms;
+    bool changes = out.steps.size() > first;
+    if (!changes && (wanted_ms == is_ms || !has_object(now))) return;
+    if (is_ms != never_ms) {
+        out.steps.insert(out.steps.begin() + static_cast<std::ptrdiff_t>(first),
+                         {{key}, {type_kind::expiry}, action::remove, {}, 0});
+    }
+    if (wanted_ms != never_ms && has_object(then))
+        out.steps.push_back(
+            {{key}, {type_kind::expiry}, action::write, value::of_time_ms(wanted_ms), 0});
+}
+
+} // namespace weft

@@ -1,0 +1,189 @@
+#include "replica/links/acks.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+acks::acks(const replica_options& options, const turn& turn, const own_ids& ids,
+           durability& durability, const history& history, const membership& membership,
+           sessions& sessions, const interests& interests, lags& lags)
+    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
+      membership_(membership), sessions_(sessions), interests_(interests), lags_(lags) {}
+
+void acks::send(session& s) {
+    bool waiting = durability_.waits_for_others();
+    if (waiting) s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), waiting))
+        sessions_.send(s, std::move(*ack));
+}
+
+void acks::ask_for_durable(session& s) {
+    if (turn_.now < s.acks.next_asking) return;
+    s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), true))
+        sessions_.send(s, std::move(*ack));
+}
+
+void acks::send_soon() {
+    if (next_acks_ == instant::never()) next_acks_ = turn_.now.after_ms(limits::ack_delay_ms);
+}
+
+void acks::on_synced() {
+    send_soon();
+    for (auto& [id, s] : sessions_) ack_at_once(s);
+}
+
+// Sends an Ack to a peer that waits, if more of the ids that it awaits is durable here.
+void acks::ack_at_once(session& s) {
+    bool news = std::any_of(s.acks.awaits.begin(), s.acks.awaits.end(), [&](replica_id id) {
+        return durability_.confirmed().at(id) > s.acks.reported_durable.at(id);
+    });
+    if (s.open && turn_.now < s.acks.at_once_until && news) send(s);
+}
+
+void acks::on_ack(session& s, const ack_message& ack) {
+    if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = turn_.now;
+    s.take_ack(ack);
+    s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
+    sessions_.note_durable(s);
+    if (ack.waiting) await(s, {s.their_id});
+}
+
+void acks::await(session& s, const std::vector<replica_id>& whose) {
+    if (turn_.now >= s.acks.at_once_until) {
+        s.acks.awaits.clear();
+        s.acks.confirmed.clear();
+    }
+    s.acks.at_once_until = turn_.now.after_ms(limits::ack_at_once_ms);
+    durability_.ask_for_sync();
+    for (replica_id id : whose) {
+        if (std::find(s.acks.awaits.begin(), s.acks.awaits.end(), id) == s.acks.awaits.end())
+            s.acks.awaits.push_back(id);
+    }
+    ack_at_once(s);
+}
+
+void acks::tend() {
+    bool everybody = turn_.now >= next_acks_;
+    if (everybody) next_acks_ = instant::never();
+    if (!everybody && !durability_.waits_for_others()) return;
+    for (auto& [id, s] : sessions_) {
+        if (s.open && (everybody || turn_.now >= s.acks.next_asking)) send(s);
+    }
+}
+
+instant acks::due() const {
+    instant out = next_acks_;
+    bool waiting = durability_.waits_for_others();
+    bool relaying = relays();
+    for (const auto& [id, s] : sessions_) {
+        if (!s.open) continue;
+        if (waiting) out = std::min(out, s.acks.next_asking);
+        if (relaying && !s.acks.relayed.empty()) out = std::min(out, s.acks.next_relay);
+    }
+    return out;
+}
+
+// ---- members without a link
+
+// On a complete mesh no acknowledgement has to be relayed.
+bool acks::relays() const {
+    return !membership_.complete_mesh() && membership_.listed().find(options_.name) != nullptr;
+}
+
+void acks::on_relay(session& s, const relay_message& said) {
+    if (!s.open) return;
+    for (const auto& one : said.confirmed) {
+        if (one.origin == ids_.id() && one.counter <= history_.applied().at(ids_.id()))
+            lags_.hear_of_unlinked(s.id, one);
+    }
+    if (membership_.complete_mesh()) return answer_relay(s, said);
+    if (!relays()) return;
+    std::vector<replica_id> whose;
+    for (replica_id id : said.awaited) {
+        auto known = history_.origins().find(id);
+        if (id == ids_.id() || known == history_.origins().end()) continue;
+        // The question goes only along the way that the changes take. Otherwise it could run in a circle.
+        auto way = interests_.ways().find(known->second.who.member);
+        if (way == interests_.ways().end() || way->second == s.name) whose.push_back(id);
+    }
+    if (!whose.empty()) await(s, whose);
+    for (const auto& one : said.confirmed) {
+        if (one.member == options_.name || one.counter > history_.applied().at(one.origin))
+            continue;
+        if (one.origin == ids_.id()) {
+            version_vector there;
+            there.advance(one.origin, one.counter);
+            durability_.of_members().seen_by(one.member, there);
+        } else {
+            std::uint64_t& newest = confirmed_[one.origin][one.member];
+            newest = std::max(newest, one.counter);
+        }
+    }
+}
+
+// On a complete mesh, a peer asks only about members with which its own links are broken.
+void acks::answer_relay(session& s, const relay_message& said) {
+    relay_message out;
+    for (replica_id id : said.awaited) {
+        for (const auto& [other_id, other] : sessions_) {
+            if (other_id != s.id && other.open)
+                out.confirmed.push_back({other.name, id, other.their_durable.at(id)});
+        }
+    }
+    if (!out.confirmed.empty()) sessions_.send(s, std::move(out));
+}
+
+// The ids that peers other than this one await.
+std::vector<replica_id> acks::awaited_beyond(const session& s) const {
+    std::vector<replica_id> out;
+    for (const auto& [id, other] : sessions_) {
+        if (id == s.id || !other.open || turn_.now >= other.acks.at_once_until) continue;
+        std::copy_if(other.acks.awaits.begin(), other.acks.awaits.end(), std::back_inserter(out),
+                     [&](replica_id whose) { return whose != s.their_id; });
+    }
+    std::sort(out.begin(), out.end());
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    return out;
+}
+
+void acks::relay() {
+    if (!relays()) return;
+    bool any = false;
+    for (auto& [id, s] : sessions_) {
+        if (!s.open) continue;
+        relay_message out;
+        std::vector<replica_id> awaited = awaited_beyond(s);
+        bool again =
+            !awaited.empty() && (turn_.now >= s.acks.next_relay || awaited != s.acks.relayed);
+        if (again) s.acks.next_relay = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+        s.acks.relayed = awaited;
+        if (again) out.awaited = std::move(awaited);
+        if (turn_.now < s.acks.at_once_until) {
+            any = true;
+            auto tell = [&](const std::string& member, replica_id whose, std::uint64_t counter) {
+                if (member == s.name || counter == 0) return;
+                std::uint64_t& told = s.acks.confirmed[{whose, member}];
+                if (counter <= told) return;
+                told = counter;
+                out.confirmed.push_back({member, whose, counter});
+            };
+            for (replica_id whose : s.acks.awaits) {
+                for (const auto& [other_id, other] : sessions_) {
+                    if (other_id != id && other.open)
+                        tell(other.name, whose, other.their_durable.at(whose));
+                }
+                if (auto known = confirmed_.find(whose); known != confirmed_.end()) {
+                    for (const auto& [member, counter] : known->second)
+                        tell(member, whose, counter);
+                }
+            }
+        }
+        if (!out.awaited.empty() || !out.confirmed.empty()) sessions_.send(s, std::move(out));
+    }
+    if (!any) confirmed_.clear();
+}
+
+} // namespace weft

@@ -1,0 +1,68 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/lags.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns `session::acks`, and the confirmations that this replica relays. Decides when a peer is told what is
+// applied and durable here. Handles the Acks of peers.
+//
+// Members without a link, such as two leaves of a star, acknowledge through relays. A member that waits for
+// others tells its neighbours. They pass the question on, and pass back which members have the change on
+// their disks. All of that is forgotten when nobody waits.
+class acks {
+public:
+    acks(const replica_options& options, const turn& turn, const own_ids& ids,
+         durability& durability, const history& history, const membership& membership,
+         sessions& sessions, const interests& interests, lags& lags);
+
+    // Sends an Ack now, if there is something to tell.
+    void send(session& s);
+    // Sends an Ack to all peers after limits::ack_delay_ms.
+    void send_soon();
+    // Asks the peer to sync its log, and to acknowledge at once.
+    void ask_for_durable(session& s);
+    // More is durable here: peers that wait for it are told at once.
+    void on_synced();
+    void on_ack(session& s, const ack_message& ack);
+    void on_relay(session& s, const relay_message& said);
+    // Passes on questions and answers of members without a link.
+    void relay();
+    // Sends the Acks that are due.
+    void tend();
+    [[nodiscard]] instant due() const;
+
+private:
+    void ack_at_once(session& s);
+    void await(session& s, const std::vector<replica_id>& whose);
+    [[nodiscard]] bool relays() const;
+    void answer_relay(session& s, const relay_message& said);
+    [[nodiscard]] std::vector<replica_id> awaited_beyond(const session& s) const;
+
+    const replica_options& options_;
+    const turn& turn_;
+    const own_ids& ids_;
+    durability& durability_;
+    const history& history_;
+    const membership& membership_;
+    sessions& sessions_;
+    const interests& interests_;
+    lags& lags_;
+
+    instant next_acks_ = instant::never();
+    // Replica id -> member without a link to this one -> the newest operation that it has on its disk.
+    std::map<replica_id, std::map<std::string, std::uint64_t>> confirmed_;
+};
+
+} // namespace weft

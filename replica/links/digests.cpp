@@ -1,0 +1,100 @@
+#include "replica/links/digests.hpp"
+
+#include "base/limits.hpp"
+
+namespace weft {
+
+digests::digests(turn& turn, const own_ids& ids, const durability& durability, history& history,
+                 const peers& peers, sessions& sessions)
+    : turn_(turn), ids_(ids), durability_(durability), history_(history), peers_(peers),
+      sessions_(sessions) {}
+
+void digests::verify(std::optional<peer_id> whom, instant deadline, verify_callback done) {
+    struct gathered {
+        std::vector<peer_verification> all;
+        std::size_t open = 0;
+        verify_callback done;
+    };
+    auto all = std::make_shared<gathered>();
+    all->done = std::move(done);
+    for (const peer_entry& p : peers_) {
+        // A peer that is not configured is compared only while it is linked.
+        if (whom ? peers_.id_of(p) != *whom : !(p.configured && p.plan.should_link) && !p.session)
+            continue;
+        std::size_t place = all->all.size();
+        all->all.push_back({p.shown_name(), p.id, {}});
+        ++all->open;
+        auto gather = [all, place](result<comparison> outcome) {
+            all->all[place].outcome = std::move(outcome);
+            if (--all->open == 0) all->done(std::move(all->all));
+        };
+        if (p.session) {
+            checks_.want(turn_, *p.session, deadline, std::move(gather));
+            continue;
+        }
+        std::string why = p.paused       ? ": paused here by an operator"
+                          : p.last_error ? ": " + p.last_error->detail
+                                         : std::string();
+        error unlinked{errc::unreachable, "not linked" + why};
+        turn_.ask(answer{[gather, unlinked](const result<void>&) { gather(fail(unlinked)); }, {}});
+    }
+    if (all->open == 0) turn_.ask(answer{[all](const result<void>&) { all->done({}); }, {}});
+    turn_.again();
+}
+
+void digests::compare(session& s, const heartbeat_message& beat) {
+    // The digest belongs to the sealed state; an open run would make it another one.
+    bool same_vector = beat.applied_hash != 0 && history_.own().is_sealed() &&
+                       beat.applied_hash == hash_of_vector(history_.applied());
+    peer_entry* entry = sessions_.entry_of(s);
+    if (entry == nullptr || !same_vector) return;
+    note_comparison(s, history_.objects().digest(), {beat.digest});
+    // A check finds the keys that differ. It works on copies, so writes do not end the search.
+    bool search = entry->digest.mismatch && entry->digest.mismatch_keys.empty();
+    if (!search || turn_.now < s.next_mismatch_check) return;
+    s.next_mismatch_check = turn_.now.after_ms(limits::mismatch_check_ms);
+    checks_.want_keys(s.id);
+}
+
+void digests::note_comparison(session& s, const state_digest& ours, const state_digest& theirs) {
+    peer_entry* entry = sessions_.entry_of(s);
+    if (entry == nullptr) return;
+    digest_compared_ = turn_.now;
+    entry->digest.compared = turn_.now;
+    if (ours == theirs) {
+        entry->digest.mismatch = false;
+        entry->digest.mismatch_keys.clear();
+        return;
+    }
+    if (std::exchange(entry->digest.mismatch, true)) return;
+    turn_.report(severity::error, "digest.mismatch",
+                 "equal version vectors, but another state at " + s.name + ": here " +
+                     to_string(ours) + ", there " + to_string(theirs) +
+                     ". One of the two is damaged in memory or by a defect, or a directory that "
+                     "was put back wrote under an id that others knew more of; keep a copy of both "
+                     "directories, then run 'weft reset --from MEMBER' at the wrong one");
+}
+
+void digests::note_keys(session& s, const std::string& keys) {
+    peer_entry* entry = sessions_.entry_of(s);
+    if (entry == nullptr || entry->digest.mismatch_keys == keys) return;
+    entry->digest.mismatch_keys = keys;
+    turn_.report(severity::error, "digest.mismatch_keys",
+                 "the states here and at " + s.name + " differ in: " + keys);
+}
+
+state_image digests::freeze() {
+    history_.seal();
+    return history_.image();
+}
+
+std::string digests::why_missing(dot operation) const {
+    auto known = history_.origins().find(operation.replica);
+    bool named = known != history_.origins().end() && !known->second.who.member.empty();
+    return "operation " + to_string(operation) +
+           (named ? " of '" + known->second.who.member + "'" : "") +
+           " is there, and did not come here" +
+           (durability_.disk_full() ? ": the disk is full here, so nothing is taken" : "");
+}
+
+} // namespace weft

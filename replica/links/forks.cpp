@@ -1,0 +1,286 @@
+#include "replica/links/forks.hpp"
+
+#include "replica/afresh/fork_notes.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace weft {
+
+forks::forks(turn& turn, own_ids& ids, const durability& durability, history& history,
+             sessions& sessions, interests& interests, hangups& hangups)
+    : turn_(turn), ids_(ids), durability_(durability), history_(history), sessions_(sessions),
+      interests_(interests), hangups_(hangups) {}
+
+void forks::take_new_id(const std::string& why, bool forked) {
+    history_.take_new_id(why, forked);
+    hangups_.drop_all({errc::closed, "this replica takes a new id"});
+}
+
+void forks::lost_tail(const session& s, std::uint64_t theirs) {
+    take_new_id("'" + s.name + "' knows operation " + std::to_string(theirs) +
+                    " of it, here are only " + std::to_string(history_.own().next_counter() - 1) +
+                    ": the end of the log was lost and comes back from there",
+                false);
+}
+
+// If `which` is an earlier id of this replica, the peer gets nothing of the later ids until we have what the
+// peer has of `which` now. Our directory may be a copy, and the original may go on writing under that id.
+// Those later writes hold nothing up.
+void forks::note_more(session& s, replica_id which, std::uint64_t theirs) {
+    if (theirs <= history_.applied().at(which) || s.fork.lacked_past.at(which) > 0) return;
+    if (which != ids_.id() && ids_.rights().spends(which))
+        ids_.lose_rights(history_.objects(),
+                         "'" + s.name + "' has more of replica id " + to_string(which));
+    if (std::find(ids_.past().begin(), ids_.past().end(), which) == ids_.past().end()) return;
+    s.fork.lacked_past.advance(which, theirs);
+    s.fork.holds = true;
+    s.state.serving.reset(); // it asks again
+    // If the peer's log no longer reaches back, no run would show a fork, and its state would cover it up.
+    dot newest{which, history_.applied().at(which)};
+    auto doubted = ids_.doubted_from(which);
+    if (!doubted || newest.counter < *doubted || is_confirmed(newest)) return;
+    s.fork.doubted = true;
+    ask_again(s);
+    turn_.ask(mend{s.id});
+}
+
+bool forks::is_confirmed(dot operation) const {
+    std::size_t here = durability_.durable().covers(operation) ? 1 : 0;
+    return durability_.of_members().members_with(operation) > here;
+}
+
+void forks::end_doubt(session& s) {
+    for (const auto& e : s.fork.lacked_past.entries()) ids_.end_doubt(e.replica);
+    s.fork.doubted = false;
+    ask_again(s);
+}
+
+// The session stands still, or no longer does.
+void forks::ask_again(session& s) {
+    s.state.below_floor = interests_.below_floor(s);
+    sessions_.note_durable(s);
+    if (s.asking.asked_once || !s.stands_still()) interests_.refresh();
+    turn_.again();
+}
+
+// ---- two histories
+
+bool forks::found_at(session& s, replica_id which) {
+    return found(
+        s, which,
+        {errc::dot_reused, "replica id " + to_string(which) + " has another history at '" + s.name +
+                               "': two histories under one id. No changes pass between the two. " +
+                               std::string(fork_remedy)});
+}
+
+bool forks::found(session& s, replica_id which, const error& why) {
+    if (!s.fork.origins.insert(which).second) return true;
+    if (!s.forked) sessions_.block(s, why);
+    s.forked = true;
+    s.fork.judged = false;
+    history_.drop_orphans([&](session_id from) { return from == s.id; }, instant::never());
+    ask_again(s);
+    fork_message said{fork_message::step::found};
+    for (replica_id each : s.fork.origins)
+        said.verdicts.set(each, 1 + verdict_on(history_.state(), each));
+    bool has_verdict = said.verdicts.at(which) > 1;
+    if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(said));
+    turn_.ask(mend{s.id});
+    return has_verdict || stop_spreading(which, why);
+}
+
+// If the id is one of this replica, its forked changes stay here from now on.
+bool forks::stop_spreading(replica_id which, const error& why) {
+    auto doubted = ids_.doubted_from(which);
+    if (!doubted || history_.seen().at(which) < *doubted) return true;
+    if (which != ids_.id()) {
+        ids_.note_fork(history_.objects(), which);
+        return true;
+    }
+    take_new_id(why.detail, true);
+    return false;
+}
+
+bool forks::loses_to(const session& s) const {
+    bool newer_there = false;
+    for (const auto& e : s.fork.their_verdicts.entries()) {
+        std::uint64_t here = 1 + verdict_on(history_.objects(), e.replica);
+        if (here > e.counter) return false;
+        newer_there = newer_there || e.counter > here;
+    }
+    return newer_there;
+}
+
+void forks::on_message(session& s, const fork_message& said) {
+    using step = fork_message::step;
+    switch (said.what) {
+        case step::found:
+            s.fork.their_verdicts.join(said.verdicts);
+            s.fork.judged = false;
+            turn_.ask(mend{s.id});
+            for (const auto& e : said.verdicts.entries()) {
+                if (!found_at(s, e.replica)) return;
+            }
+            return;
+        case step::ask:
+            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::question});
+        case step::void_runs:
+            ++s.fork.compares;
+            ask_again(s);
+            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::verdicts});
+        case step::answer: return turn_.ask(mend{s.id, said});
+        case step::wants_state:
+        case step::takes_state:
+            history_.seal();
+            s.fork.gives_state = said.what == step::takes_state || ids_.forked() == replica_id{};
+            s.greeting.our_end = history_.tail().end();
+            return;
+    }
+}
+
+void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
+                        version_vector stamps) {
+    session* s = sessions_.find(asked.session);
+    if (s == nullptr) return;
+    if (asked.of == compare_log::kind::question) {
+        return sessions_.send(*s, fork_message{fork_message::step::answer,
+                                               {},
+                                               history_.heads(),
+                                               std::move(findings),
+                                               std::move(stamps)});
+    }
+    finding shows_fork = asked.of == compare_log::kind::hello ? finding::differs : finding::same;
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        if (findings[i] == shows_fork && !found_at(*s, asked.points[i].origin)) return;
+    }
+    --s->fork.compares;
+    ask_again(*s);
+}
+
+// ---- what a Hello says
+
+bool forks::check_hello(session& s, const hello_message& hello) {
+    if (yields_rights(s)) return false;
+    std::vector<finding> findings = find_in_tail(hello.applied);
+    compare_log on_disk{s.id, {}};
+    fork_message void_runs{fork_message::step::void_runs};
+    version_vector unsent = ids_.unsent();
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        const origin_state& theirs = hello.applied[i];
+        if (theirs.origin == ids_.id() && theirs.counter >= history_.own().next_counter()) {
+            lost_tail(s, theirs.counter);
+            return false;
+        }
+        if (findings[i] == finding::same) {
+            // A power cut can take an area's note that these have left.
+            ids_.note_given({theirs.origin, theirs.counter}, s.name);
+            continue;
+        }
+        std::ranges::copy(void_runs_of(history_.state(), theirs.origin),
+                          std::back_inserter(void_runs.points));
+        if (findings[i] != finding::dropped) continue;
+        if (theirs.counter >= history_.floor().at(theirs.origin)) {
+            on_disk.points.push_back(theirs);
+        } else if (std::uint64_t from = unsent.at(theirs.origin);
+                   from > 0 && theirs.counter >= from) {
+            findings[i] = finding::differs; // it has what was never sent
+        }
+    }
+    void_runs.points.resize(std::min(void_runs.points.size(), limits::vector_entries_max));
+    if (!void_runs.points.empty() && (hello.features & feature_forks) != 0)
+        sessions_.send(s, std::move(void_runs));
+    if (!on_disk.points.empty()) {
+        ++s.fork.compares;
+        turn_.ask(std::move(on_disk));
+    }
+    s.state.below_floor = interests_.below_floor(s);
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        const origin_state& theirs = hello.applied[i];
+        note_more(s, theirs.origin, theirs.counter);
+        bool same = findings[i] != finding::differs; // as far as is known
+        if (same) continue;
+        if (!found_at(s, theirs.origin)) return false;
+    }
+    return true;
+}
+
+// As history::find, in one pass over the runs in memory, newest first. `points` are sorted by origin.
+std::vector<finding> forks::find_in_tail(std::span<const origin_state> points) const {
+    std::vector<finding> out;
+    std::set<replica_id> left;
+    for (const origin_state& point : points) {
+        out.push_back(history_.find(point, 0));
+        if (out.back() == finding::dropped) left.insert(point.origin);
+    }
+    for (log_index at = history_.tail().end(); !left.empty() && at > history_.tail().begin();) {
+        at = previous(at);
+        const logged_run& run = history_.tail().at(at);
+        if (!left.contains(run.origin)) continue;
+        auto point = std::ranges::lower_bound(points, run.origin, {}, &origin_state::origin);
+        if (run.first > point->counter) continue;
+        left.erase(run.origin);
+        if (run.end <= point->counter) continue; // a state brought it
+        bool same = run.end - 1 == point->counter && run.hash == point->last;
+        out[static_cast<std::size_t>(point - points.begin())] =
+            same ? finding::same : finding::differs;
+    }
+    return out;
+}
+
+// The peer may spend the same rights as this replica: somebody took this replica for gone, and claimed them
+// there. Then this replica stops spending them. True if it took a new id for that; then all sessions are
+// closed.
+bool forks::yields_rights(const session& s) {
+    auto claimed = std::find_if(s.greeting.rights.begin(), s.greeting.rights.end(),
+                                [this](replica_id id) { return ids_.rights().spends(id); });
+    if (claimed == s.greeting.rights.end()) return false;
+    std::string why =
+        "'" + s.name + "' spends the rights of replica id " + to_string(*claimed) + ", too";
+    if (std::find(s.greeting.rights.begin(), s.greeting.rights.end(), ids_.id()) ==
+        s.greeting.rights.end()) {
+        ids_.lose_rights(history_.objects(), why);
+        return false;
+    }
+    take_new_id(why, false);
+    return true;
+}
+
+// ---- what other messages say
+
+bool forks::check_message(session& s, const received& got) {
+    if (std::uint64_t theirs = stated_in(got, ids_.id()); theirs >= history_.own().next_counter()) {
+        lost_tail(s, theirs);
+        return false;
+    }
+    for (replica_id past : ids_.past()) note_more(s, past, stated_in(got, past));
+    return true;
+}
+
+// The highest op counter of that origin that the sender of a message shows to have. Runs are looked into only
+// for this replica's own id.
+std::uint64_t forks::stated_in(const received& got, replica_id which) const {
+    std::uint64_t out = 0;
+    if (const auto* interest = std::get_if<interest_message>(&got.what)) {
+        out = interest->applied.at(which);
+    } else if (const auto* beat = std::get_if<heartbeat_message>(&got.what)) {
+        out = beat->applied.at(which);
+    } else if (const auto* ack = std::get_if<ack_message>(&got.what)) {
+        for (const auto& e : ack->applied)
+            out = e.replica == which ? std::max(out, e.counter) : out;
+    } else if (const auto* check = std::get_if<weft::check_message>(&got.what)) {
+        if (const auto* begin = std::get_if<check_begin>(&check->step))
+            out = begin->applied.at(which);
+        if (const auto* answered = std::get_if<check_answer>(&check->step))
+            out = answered->applied.at(which);
+    } else if (const auto* runs = std::get_if<runs_message>(&got.what);
+               runs && which == ids_.id()) {
+        for (const shared_bytes& run : runs->runs) {
+            auto header = read_run_header(run.view);
+            if (header && header->origin == ids_.id()) out = std::max(out, header->end - 1);
+        }
+    }
+    return out;
+}
+
+} // namespace weft

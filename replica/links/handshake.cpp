@@ -1,0 +1,370 @@
+#include "replica/links/handshake.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::uint32_t all_codecs = 0b1111;
+
+// Whether the peer was heard a moment ago.
+bool is_alive(const session& s, instant now) {
+    return now.ms_since(s.last_heard) < std::int64_t{2} * limits::heartbeat_ms;
+}
+
+} // namespace
+
+handshake::handshake(const replica_options& options, random_generator& random, turn& turn,
+                     clocks& clocks, const member_formats& formats, const own_ids& ids,
+                     durability& durability, const arbiter& arbiter, const history& history,
+                     first_state& first_state, membership& membership, peers& peers,
+                     sessions& sessions, interests& interests, addresses& addresses,
+                     hangups& hangups, acks& acks, forks& forks, old_members& old_members,
+                     const rights_claims& claims, removals& removals)
+    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), ids_(ids),
+      durability_(durability), arbiter_(arbiter), history_(history), first_state_(first_state),
+      membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
+      addresses_(addresses), hangups_(hangups), acks_(acks), forks_(forks),
+      old_members_(old_members), claims_(claims), removals_(removals), nonce_(random.next()) {}
+
+// ---- our side
+
+void handshake::on_link_up(const link_up& up) {
+    bool tries = up.peer && !peers_[*up.peer].tries.empty();
+    if (up.peer) {
+        peer_entry& p = peers_[*up.peer];
+        // Paused, met on another link, or merged with another entry, while the dial was under way.
+        if (!tries && (p.paused || p.session || p.url.empty())) {
+            p.dialing.connecting = false;
+            turn_.ask(close_link{up.session});
+            return;
+        }
+    }
+    if (sessions_.size() >= limits::peers_max) {
+        turn_.ask(close_link{up.session});
+        turn_.report_seldom(severity::warning, "session.refused", up.url, "too many sessions");
+        if (up.peer) {
+            peer_entry& p = peers_[*up.peer];
+            p.dialing.connecting = false;
+            p.tries.clear();
+            peers_.schedule_dial(p, true);
+        }
+        return;
+    }
+    session s;
+    s.id = up.session;
+    s.peer = up.peer;
+    s.dialed = up.peer.has_value();
+    s.tries = tries;
+    s.url = up.url;
+    s.certified = up.certified;
+    s.opened = s.last_heard = turn_.now;
+    s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
+    s.asking.next_repair = turn_.now.after_ms(limits::repair_ms);
+    session& kept = sessions_.add(std::move(s));
+    // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
+    // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
+    // leads to another member.
+    const peer_entry* dialed = sessions_.entry_of(kept);
+    if (dialed == nullptr || !(dialed->name.empty() || dialed->dialing.misleads || tries))
+        greet(kept);
+}
+
+void handshake::on_dial_failed(const dial_failed& failed) {
+    peer_entry& p = peers_[failed.peer];
+    p.dialing.connecting = false;
+    if (!p.tries.empty()) return addresses_.on_tried(p, failed.why);
+    peers_.cannot_reach(p, failed.why);
+}
+
+hello_message handshake::make_hello() const {
+    hello_message hello;
+    hello.protocol_min = hello.protocol_max = protocol_version;
+    hello.cluster = options_.cluster;
+    hello.id = ids_.id();
+    hello.name = options_.name;
+    hello.process_nonce = nonce_;
+    hello.codecs = all_codecs;
+    hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
+                     feature_address | feature_areas | feature_presence | feature_forks |
+                     (options_.is_partial() ? 0 : feature_full);
+    hello.clock = clocks_.last();
+    hello.floor = history_.floor();
+    hello.rules_version = arbiter_.conflicts().rules().version();
+    hello.formats = formats_.stated_in_hello();
+    hello.applied = history_.heads();
+    hello.rights.assign(ids_.rights().spendable().begin(), ids_.rights().spendable().end());
+    std::erase(hello.rights, ids_.id());
+    hello.claims = claims_.claimed_ids();
+    for (auto* ids : {&hello.rights, &hello.claims})
+        ids->resize(std::min(ids->size(), limits::vector_entries_max));
+    hello.cluster_id = membership_.listed().id;
+    hello.joins = !membership_.listed().exists && !options_.join.empty();
+    if (addresses_.own().url().size() <= limits::url_bytes_max) hello.url = addresses_.own().url();
+    hello.region = options_.region;
+    hello.observer = options_.observes();
+    return hello;
+}
+
+void handshake::greet(session& s) {
+    if (std::exchange(s.greeting.greeted, true)) return;
+    s.greeting.told_floor = history_.floor();
+    s.beats.told_formats = formats_.revision();
+    hello_message hello = make_hello();
+    hello.named = sessions_.is_named_peer(s);
+    sessions_.send(s, std::move(hello));
+}
+
+void handshake::refuse(session& s, const error& why) {
+    turn_.report_seldom(severity::warning, "session.refused", s.url, why.detail);
+    greet(s); // so that the peer sees the same
+    hangups_.drop(s.id, why, true);
+}
+
+// ---- the peer's Hello
+
+void handshake::on_hello(session& s, const hello_message& hello) {
+    hello_verdict verdict =
+        judge_hello(hello, s,
+                    {options_.cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
+                     history_.applied(), sessions_.is_named_peer(s)});
+    if (verdict.refused) return refuse(s, *verdict.refused);
+    if (verdict.is_own) return leave_out(s);
+    if (leads_elsewhere(s, hello)) return;
+    if (removals_.keeps_out(hello.name, hello.id, hello.rights)) {
+        bool knows_removals = !hello.formats.empty();
+        if (!knows_removals) return refuse(s, removal_of_member(hello.name));
+        greet(s);
+        s.greeting.held = hello;
+        return removals_.tell(s);
+    }
+    old_members_.learn(s, hello);
+    if (rivals_.found(hello, sessions_.all(), turn_.now)) return refuse_rivals(s, hello);
+    if (!settle_other_links(s, hello)) return;
+    greet(s);
+    if (enter(s, hello)) open(s, hello);
+}
+
+// Two live processes have one replica id: neither keeps a link.
+void handshake::refuse_rivals(session& s, const hello_message& hello) {
+    error why = two_with_one_id(hello.id, "'" + hello.name + "'");
+    std::vector<session_id> its;
+    for (const auto& [id, other] : sessions_) {
+        if (other.open && other.their_id == hello.id) its.push_back(id);
+    }
+    for (session_id id : its) {
+        rivals_.note_replaced(sessions_.at(id), turn_.now);
+        hangups_.drop(id, why, true);
+    }
+    refuse(s, why);
+}
+
+// Leaves one link with the member that says this Hello. False if `s` was closed.
+bool handshake::settle_other_links(session& s, const hello_message& hello) {
+    session* stays = nullptr;
+    std::vector<session_id> replaced;
+    for (auto& [id, other] : sessions_) {
+        if (id == s.id || !other.open) continue;
+        switch (judge_links(hello, s, other, is_alive(other, turn_.now), ids_.id())) {
+            case two_links::unrelated: break;
+            case two_links::name_taken:
+                refuse_second(s, "two live replicas call themselves '" + hello.name + "' (" +
+                                     to_string(hello.id) + " and " + to_string(other.their_id) +
+                                     "); give each member its own name");
+                return false;
+            case two_links::second_url: drop_second_url(s, hello, other); return false;
+            case two_links::older_stays:
+                if (stays == nullptr) stays = &other;
+                break;
+            case two_links::newer_stays: replaced.push_back(id); break;
+        }
+    }
+    if (stays != nullptr) {
+        give_way(s, hello, *stays);
+        return false;
+    }
+    for (session_id id : replaced) {
+        session& other = sessions_.at(id);
+        if (other.greeting.nonce != hello.process_nonce) {
+            rivals_.note_replaced(other, turn_.now);
+        } else if (peer_entry* entry = sessions_.entry_of(other);
+                   entry != nullptr && entry->session == id) {
+            entry->session = s.id; // the member was not lost
+        }
+        hangups_.drop(id, {errc::closed, "replaced by a newer link with " + hello.name}, false);
+    }
+    return true;
+}
+
+void handshake::refuse_second(session& s, const std::string& why) {
+    turn_.report_seldom(severity::warning, "session.refused", s.url, why);
+    hangups_.drop(s.id, {errc::invalid_argument, why}, true);
+}
+
+void handshake::drop_second_url(session& s, const hello_message& hello, const session& other) {
+    if (!membership_.follows_list()) {
+        return refuse_second(s, "it leads to '" + hello.name + "', which is linked as " +
+                                    other.url + " already; remove one of the two URLs");
+    }
+    // The list has a URL for that member, so this URL is needed no more.
+    peer_entry& alias = *sessions_.entry_of(s);
+    alias.given = alias.joins = false;
+    membership_.mark(stale::count);
+    membership_.mark(stale::links);
+    hangups_.drop(s.id, {errc::closed, "it is linked as " + other.url}, false);
+}
+
+// Closes `s` for another link with the same process.
+void handshake::give_way(session& s, const hello_message& hello, session& stays) {
+    if (s.peer) { // the configured entry learns who is there, and need not dial
+        peer_entry& p = peers_[*s.peer];
+        peers_.meet(p, hello);
+        if (stays.peer && stays.peer != s.peer) peers_.merge(*stays.peer, *s.peer);
+        stays.peer = s.peer;
+        sessions_.note_durable(stays);
+        p.session = stays.id;
+        membership_.note_news(); // areas count the member by its name from now on
+    }
+    hangups_.drop(s.id, {errc::closed, "a second link with " + hello.name + " is not needed"},
+                  false);
+}
+
+// Gives the session its entry in the peer table. False if `s` was closed.
+bool handshake::enter(session& s, const hello_message& hello) {
+    if (!s.peer) {
+        s.peer = peers_.named(hello.name);
+        if (!s.peer) {
+            s.peer = peers_.free_entry(sessions_.used_entries());
+            if (!s.peer) {
+                refuse(s, {errc::over_limit, "too many peers"});
+                return false;
+            }
+            peers_[*s.peer].url = s.url;
+        }
+    } else if (auto other = peers_.named(hello.name); other && *other != *s.peer) {
+        peers_.merge(*other, *s.peer); // the peer dialed us before; now we know its URL
+    }
+    peer_entry& entry = peers_[*s.peer];
+    peers_.meet(entry, hello);
+    if (!entry.paused) return true;
+    hangups_.drop(s.id, {errc::closed, "replication with '" + hello.name + "' is paused here"},
+                  true);
+    return false;
+}
+
+void handshake::open(session& s, const hello_message& hello) {
+    peer_entry& entry = peers_[*s.peer];
+    entry.session = s.id;
+    if (s.dialed) entry.dialing.connecting = false;
+    if (s.dialed && s.url == entry.url) entry.dialing.misleads = false;
+    entry.ever_open = true;
+    entry.stopped = false;
+    entry.dialing.failures = 0;
+    peers_.note_away(entry, false);
+    if (hello.joins && !membership_.listed().exists) membership_.begin_list();
+    if (membership_.follows_list()) membership_.mark(stale::links);
+    if (!entry.listed) membership_.mark(stale::count);
+    entry.last_error.reset();
+    entry.blocked.reset();
+    entry.too_old = false;
+    entry.lag.lacks_since.reset();
+    version_vector has = vector_of(hello.applied);
+    if (!entry.counted_as.empty())
+        durability_.of_members().has_at_most(entry.counted_as, has); // it may have lost its disk
+    first_state_.meet(hello.name, has);
+
+    s.open = true;
+    membership_.note_news();
+    s.name = hello.name;
+    s.their_id = hello.id;
+    s.greeting.nonce = hello.process_nonce;
+    s.greeting.their_start = s.their_applied = s.known = std::move(has);
+    s.greeting.our_start = history_.applied();
+    s.greeting.our_end = history_.tail().end();
+    s.greeting.gives_whole =
+        !options_.area.empty() && options_.is_partial() && first_state_.awaits();
+    s.lag.probe_stale = true;
+    s.greeting.their_floor = hello.floor;
+    s.greeting.rules_version = hello.rules_version;
+    s.greeting.features = hello.features;
+    s.greeting.joins = hello.joins;
+    s.greeting.states = {hello.url.empty() && sessions_.is_named_peer(s) ? entry.url : hello.url,
+                         hello.region};
+    if (hello.observer) s.greeting.states.observer = true;
+    if (s.is_partial()) s.greeting.states.partial = true;
+    s.greeting.rights = hello.rights;
+    s.greeting.claims = hello.claims;
+    if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {
+        turn_.report_seldom(
+            severity::warning, "conflict.other_rules", hello.name,
+            "it settles conflicts by other rules than this replica: both may read the "
+            "same siblings differently");
+    }
+    s.state.below_floor = interests_.below_floor(s);
+    if (s.known.covers(history_.floor())) entry.fetching.reset(); // it needs no state
+    s.sending.cursor = history_.tail().end();                     // its Interest will rewind it
+    if (!old_members_.reads_our_data(s)) old_members_.shut_out(s);
+    if (!s.too_old) turn_.report(severity::info, "session.open", hello.name + " (" + s.url + ")");
+    // The clock in a Hello is only a hint; the stamps of the peer's changes decide.
+    clocks_.observe(hello.clock);
+    acks_.send_soon();
+    if (options_.area.empty()) addresses_.ask(s);
+    if (forks_.check_hello(s, hello)) interests_.refresh();
+}
+
+// ---- URLs that lead elsewhere
+
+void handshake::hear_tried(session& s, const message& said) {
+    peer_entry* entry = sessions_.entry_of(s);
+    const auto* hello = std::get_if<hello_message>(&said);
+    const session* asks =
+        entry != nullptr && entry->session ? sessions_.find(*entry->session) : nullptr;
+    bool there =
+        asks != nullptr && hello != nullptr && hello->process_nonce == asks->greeting.nonce;
+    error why{errc::unreachable,
+              s.url + (hello == nullptr ? ": it is refused there"
+                                        : ": it leads to '" + hello->name + "'")};
+    s.tries = false; // hangups::forget has nothing to tell
+    hangups_.drop(s.id, {errc::closed, "the URL was tried"}, false);
+    if (entry != nullptr) addresses_.on_tried(*entry, there ? std::nullopt : std::optional(why));
+}
+
+// A URL led to this replica itself, as happens where all nodes have the same list of URLs. Such a URL is no
+// peer, and counts as no member, unless the list of members has it for another one.
+void handshake::leave_out(session& s) {
+    peer_entry* dialed = sessions_.entry_of(s);
+    s.peer.reset(); // what becomes of the entry is decided here
+    hangups_.drop(s.id, {errc::closed, "it leads to this replica itself"}, false);
+    if (dialed == nullptr) return;
+    if (peers_.is_of_other_member(*dialed, options_.name))
+        return peers_.mislead(*dialed, "this replica itself");
+    turn_.report(severity::info, "peer.self",
+                 dialed->url + " leads to this replica itself: it counts as no other member");
+    if (dialed->configured) durability_.of_members().remove_member(dialed->counted_as);
+    *dialed = {};
+    membership_.note_news();
+}
+
+// Handles a URL of one member that led to another member. The link is kept, unless there is one with that
+// other member already. True if `s` was closed.
+bool handshake::leads_elsewhere(session& s, const hello_message& hello) {
+    peer_entry* entry = sessions_.entry_of(s);
+    if (entry == nullptr || !s.dialed || !peers_.is_of_other_member(*entry, hello.name))
+        return false;
+    peers_.mislead(*entry, "'" + hello.name + "'");
+    s.peer = peers_.named(hello.name);
+    bool linked = std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& e) {
+        const session& other = e.second;
+        return other.open && other.their_id == hello.id &&
+               other.greeting.nonce == hello.process_nonce && is_alive(other, turn_.now);
+    });
+    // A peer that got our Hello replaces the older link, so we must do the same.
+    if (!linked || s.greeting.greeted) return false;
+    s.peer.reset();
+    hangups_.drop(s.id, {errc::closed, "there is a link with '" + hello.name + "'"}, false);
+    return true;
+}
+
+} // namespace weft

@@ -1,0 +1,91 @@
+#pragma once
+#include "base/random.hpp"
+#include "replica/api/options.hpp"
+#include "replica/clocks.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/cluster/removals.hpp"
+#include "replica/cluster/rights_claims.hpp"
+#include "replica/event.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/arbiter.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/first_state.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/links/acks.hpp"
+#include "replica/links/addresses.hpp"
+#include "replica/links/forks.hpp"
+#include "replica/links/hangups.hpp"
+#include "replica/links/hello_verdict.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/old_members.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/rivals.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <string>
+
+namespace weft {
+
+// Owns `session::greeting`, the nonce that identifies this process, and the record of replaced peer
+// processes. Turns a new link into an open session: says Hello, and acts on the peer's Hello.
+// hello_verdict.hpp decides whether a Hello is acceptable.
+//
+// Machines may have changed addresses since the list of members was written. A URL that leads to another
+// member, or back here, is dialed again with a pause, like one at which nobody answers.
+class handshake {
+public:
+    handshake(const replica_options& options, random_generator& random, turn& turn, clocks& clocks,
+              const member_formats& formats, const own_ids& ids, durability& durability,
+              const arbiter& arbiter, const history& history, first_state& first_state,
+              membership& membership, peers& peers, sessions& sessions, interests& interests,
+              addresses& addresses, hangups& hangups, acks& acks, forks& forks,
+              old_members& old_members, const rights_claims& claims, removals& removals);
+
+    void on_link_up(const link_up& up);
+    void on_dial_failed(const dial_failed& failed);
+    void on_hello(session& s, const hello_message& hello);
+    // The first message on a link that was dialed only to try a URL.
+    void hear_tried(session& s, const message& said);
+
+private:
+    [[nodiscard]] hello_message make_hello() const;
+    void greet(session& s);
+    void refuse(session& s, const error& why);
+    void refuse_rivals(session& s, const hello_message& hello);
+    [[nodiscard]] bool settle_other_links(session& s, const hello_message& hello);
+    void refuse_second(session& s, const std::string& why);
+    void drop_second_url(session& s, const hello_message& hello, const session& other);
+    void give_way(session& s, const hello_message& hello, session& stays);
+    [[nodiscard]] bool enter(session& s, const hello_message& hello);
+    void open(session& s, const hello_message& hello);
+    void leave_out(session& s);
+    [[nodiscard]] bool leads_elsewhere(session& s, const hello_message& hello);
+
+    const replica_options& options_;
+    turn& turn_;
+    clocks& clocks_;
+    const member_formats& formats_;
+    const own_ids& ids_;
+    durability& durability_;
+    const arbiter& arbiter_;
+    const history& history_;
+    first_state& first_state_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    interests& interests_;
+    addresses& addresses_;
+    hangups& hangups_;
+    acks& acks_;
+    forks& forks_;
+    old_members& old_members_;
+    const rights_claims& claims_;
+    removals& removals_;
+
+    std::uint64_t nonce_;
+    rivals rivals_;
+};
+
+} // namespace weft

@@ -1,0 +1,100 @@
+#include "replica/links/hangups.hpp"
+
+#include "base/limits.hpp"
+
+namespace weft {
+namespace {
+
+// If a link lasted this long, its peer's earlier link losses are forgotten.
+constexpr std::int64_t forgiven_ms = 600'000;
+
+} // namespace
+
+hangups::hangups(turn& turn, clocks& clocks, const history& history, membership& membership,
+                 peers& peers, sessions& sessions, interests& interests, addresses& addresses,
+                 digests& digests)
+    : turn_(turn), clocks_(clocks), history_(history), membership_(membership), peers_(peers),
+      sessions_(sessions), interests_(interests), addresses_(addresses), digests_(digests) {}
+
+void hangups::drop(session_id id, const error& why, bool tell) {
+    session* s = sessions_.find(id);
+    if (s == nullptr) return;
+    if (tell) sessions_.send(*s, notice_message{why.code, why.detail, true});
+    turn_.ask(close_link{id});
+    forget(id, why);
+}
+
+void hangups::drop_those(const std::function<bool(const session&)>& chosen, const error& why,
+                         bool tell) {
+    std::vector<session_id> all;
+    for (const auto& [id, s] : sessions_) {
+        if (chosen(s)) all.push_back(id);
+    }
+    for (session_id id : all) drop(id, why, tell);
+}
+
+void hangups::drop_all(const error& why) {
+    drop_those([](const session&) { return true; }, why, false);
+}
+
+void hangups::keep_vectors_in_budget() {
+    while (const session* large = sessions_.over_budget()) {
+        error why{errc::over_limit,
+                  large->shown_name() + ": its version vectors take " +
+                      std::to_string(large->counted_bytes) +
+                      " bytes, and those of all sessions are over the budget for buffers"};
+        turn_.report_seldom(severity::warning, "session.refused", large->url, why.detail);
+        drop(large->id, why, true);
+    }
+}
+
+void hangups::forget(session_id id, const error& why) {
+    std::optional<session> removed = sessions_.remove(id);
+    if (!removed) return;
+    const session& gone = *removed;
+    interests_.forget(id);
+    digests_.forget(id, {errc::link_lost, "the link ended: " + why.detail});
+    peer_entry* entry = sessions_.entry_of(gone);
+    if (entry != nullptr) {
+        if (gone.dialed && !gone.open) entry->dialing.connecting = false;
+        if (gone.tries) return addresses_.on_tried(*entry, why);
+        bool was_the_session = entry->session == id;
+        if (was_the_session) {
+            entry->session.reset();
+            entry->heard = gone.last_heard;
+            if (turn_.now.ms_since(gone.opened) >= limits::silence_ms_max)
+                entry->dialing.refusals = 0;
+            bool stood = turn_.now.ms_since(gone.opened) >= forgiven_ms;
+            entry->plan.losses = stood ? 1 : entry->plan.losses + 1;
+            bool joined = !entry->configured && !entry->counted_as.empty();
+            if (joined) membership_.mark(stale::count);
+            if (entry->listed || joined) membership_.mark(stale::links);
+        }
+        if (was_the_session && gone.lag.probing) entry->lag.lacks_since = gone.lag.probe_at;
+        if (gone.blocked) entry->blocked = gone.blocked;
+        bool has_it = gone.state.serving && gone.state.serve_next == gone.state.serving->size &&
+                      gone.known.covers(history_.floor());
+        if (gone.state.serving && !has_it) {
+            entry->fetching = gone.state.serving;
+            entry->fetching_until = turn_.now.after_ms(limits::transfer_return_ms_max);
+        }
+        if (!entry->session) {
+            peers_.note_away(*entry, true);
+            if (!entry->paused) entry->last_error = why;
+            // A session that ended soon after it began may do so again: wait longer each time.
+            peers_.schedule_dial(*entry, !gone.open || turn_.now.ms_since(gone.opened) <
+                                                           limits::silence_ms_max);
+        }
+    }
+    if (gone.open) {
+        membership_.note_news();
+        clocks_.forget(gone.name);
+        if (!gone.too_old)
+            turn_.report(severity::info, "session.closed",
+                         gone.name + " (" + gone.url + "): " + why.detail);
+        interests_.refresh();
+        addresses_.lost_link(gone.url);
+    }
+}
+
+} // namespace weft

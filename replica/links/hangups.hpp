@@ -1,0 +1,46 @@
+#pragma once
+#include "replica/clocks.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/addresses.hpp"
+#include "replica/links/digests.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <functional>
+
+namespace weft {
+
+// Owns nothing. Ends sessions, and tells each part that kept something for the link.
+class hangups {
+public:
+    hangups(turn& turn, clocks& clocks, const history& history, membership& membership,
+            peers& peers, sessions& sessions, interests& interests, addresses& addresses,
+            digests& digests);
+
+    // Closes a session from this side. With `tell`, the peer learns why first.
+    void drop(session_id id, const error& why, bool tell);
+    // Closes every session that `chosen` is true of.
+    void drop_those(const std::function<bool(const session&)>& chosen, const error& why, bool tell);
+    // Says nothing to the peers.
+    void drop_all(const error& why);
+    // Closes the sessions whose version vectors take most, until all fit into their budget.
+    void keep_vectors_in_budget();
+    // The link is gone.
+    void forget(session_id id, const error& why);
+
+private:
+    turn& turn_;
+    clocks& clocks_;
+    const history& history_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    interests& interests_;
+    addresses& addresses_;
+    digests& digests_;
+};
+
+} // namespace weft

@@ -1,0 +1,119 @@
+#include "replica/links/heartbeats.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// The answer to a ping holds our whole version vector if that has at most this many entries. Otherwise it
+// holds the entries that grew since the last Ack, if those are few enough.
+constexpr std::size_t answer_entries_max = 64;
+constexpr std::size_t few_links = 16;
+constexpr std::size_t many_links = 48;
+
+// The time between two pings on a link, whichever side sends them. With few links, each side sends its own
+// pings. With more, the two sides take turns. With many, pings are also rarer: the heartbeats of a full mesh
+// of a hundred members would keep a processor busy. The peer still hears something well before it counts the
+// link as lost.
+std::int64_t beat_ms(std::size_t links) {
+    return links > many_links ? std::int64_t{limits::heartbeat_ms} * 8 / 5
+                              : std::int64_t{limits::heartbeat_ms};
+}
+
+version_vector said_in_answer(const session& s, const version_vector& applied, bool sparing) {
+    if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
+    auto grown = applied.above(s.acks.reported_applied);
+    version_vector out;
+    if (grown.size() > answer_entries_max) return out;
+    for (const auto& e : grown) out.advance(e.replica, e.counter);
+    // Without an entry it would not tell the peer that nothing grew.
+    if (out.empty())
+        out.advance(applied.entries().front().replica, applied.entries().front().counter);
+    return out;
+}
+
+} // namespace
+
+heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+                       const member_formats& formats, const history& history, sessions& sessions,
+                       addresses& addresses, digests& digests, old_members& old_members)
+    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
+      sessions_(sessions), addresses_(addresses), digests_(digests), old_members_(old_members) {}
+
+// The number of links that decides this link's pace. The link of a partial member is often slow or expensive,
+// so it is paced as if there were very many.
+std::size_t heartbeats::links_for_pace(const session& s) const {
+    return options_.is_partial() || s.is_partial() ? many_links + 1 : sessions_.size();
+}
+
+void heartbeats::send(session& s, std::uint64_t pong) {
+    heartbeat_message beat;
+    beat.ping = pong == 0 ? static_cast<std::uint64_t>(turn_.now.ns) : 0;
+    beat.pong = pong;
+    beat.clocks = {turn_.wall_ms, clocks_.last(), 0, 0, {}};
+    if (pong != 0)
+        beat.applied =
+            said_in_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
+    if (pong == 0) {
+        s.beats.pinged = turn_.now;
+        beat.clocks = clocks_.report();
+        std::uint64_t hash = hash_of_vector(history_.applied());
+        bool told = std::exchange(s.beats.told_applied, hash) == hash;
+        if (!told || links_for_pace(s) <= few_links) beat.applied = history_.applied();
+        if (history_.own().is_sealed()) {
+            beat.applied_hash = hash;
+            beat.digest = history_.objects().digest().words;
+        }
+    }
+    std::uint64_t told = std::exchange(s.beats.told_formats, formats_.revision());
+    if (told != formats_.revision()) beat.formats = formats_.stated(told);
+    sessions_.send(s, std::move(beat));
+}
+
+// In an area the member's link shows that the peer lives. There a heartbeat only follows changes, so that the
+// digests are compared.
+void heartbeats::tend(session& s) {
+    if (s.beats.next_heartbeat == instant::never() &&
+        s.beats.told_applied != hash_of_vector(history_.applied()))
+        s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
+    if (turn_.now < s.beats.next_heartbeat) return;
+    send(s, 0);
+    s.beats.next_heartbeat = instant::never();
+    if (!options_.area.empty()) return;
+    addresses_.ask(s);
+    std::size_t links = links_for_pace(s);
+    s.beats.next_heartbeat = turn_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
+}
+
+void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
+    if (beat.pong != 0) {
+        // Unsigned, because a peer may send any number.
+        auto trip_ns =
+            static_cast<std::int64_t>(static_cast<std::uint64_t>(turn_.now.ns) - beat.pong);
+        if (trip_ns > 0) s.beats.rtt_us = std::max<std::int64_t>(trip_ns / 1000, 1);
+        s.beats.answered = {std::min(turn_.now.ns, static_cast<std::int64_t>(beat.pong))};
+    }
+    if (beat.ping != 0 || !beat.applied.empty()) {
+        s.their_applied.join(beat.applied);
+        s.beats.stated = s.beats.answered;
+    }
+    clocks_.observe(beat.clocks.newest);
+    old_members_.hear(beat.formats);
+    if (beat.ping == 0) return;
+    if (options_.area.empty()) clocks_.hear(s.name, beat.clocks);
+    s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
+    s.lag.probe_stale = true;
+    send(s, beat.ping);
+    if (links_for_pace(s) > few_links &&
+        options_.area.empty()) { // it is the other side's turn next time
+        std::int64_t pause_ms = beat_ms(links_for_pace(s));
+        instant turn =
+            std::min(turn_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));
+        s.beats.next_heartbeat = std::max(s.beats.next_heartbeat, turn);
+    }
+    digests_.compare(s, beat);
+}
+
+} // namespace weft

@@ -1,0 +1,41 @@
+#pragma once
+#include "replica/clocks.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/addresses.hpp"
+#include "replica/links/digests.hpp"
+#include "replica/links/old_members.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+namespace weft {
+
+// Owns `session::beats`. Decides how often a link gets a heartbeat and what a heartbeat says. Takes the
+// heartbeats of peers.
+class heartbeats {
+public:
+    heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+               const member_formats& formats, const history& history, sessions& sessions,
+               addresses& addresses, digests& digests, old_members& old_members);
+
+    // A ping, or with `pong` the answer to one.
+    void send(session& s, std::uint64_t pong);
+    // Sends a ping if one is due.
+    void tend(session& s);
+    void on_heartbeat(session& s, const heartbeat_message& beat);
+
+private:
+    [[nodiscard]] std::size_t links_for_pace(const session& s) const;
+
+    const replica_options& options_;
+    const turn& turn_;
+    clocks& clocks_;
+    const member_formats& formats_;
+    const history& history_;
+    sessions& sessions_;
+    addresses& addresses_;
+    digests& digests_;
+    old_members& old_members_;
+};
+
+} // namespace weft

@@ -1,0 +1,143 @@
+#include "replica/links/holders.hpp"
+
+#include "base/limits.hpp"
+#include "base/plain_text.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+holders::holders(const replica_options& options, const turn& turn, const durability& durability,
+                 const history& history, const marks& marks, const membership& membership,
+                 peers& peers, const sessions& sessions)
+    : options_(options), turn_(turn), durability_(durability), history_(history), marks_(marks),
+      membership_(membership), peers_(peers), sessions_(sessions) {}
+
+void holders::note_brought(const std::string& member, const version_vector& has) {
+    if (auto peer = peers_.named(member)) {
+        peer_entry& entry = peers_[*peer];
+        if (!entry.session) entry.has.join(has);
+    } else {
+        brought_by_[member].join(has);
+    }
+}
+
+result<version_vector> holders::known_to(std::string_view member) const {
+    auto brought = brought_by_.find(member);
+    auto peer = peers_.find(member);
+    if (!peer && brought == brought_by_.end()) return fail(peer.error());
+    version_vector out = brought == brought_by_.end() ? version_vector() : brought->second;
+    if (peer) {
+        const peer_entry& entry = peers_[*peer];
+        out.join(entry.has);
+        if (entry.session) out.join(sessions_.at(*entry.session).their_applied);
+    }
+    return out;
+}
+
+// After a start, only configured members are in the peer table. Another one that once wrote may be on its way
+// back. After members_return_ms it counts as gone.
+bool holders::members_may_return() const {
+    if (!options_.area.empty()) return false; // its holders are known
+    if (turn_.now.ms_since(turn_.started) >= limits::members_return_ms) return false;
+    return std::any_of(history_.origins().begin(), history_.origins().end(), [&](const auto& e) {
+        const std::string& member = e.second.who.member;
+        return !member.empty() && member != options_.name && !peers_.named(member) &&
+               membership_.listed().find(member) == nullptr &&
+               !membership_.listed().is_gone(member);
+    });
+}
+
+version_vector holders::seen_by_all() const {
+    if (members_may_return()) return {};
+    // A member that this replica is not to be linked with gets the log from its own neighbours.
+    version_vector out = durability_.durable();
+    if (marks_.archived()) out.meet(marks_.archived()->upto);
+    for (const peer_entry& p : peers_) {
+        if (p.listed && !p.plan.should_link && !p.session) continue;
+        if (p.configured) {
+            out.meet(durability_.of_members().seen_by(p.counted_as));
+        } else if (!p.name.empty() && !p.too_old && !membership_.listed().is_gone(p.name)) {
+            out.meet(p.durable);
+        }
+    }
+    return out;
+}
+
+std::string holders::behind(const version_vector& floor) const {
+    std::string out;
+    for (const peer_entry& p : peers_) {
+        if (p.url.empty() || p.durable.covers(floor) || membership_.listed().is_gone(p.name) ||
+            (p.listed && !p.plan.should_link) || (p.too_old && !p.configured))
+            continue;
+        add_quoted(out, p.shown_name());
+    }
+    if (marks_.archived() && !marks_.archived()->upto.covers(floor))
+        out += (out.empty() ? "" : ", ") + std::string("the archive");
+    if (members_may_return())
+        out += (out.empty() ? "" : ", ") + std::string("members that did not come back yet");
+    return out;
+}
+
+std::string holders::fetchers_of(log_index snapshot) const {
+    std::string out;
+    auto add = [&](const std::string& name) { add_quoted(out, name); };
+    for (const peer_entry& p : peers_) {
+        if (p.fetching && p.fetching->at == snapshot && turn_.now < p.fetching_until) add(p.name);
+    }
+    for (const auto& [id, s] : sessions_) {
+        if (!s.state.serving || s.state.serving->at != snapshot) continue;
+        bool all_sent = s.state.serve_next == s.state.serving->size;
+        // The peer verifies, joins and writes the state now. Then it needs the log from there on.
+        if (all_sent && s.known.covers(history_.floor())) continue;
+        if (turn_.now.ms_since(s.state.last_served_at) <
+            (all_sent ? limits::transfer_pin_ms_max : std::int64_t{limits::transfer_stall_ms}))
+            add(s.name);
+    }
+    return out;
+}
+
+missing_part holders::only_here() const { return history_.lacked_by(elsewhere()); }
+
+version_vector holders::elsewhere() const {
+    version_vector out = marks_.archived() ? marks_.archived()->upto : version_vector();
+    for (const peer_entry& p : peers_) {
+        out.join(p.durable);
+        if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));
+    }
+    return out;
+}
+
+std::vector<region_exposure>
+holders::exposure(const std::optional<std::string>& archive_region) const {
+    std::map<std::string, region_exposure> all;
+    for (const listed_member& one : membership_.listed().members) {
+        region_exposure& region = all[one.what.region];
+        region.region = one.what.region;
+        region.members.push_back(one.what.name);
+    }
+    std::vector<region_exposure> out;
+    for (auto& [name, region] : all) {
+        bool archive_stays = marks_.archived() && archive_region != name;
+        version_vector safe = archive_stays ? marks_.archived()->upto : version_vector();
+        for (const listed_member& one : membership_.listed().members) {
+            auto known = peers_.named(one.what.name);
+            bool is_own = one.what.name == options_.name;
+            if (!is_own && !(known && peers_[*known].session)) {
+                region.unknown.push_back(one.what.name);
+            } else if (one.what.region != name) {
+                safe.join(is_own ? durability_.durable() : peers_[*known].durable);
+            }
+        }
+        region.missing = history_.lacked_by(safe);
+        for (const auto& e : history_.applied().above(safe)) {
+            std::uint64_t there = safe.at(e.replica);
+            region.parts.push_back(
+                {history_.member_of(e.replica), {e.replica, there + 1}, e.counter - there});
+        }
+        out.push_back(std::move(region));
+    }
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,61 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/api/region_exposure.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/marks.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns what bundles said about members that have no link. Knows how much of this history the other members
+// and the archive hold. So it decides for whom the log and older snapshots are kept.
+class holders {
+public:
+    holders(const replica_options& options, const turn& turn, const durability& durability,
+            const history& history, const marks& marks, const membership& membership, peers& peers,
+            const sessions& sessions);
+
+    // A bundle of that member says that the member has these operations.
+    void note_brought(const std::string& member, const version_vector& has);
+    // What a member is known to have: by its link, or by what it last sent.
+    [[nodiscard]] result<version_vector> known_to(std::string_view member) const;
+    // The operations that are durable at all members that get their log from here. That includes members that
+    // are not configured and dialed us.
+    [[nodiscard]] version_vector seen_by_all() const;
+    // A text for people: who has not confirmed all of these operations.
+    [[nodiscard]] std::string behind(const version_vector& floor) const;
+    // The names of peers that fetch this snapshot, for people; empty if nobody does.
+    [[nodiscard]] std::string fetchers_of(log_index snapshot) const;
+    // What some other member, or the archive, has confirmed.
+    [[nodiscard]] version_vector elsewhere() const;
+    // What would be lost with this machine: operations that no other member and no archive confirmed.
+    [[nodiscard]] missing_part only_here() const;
+    // What would be lost with each region.
+    [[nodiscard]] std::vector<region_exposure>
+    exposure(const std::optional<std::string>& archive_region) const;
+
+private:
+    [[nodiscard]] bool members_may_return() const;
+
+    const replica_options& options_;
+    const turn& turn_;
+    const durability& durability_;
+    const history& history_;
+    const marks& marks_;
+    const membership& membership_;
+    peers& peers_;
+    const sessions& sessions_;
+
+    std::map<std::string, version_vector, std::less<>> brought_by_;
+};
+
+} // namespace weft

@@ -1,0 +1,84 @@
+#include "replica/links/inbox.hpp"
+
+#include "base/limits.hpp"
+
+namespace weft {
+
+inbox::inbox(turn& turn, state_transfer& transfer, sessions& sessions, addresses& addresses,
+             digests& digests, hangups& hangups, presence_channel& presence_channel, acks& acks,
+             forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
+             state_exchange& exchange, removals& removals, handshake& handshake)
+    : turn_(turn), transfer_(transfer), sessions_(sessions), addresses_(addresses),
+      digests_(digests), hangups_(hangups), presence_channel_(presence_channel), acks_(acks),
+      forks_(forks), heartbeats_(heartbeats), sender_(sender), receiver_(receiver),
+      exchange_(exchange), removals_(removals), handshake_(handshake) {}
+
+void inbox::on_received(const received& got) {
+    session* s = sessions_.find(got.session);
+    if (s == nullptr) return;
+    s->last_heard = turn_.now;
+    if (peer_entry* entry = sessions_.entry_of(*s)) entry->traffic.bytes_in += got.frame_bytes;
+    if (s->tries) return handshake_.hear_tried(*s, got.what);
+    bool greeting = std::holds_alternative<hello_message>(got.what);
+    bool notice = std::holds_alternative<notice_message>(got.what);
+    bool of_removals = std::holds_alternative<removals_message>(got.what);
+    if (s->greeting.held && !notice && !of_removals)
+        return; // the peer says it again on its next link
+    if (!s->open && !greeting && !notice && !of_removals) {
+        hangups_.drop(s->id, {errc::bad_message, s->url + ": a message before Hello"}, true);
+        return;
+    }
+    if (!forks_.check_message(*s, got)) return;
+    std::visit([&](const auto& what) { deliver(*s, what); }, got.what);
+    if (session* still = sessions_.find(got.session)) {
+        sessions_.count_vectors(*still);
+        hangups_.keep_vectors_in_budget();
+    }
+}
+
+template <class Message>
+void inbox::deliver(session& s, const Message& said) {
+    // clang-format off
+    if constexpr (std::same_as<Message, hello_message>) handshake_.on_hello(s, said);
+    if constexpr (std::same_as<Message, interest_message>) sender_.on_interest(s, said);
+    if constexpr (std::same_as<Message, runs_message>) receiver_.on_runs(s, said);
+    if constexpr (std::same_as<Message, ack_message>) acks_.on_ack(s, said);
+    if constexpr (std::same_as<Message, relay_message>) acks_.on_relay(s, said);
+    if constexpr (std::same_as<Message, removals_message>) removals_.on_removals(s, said);
+    if constexpr (std::same_as<Message, address_message>) addresses_.on_address(s, said);
+    if constexpr (std::same_as<Message, heartbeat_message>) heartbeats_.on_heartbeat(s, said);
+    if constexpr (std::same_as<Message, notice_message>) on_notice(s, said);
+    if constexpr (std::same_as<Message, digests_message>) digests_.on_digests(s, said);
+    if constexpr (std::same_as<Message, check_message>) digests_.on_check(s, said);
+    if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, said);
+    if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, said);
+    if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, said);
+    if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, said);
+    // clang-format on
+    // An unknown message of a newer peer is passed over.
+}
+
+void inbox::on_notice(session& s, const notice_message& notice) {
+    peer_entry* entry = sessions_.entry_of(s);
+    if (notice.code == errc::closed && notice.detail == stop_notice) {
+        if (entry != nullptr) entry->stopped = true;
+        return;
+    }
+    // The peer refuses an origin that we hold: show that in our status too.
+    if (notice.code == errc::dot_reused && entry != nullptr)
+        entry->blocked = error{notice.code, "it says: " + notice.detail};
+    // One peer's opinion of our clock is not reported: heartbeats tell what most members think of it.
+    if (notice.code != errc::clock_ahead) {
+        turn_.report_seldom(severity::warning, "session.notice", s.shown_name(),
+                            "the peer says " + std::string(to_string(notice.code)) + ": " +
+                                notice.detail);
+    }
+    if (notice.code == errc::dot_reused) exchange_.on_refused(s, limits::bad_state_ms);
+    if (notice.code == errc::outdated) exchange_.on_refused(s, limits::transfer_stall_ms);
+    if (notice.fatal) {
+        if (entry != nullptr) ++entry->dialing.refusals;
+        hangups_.drop(s.id, {notice.code, "the peer closed: " + notice.detail}, false);
+    }
+}
+
+} // namespace weft

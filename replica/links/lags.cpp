@@ -1,0 +1,122 @@
+#include "replica/links/lags.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t sample_ms = 1'000;
+constexpr std::int64_t silent_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
+
+} // namespace
+
+lags::lags(const replica_options& options, turn& turn, const own_ids& ids, const history& history,
+           const membership& membership, peers& peers, sessions& sessions)
+    : options_(options), turn_(turn), ids_(ids), history_(history), membership_(membership),
+      peers_(peers), sessions_(sessions) {}
+
+std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
+    if (p.session) {
+        const session& s = sessions_.at(*p.session);
+        bool lacks = s.lag.probing && !s.their_applied.covers(history_.applied());
+        std::int64_t lag = lacks ? now.ms_since(s.lag.probe_at) : 0;
+        std::int64_t silent = options_.area.empty() ? now.ms_since(s.last_heard) : 0;
+        return silent >= silent_ms_min ? std::max(lag, silent) : lag;
+    }
+    instant known = std::max(p.plan.should_link_since, p.lag.vouched);
+    bool lacks = p.lag.lacks_since && !p.has.covers(history_.applied());
+    std::int64_t lag = lacks ? now.ms_since(std::max(*p.lag.lacks_since, known)) : 0;
+    return std::max(lag, now.ms_since(std::max(p.heard, known)));
+}
+
+// The answer changes only with an acknowledgement or, if the peer had everything, with the next run.
+void lags::probe(session& s) {
+    bool may_change = std::exchange(s.lag.probe_stale, false) ||
+                      (!s.lag.probing && s.lag.probed_end != history_.tail().end());
+    if (!may_change) return;
+    if (s.lag.probing && s.their_applied.covers(s.lag.probe)) s.lag.probing = false;
+    if (!s.lag.probing && !s.their_applied.covers(history_.applied())) {
+        s.lag.probing = true;
+        s.lag.probe = history_.applied();
+        s.lag.probe_at = turn_.now;
+    }
+    s.lag.probed_end = history_.tail().end();
+}
+
+// A member without a working link to this replica may still get its changes through others. So a linked peer
+// is asked about it: the peer that answered last, otherwise each in turn. The question names the same
+// operation until it is answered, so that constant writes here do not keep it open. One message asks about
+// all members; `asked` holds the sessions that got one.
+void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
+    auto& [whom, upto, at, answered] = p.lag.asked;
+    auto next = answered ? sessions_.all().lower_bound(whom) : sessions_.all().upper_bound(whom);
+    if (next == sessions_.end()) next = sessions_.begin();
+    if (next == sessions_.end()) return;
+    whom = next->first;
+    if (std::exchange(answered, false) || at == instant{}) {
+        upto = history_.applied().at(ids_.id());
+        at = turn_.now;
+    }
+    if (next->second.caught_up && asked.insert(whom).second)
+        sessions_.send(next->second, relay_message{{ids_.id()}, {}});
+}
+
+void lags::hear_of_unlinked(session_id from, const relay_message::confirmation& one) {
+    auto found = peers_.named(one.member);
+    if (!found || peers_[*found].session) return;
+    peer_entry& p = peers_[*found];
+    if (one.counter > 0) p.has.advance(ids_.id(), one.counter);
+    if (one.counter < p.lag.asked.upto) return;
+    p.lag.vouched = p.lag.asked.at;
+    p.lag.asked.whom = from;
+    p.lag.asked.answered = true;
+}
+
+void lags::tend() {
+    std::set<session_id> asked;
+    for (peer_entry& p : peers_) {
+        bool counts = p.session || (p.configured && p.plan.should_link && !p.paused);
+        if (!counts || turn_.now < p.lag.next_sample) continue;
+        p.lag.next_sample = turn_.now.after_ms(sample_ms);
+        if (membership_.complete_mesh() && !p.session && p.listed) ask_about_unlinked(p, asked);
+        std::int64_t lag = lag_ms(p, turn_.now);
+        p.lag.history.add(turn_.now, lag);
+        for (auto [rate, total] : {std::pair{&p.lag.rates.bytes_in, p.traffic.bytes_in},
+                                   {&p.lag.rates.bytes_out, p.traffic.bytes_out},
+                                   {&p.lag.rates.changes_in, p.traffic.changes_in},
+                                   {&p.lag.rates.changes_out, p.traffic.changes_out}})
+            rate->add(turn_.now, total);
+        judge_lag(p, lag);
+    }
+    for (peer_entry& p : peers_) {
+        if (!p.session && !p.lag.lacks_since && !p.has.covers(history_.applied()))
+            p.lag.lacks_since = turn_.now;
+    }
+}
+
+// Says when a peer gets too far behind, and when it has come back to half of that.
+void lags::judge_lag(peer_entry& p, std::int64_t lag) {
+    auto beyond = [lag](std::uint64_t bound_ms, bool already) {
+        auto bound = static_cast<std::int64_t>(already ? bound_ms / 2 : bound_ms);
+        return bound_ms > 0 && lag >= bound;
+    };
+    lag_level before = p.lag.level;
+    p.lag.level =
+        beyond(options_.lag_critical_ms, before == lag_level::critical) ? lag_level::critical
+        : beyond(options_.lag_warning_ms, before != lag_level::normal)  ? lag_level::warning
+                                                                        : lag_level::normal;
+    if (p.lag.level == before) return;
+    bool lacks =
+        !(p.session ? sessions_.at(*p.session).their_applied : p.has).covers(history_.applied());
+    std::string ms = std::to_string(lag) + " ms";
+    std::string text =
+        p.shown_name() + (lacks || lag == 0
+                              ? " is " + ms + " behind this replica"
+                              : " has all that is here, and was last heard " + ms + " ago");
+    turn_.report(p.lag.level > before ? severity::warning : severity::info,
+                 "lag." + std::string(to_string(p.lag.level)), std::move(text));
+}
+
+} // namespace weft

@@ -1,0 +1,45 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <set>
+
+namespace weft {
+
+// Owns `session::lag` and `peer_entry::lag`. Measures how far each peer is behind this replica, and what goes
+// over the peer's link. Decides when a lag is reported.
+class lags {
+public:
+    lags(const replica_options& options, turn& turn, const own_ids& ids, const history& history,
+         const membership& membership, peers& peers, sessions& sessions);
+
+    // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
+    // it was last heard. For a peer without a link, another member may confirm that it has this replica's
+    // changes; then the lag counts from that confirmation.
+    [[nodiscard]] std::int64_t lag_ms(const peer_entry& p, instant now) const;
+    // Notes since when there has been something here that the peer did not acknowledge.
+    void probe(session& s);
+    // The peer on that link says what a member without a link has.
+    void hear_of_unlinked(session_id from, const relay_message::confirmation& one);
+    // Takes a sample of each peer once a second.
+    void tend();
+
+private:
+    void ask_about_unlinked(peer_entry& p, std::set<session_id>& asked);
+    void judge_lag(peer_entry& p, std::int64_t lag);
+
+    const replica_options& options_;
+    turn& turn_;
+    const own_ids& ids_;
+    const history& history_;
+    const membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+};
+
+} // namespace weft

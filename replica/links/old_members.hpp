@@ -1,0 +1,54 @@
+#pragma once
+#include "replica/cluster/membership.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/hangups.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+#include <span>
+#include <string>
+
+namespace weft {
+
+// Decides what happens to members of older releases, and when peers are next told which formats the members
+// read.
+//
+// While all members that count can read what is written, nobody is shut out. A member that was away when the
+// others began to write a new format can read neither the log nor a state. That member is told so, and is
+// sent nothing that would only block it. Its own changes are taken first.
+class old_members {
+public:
+    old_members(turn& turn, member_formats& formats, const history& history, membership& membership,
+                peers& peers, sessions& sessions, hangups& hangups);
+
+    // What a Hello, or a heartbeat, says of the formats that members read.
+    void learn(session& s, const hello_message& hello);
+    void hear(std::span<const member_format> stated);
+    // Takes out a reader that the list of members does not have. True if new types were held back for it.
+    bool leave_out(const std::string& name);
+    [[nodiscard]] bool reads_our_data(const session& s);
+    // The peer cannot read what is here: it gets nothing more.
+    void shut_out(session& s);
+    void tend();
+    [[nodiscard]] instant due() const;
+
+private:
+    [[nodiscard]] bool is_stray_old_release(const session& s, const hello_message& hello) const;
+    void formats_changed();
+
+    turn& turn_;
+    member_formats& formats_;
+    const history& history_;
+    membership& membership_;
+    peers& peers_;
+    sessions& sessions_;
+    hangups& hangups_;
+
+    // Formats that are learned before this time are told together, at this time.
+    std::uint64_t seen_news_ = 0; // membership::news
+    instant next_formats_told_;
+};
+
+} // namespace weft

@@ -1,0 +1,130 @@
+#pragma once
+#include "base/env.hpp"
+#include "replica/api/status.hpp"
+#include "replica/links/lag_history.hpp"
+#include "transport/message.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// The text of the Notice by which a member says that it stops cleanly.
+inline constexpr std::string_view stop_notice = "it stops";
+
+// What the plan says of a peer. Owned by `neighbours`.
+struct peer_plan {
+    bool dialable = false;    // the list of members has a URL for it
+    bool should_link = false; // it should be linked with this replica
+    instant should_link_since;
+    // The peer should be linked, and its link is down, or is up again but not trusted yet.
+    bool away = false;
+    unsigned losses = 0; // of its link, in a row
+    instant trusted_at;  // once its link is up: when it is no longer `away`
+    instant leave_at;    // if it should not be linked: when its link is closed
+    // A peer that was removed while it was away is dialed until then, to tell it so.
+    instant calls_until;
+};
+
+// How the peer is dialed. Owned by `peers`.
+struct peer_dialing {
+    bool dials = false;         // this side dials the peer
+    bool connecting = false;    // from dial to Hello
+    bool misleads = false;      // its URL led to another member when it was dialed last
+    std::uint32_t failures = 0; // to link with it, since the last open session
+    std::uint32_t refusals = 0; // sessions in a row that it closed soon, and said why
+    instant next_dial;
+};
+
+// What went over all links with a peer.
+struct peer_traffic {
+    std::uint64_t bytes_in = 0;
+    std::uint64_t bytes_out = 0;
+    std::uint64_t changes_in = 0;
+    std::uint64_t changes_out = 0;
+    std::uint64_t duplicate_runs = 0;
+
+    void add(const peer_traffic& more) {
+        bytes_in += more.bytes_in;
+        bytes_out += more.bytes_out;
+        changes_in += more.changes_in;
+        changes_out += more.changes_out;
+        duplicate_runs += more.duplicate_runs;
+    }
+};
+
+// The last comparison of the two states. Of `digests`.
+struct peer_digest {
+    instant compared{-1};
+    bool mismatch = false;
+    std::string mismatch_keys; // where the states differ, for people, once that is known
+};
+
+// This replica asks linked peers whether a member without a link has its changes. This is the newest such
+// question.
+struct asked_about_unlinked {
+    session_id whom{};      // who was asked, or answered
+    std::uint64_t upto = 0; // this replica's newest operation then
+    instant at;
+    bool answered = false;
+};
+
+// How far a peer is behind, and how fast its traffic grows. Of `lags`.
+struct peer_lag {
+    std::optional<instant> lacks_since; // since when it lacks something, if it is away
+    // When the peer had all of this replica's own changes, as another member says.
+    instant vouched;
+    asked_about_unlinked asked;
+    instant next_sample;
+    lag_history history;
+    lag_level level = lag_level::normal;
+    struct {
+        growth bytes_in;
+        growth bytes_out;
+        growth changes_in;
+        growth changes_out;
+    } rates;
+};
+
+// What a replica knows of one peer, beyond the life of a link. The fields at the top say who the peer is and
+// what it has, and all parts read them. The groups below them have owners, as in a session.
+struct peer_entry {
+    std::string url;
+    std::string name; // learned from its Hello
+    replica_id id{};
+    bool given = false;      // an operator or the application named this URL as a peer
+    bool joins = false;      // an address to join by
+    bool listed = false;     // the list of members names it
+    bool configured = false; // it counts as a member: it is `given` or `listed`
+    std::string counted_as;  // its name in durability::of_members; empty if it is no member
+    bool paused = false;
+    bool ever_open = false;
+    bool met = false;                  // it said Hello once, perhaps to an earlier process
+    bool stopped = false;              // it said so before its last link ended
+    bool too_old = false;              // its release cannot read what is here
+    std::optional<session_id> session; // the open one
+    instant heard;                     // last, on a link that has ended
+    std::optional<error> last_error;
+    std::optional<error> blocked;
+    version_vector has;     // what it was last known to have
+    version_vector durable; // what it was last known to have on its disk
+
+    peer_plan plan;
+    peer_dialing dialing;
+    peer_traffic traffic;
+    peer_digest digest;
+    peer_lag lag;
+    // URLs that are being tried because the peer asked where it is reached. Owned by `addresses`.
+    std::vector<std::string> tries;
+    // Our snapshot that the peer was fetching when its link broke, and until when it is kept for the peer.
+    // Owned by `holders`.
+    std::optional<snapshot_ref> fetching;
+    instant fetching_until;
+
+    [[nodiscard]] bool was_tried() const { return dialing.failures > 0 || ever_open || last_error; }
+    // For people: its URL until its name is known.
+    [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
+};
+
+} // namespace weft

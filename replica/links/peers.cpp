@@ -1,0 +1,261 @@
+#include "replica/links/peers.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace weft {
+namespace {
+
+// How long a member that was lost twice has to stay before it is trusted; and how often that is doubled.
+constexpr std::int64_t probation_ms = 2'000;
+constexpr unsigned probations_max = 8;
+
+} // namespace
+
+peers::peers(const replica_options& options, random_generator& random, turn& turn,
+             durability& durability, const history& history, first_state& first_state,
+             membership& membership)
+    : options_(options), random_(random), turn_(turn), durability_(durability), history_(history),
+      first_state_(first_state), membership_(membership) {
+    for (bool joins : {false, true}) {
+        for (const std::string& url : joins ? options_.join : options_.peers) {
+            if (auto given = give(url, joins, turn_.now, [](peer_id) { return false; }); !given)
+                turn_.report(severity::warning, "peer.not_added", given.error().detail);
+        }
+    }
+}
+
+// ---- entries
+
+void peers::start(std::span<const std::string> met) {
+    for (peer_entry& entry : *this) {
+        entry.dialing.next_dial = entry.plan.should_link_since = turn_.now;
+        entry.met = std::find(met.begin(), met.end(), entry.url) != met.end();
+    }
+}
+
+result<void> peers::give(const std::string& url, bool joins, instant now,
+                         const used_by_link& uses) {
+    auto known = std::find_if(begin(), end(), [&](const peer_entry& p) { return p.url == url; });
+    if (known != end() && (joins || known->given)) return {};
+    if (known == end()) {
+        auto free = free_entry(uses);
+        if (!free) return fail(errc::over_limit, url + " is one peer too many");
+        known = begin() + static_cast<std::ptrdiff_t>(*free);
+        known->url = url;
+    }
+    known->joins = known->joins || joins;
+    known->dialing.dials = true;
+    known->dialing.next_dial = now;
+    if (joins) return {};
+    if (!known->plan.should_link) known->plan.should_link_since = now;
+    known->given = known->plan.should_link = true;
+    if (known->configured) return {}; // the list has it, too
+    known->configured = true;
+    known->counted_as = url;
+    durability_.of_members().add_member(url);
+    return {};
+}
+
+std::optional<peer_id> peers::free_entry(const used_by_link& uses) {
+    for (const peer_entry& p : *this) {
+        if (p.url.empty()) return id_of(p);
+    }
+    if (size() < std::size_t{2} * limits::peers_max) return id_of(add());
+    for (peer_entry& p : *this) {
+        peer_id id = id_of(p);
+        bool used =
+            p.configured || p.joins || p.paused || p.dialing.connecting || p.session || uses(id);
+        if (used) continue;
+        p = {};
+        return id;
+    }
+    return std::nullopt;
+}
+
+void peers::merge(peer_id from, peer_id into) {
+    peer_entry& gone = (*this)[from];
+    peer_entry& kept = (*this)[into];
+    kept.traffic.add(gone.traffic);
+    if (gone.fetching_until > kept.fetching_until) {
+        kept.fetching = gone.fetching;
+        kept.fetching_until = gone.fetching_until;
+    }
+    kept.digest.compared = std::max(kept.digest.compared, gone.digest.compared);
+    kept.paused = kept.paused || gone.paused;
+    kept.ever_open = kept.ever_open || gone.ever_open;
+    if (gone.given &&
+        gone.url != kept.url) { // this URL led to the peer once, and may lead elsewhere now
+        gone.name.clear();
+        gone.id = {};
+        gone.session.reset();
+        durability_.of_members().has_at_most(gone.counted_as, {});
+    } else {
+        kept.given = kept.given || gone.given;
+        if (gone.configured) durability_.of_members().remove_member(gone.counted_as);
+        gone = {};
+    }
+}
+
+// Nothing is known of the disk of another replica, or of another incarnation.
+void peers::meet(peer_entry& entry, const hello_message& hello) {
+    if (!entry.counted_as.empty() && entry.id != hello.id)
+        durability_.of_members().has_at_most(entry.counted_as, {});
+    entry.durable = {}; // it says so again
+    entry.has = vector_of(hello.applied);
+    if (entry.has.covers(history_.applied())) entry.lag.lacks_since.reset();
+    entry.name = hello.name;
+    entry.id = hello.id;
+    entry.heard = turn_.now;
+}
+
+// ---- dialing
+
+void peers::schedule_dial(peer_entry& entry, bool after_failure) {
+    entry.dialing.failures = after_failure ? entry.dialing.failures + 1 : 0;
+    std::uint64_t ceiling = std::min<std::uint64_t>(
+        limits::backoff_ms_max, std::uint64_t{limits::backoff_ms_min} << std::min<std::uint32_t>(
+                                    std::max(entry.dialing.failures, entry.dialing.refusals), 16));
+    // Full jitter above the smallest delay, so that peers of a lost hub do not come back at once.
+    constexpr std::int64_t removal_ms = 60'000;
+    bool removed =
+        membership_.told_removal() && turn_.now.ms_since(*membership_.told_removal()) < removal_ms;
+    // A removed member dials seldom, and is dialed seldom.
+    bool seldom = removed || entry.plan.calls_until != instant{};
+    std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
+    std::uint64_t delay = least + random_.below(ceiling);
+    entry.dialing.next_dial = turn_.now.after_ms(static_cast<std::int64_t>(delay));
+}
+
+void peers::cannot_reach(peer_entry& p, const error& why) {
+    if (!p.last_error || p.last_error->detail != why.detail)
+        turn_.report(severity::warning, "peer.unreachable",
+                     why.detail.starts_with(p.url) ? why.detail : p.url + ": " + why.detail);
+    p.last_error = why;
+    note_away(p, true);
+    schedule_dial(p, true);
+}
+
+void peers::mislead(peer_entry& p, const std::string& where) {
+    p.dialing.connecting = false;
+    p.dialing.misleads = true;
+    if (p.session) return;
+    if (membership_.listed().is_gone(p.name)) {
+        // The member was to hear of its removal, but it is not there any more.
+        p.plan.calls_until = turn_.now;
+        p.dialing.dials = false;
+        return;
+    }
+    cannot_reach(p, {errc::unreachable, "it leads to " + where + ", and no more to '" + p.name +
+                                            "'. That member will state its new address"});
+}
+
+void peers::note_away(peer_entry& entry, bool away) {
+    if (!away) { // see neighbours::trust_again
+        unsigned doubled = std::min(entry.plan.losses, probations_max);
+        entry.plan.trusted_at = turn_.now.after_ms(doubled < 2 ? 0 : probation_ms << (doubled - 2));
+    } else if (!std::exchange(entry.plan.away, true) && membership_.follows_list()) {
+        membership_.mark(stale::plan);
+    }
+}
+
+void peers::look_for_first_state() {
+    if (!first_state_.looks()) return;
+    first_state::dialed_peers dialed;
+    bool met_one = std::any_of(begin(), end(), [](auto& p) { return p.ever_open; });
+    for (const peer_entry& p : *this) { // also a paused one, which may have something
+        if (!p.dialing.dials) continue;
+        dialed.all_linked = dialed.all_linked && p.session;
+        dialed.unanswered =
+            dialed.unanswered || !met_one || (!p.session && !p.paused && !p.was_tried());
+    }
+    if (first_state_.look(history_.applied(), dialed)) membership_.mark(stale::own_entry);
+}
+
+// If nobody listens at any address, this may as well be the first member of its cluster.
+bool peers::state_comes() const {
+    if (!options_.area.empty()) return first_state_.is_on_its_way();
+    return first_state_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
+               bool nobody =
+                   p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;
+               return p.dialing.dials && (p.session || !nobody);
+           });
+}
+
+// ---- questions
+
+result<peer_id> peers::find(std::string_view name_url_or_id) const {
+    std::string known;
+    for (const peer_entry& p : *this) {
+        if (p.url.empty()) continue; // merged into another
+        bool same = (!p.name.empty() && p.name == name_url_or_id) || p.url == name_url_or_id ||
+                    (p.id != replica_id{} && to_string(p.id) == name_url_or_id);
+        if (same) return id_of(p);
+        known += (known.empty() ? "" : ", ") + p.shown_name();
+    }
+    return fail(errc::not_found, "no peer '" + std::string(name_url_or_id) +
+                                     "'; known: " + (known.empty() ? "none" : known));
+}
+
+// A peer that is or was linked has told its id. That id holds unless another id names it as its predecessor.
+// For other members it is the last id of their chain of predecessors. An empty directory begins a second
+// chain under the same name, and then it is not known here which chain is the live one.
+result<replica_id> peers::replica_of(std::string_view member) const {
+    if (member == options_.name)
+        return fail(errc::invalid_argument, "'" + options_.name + "' is this member itself");
+    std::set<replica_id> ids;
+    std::set<replica_id> followed;
+    for (const auto& [id, known] : history_.origins()) {
+        followed.insert(known.who.predecessor);
+        if (known.who.member == member) ids.insert(id);
+    }
+    if (membership_.listed().is_gone(member)) ids.clear();
+    std::set<std::string> names;
+    for (const peer_entry& p : *this) {
+        if (p.id == replica_id{}) continue;
+        names.insert(p.name);
+        if (p.name == member && (p.session || !followed.contains(p.id))) return p.id;
+    }
+    std::erase_if(ids, [&](replica_id id) { return followed.contains(id); });
+    if (ids.size() == 1) return *ids.begin();
+    std::string all;
+    auto list = [&all](const std::string& one) { all += (all.empty() ? "" : ", ") + one; };
+    if (ids.empty()) {
+        for (const std::string& name : other_members()) names.insert(name);
+        for (const std::string& name : names) list(name);
+        return fail(errc::not_found,
+                    "no other member '" + std::string(member) +
+                        "' is known here; there are: " + (all.empty() ? "none" : all));
+    }
+    for (replica_id id : ids) list(to_string(id));
+    return fail(errc::invalid_argument,
+                "member '" + std::string(member) + "' wrote as " + all +
+                    ", and is not linked with this one, which would tell its id of now: give the "
+                    "replica id that its own status shows");
+}
+
+std::vector<std::string> peers::other_members() const {
+    std::set<std::string> out;
+    for (const listed_member& one : membership_.listed().members) out.insert(one.what.name);
+    for (const peer_entry& p : *this) {
+        if (p.configured && !p.name.empty() && !membership_.listed().is_gone(p.name))
+            out.insert(p.name);
+    }
+    out.erase(options_.name);
+    return {out.begin(), out.end()};
+}
+
+std::string peers::unmet() const {
+    auto found = std::find_if(
+        begin(), end(), [](const peer_entry& p) { return p.configured && !p.listed && !p.met; });
+    return found == end() ? std::string() : found->url;
+}
+
+bool peers::is_of_other_member(const peer_entry& p, const std::string& name) const {
+    return !p.name.empty() && p.name != name &&
+           (membership_.listed().find(p.name) != nullptr || membership_.listed().is_gone(p.name));
+}
+
+} // namespace weft

@@ -1,0 +1,80 @@
+#pragma once
+#include "base/random.hpp"
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/first_state.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/peer_table.hpp"
+#include "replica/turn.hpp"
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns what is known of each peer beyond the life of a link. Decides how long to wait before a peer is
+// dialed again.
+class peers final : public peer_table {
+public:
+    peers(const replica_options& options, random_generator& random, turn& turn,
+          durability& durability, const history& history, first_state& first_state,
+          membership& membership);
+
+    // Whether a link, open or not, belongs to that entry.
+    using used_by_link = std::function<bool(peer_id)>;
+
+    // `met` is as in replica_identity.
+    void start(std::span<const std::string> met);
+    // Adds a peer that an operator or the application names. `joins`: the URL is only an address to join by.
+    // over_limit: there are too many.
+    [[nodiscard]] result<void> give(const std::string& url, bool joins, instant now,
+                                    const used_by_link& uses);
+    // An entry for a new peer. It is an empty one or, if the table is full, that of a peer that connected by
+    // itself and has gone. An entry that a link still `uses` is never taken.
+    [[nodiscard]] std::optional<peer_id> free_entry(const used_by_link& uses);
+    // Two entries turn out to be one peer, which came by itself before its configured URL led to it.
+    void merge(peer_id from, peer_id into);
+    // Notes which replica answers for that entry now.
+    void meet(peer_entry& entry, const hello_message& hello);
+
+    void schedule_dial(peer_entry& entry, bool after_failure);
+    void cannot_reach(peer_entry& p, const error& why);
+    // The URL of that peer led to another member, or to this replica.
+    void mislead(peer_entry& p, const std::string& where);
+    // The link with that peer is down, or up again: see `neighbours`.
+    void note_away(peer_entry& entry, bool away);
+    // Tells first_state how far dialing has come.
+    void look_for_first_state();
+    // Whether a peer may have the state that this replica awaits. That is a peer that was not tried yet, or
+    // one that accepted a link, even a silent one.
+    [[nodiscard]] bool state_comes() const;
+
+    [[nodiscard]] result<peer_id> find(std::string_view name_url_or_id) const;
+    // See replica::id_of.
+    [[nodiscard]] result<replica_id> replica_of(std::string_view member) const;
+    // Whether the entry stands for a member that was not removed, or for a peer that may be one.
+    [[nodiscard]] bool is_member(const peer_entry& p) const {
+        return (p.configured || !p.name.empty()) && !membership_.listed().is_gone(p.name);
+    }
+    // By name.
+    [[nodiscard]] std::vector<std::string> other_members() const;
+    // The URL of a configured peer that never answered; empty if there is none.
+    [[nodiscard]] std::string unmet() const;
+    // Whether the entry belongs to a member other than `name`, which is listed or was removed.
+    [[nodiscard]] bool is_of_other_member(const peer_entry& p, const std::string& name) const;
+
+private:
+    const replica_options& options_;
+    random_generator& random_;
+    turn& turn_;
+    durability& durability_;
+    const history& history_;
+    first_state& first_state_;
+    membership& membership_;
+};
+
+} // namespace weft

@@ -1,0 +1,120 @@
+#include "replica/links/progress_watch.hpp"
+
+#include "base/limits.hpp"
+#include "replica/effect.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+void progress_watch::wait(peer_id whom, peer_wait what, const version_vector& here, instant now,
+                          instant deadline, callback done) {
+    waiter one{whom, what, {}, now, deadline, std::move(done)};
+    if (what == peer_wait::until_it_has_all) one.target = here;
+    waiting_.push_back(std::move(one));
+}
+
+void progress_watch::wait_for_linked(const version_vector& here, instant now, instant deadline,
+                                     callback done) {
+    waiting_.push_back(
+        {std::nullopt, peer_wait::until_it_has_all, here, now, deadline, std::move(done)});
+    waiting_.back().awaits_dials = !started_with_.covers(here);
+}
+
+subscription_id progress_watch::subscribe(progress_callback whom) {
+    subscription_id id{next_subscriber_++};
+    subscribers_[id] = std::move(whom);
+    told_.clear(); // the new one is told how it stands
+    return id;
+}
+
+// Asks these peers what they have: as soon as all was sent to them, and then again and again, because some of
+// it may come to them from others. An answer takes as long as the way there and back.
+void progress_watch::ask(waiter& one, const std::vector<session*>& with, instant now) {
+    if (with.empty()) {
+        one.next_question = instant::never();
+        return;
+    }
+    bool sent = std::all_of(with.begin(), with.end(),
+                            [&](const session* s) { return s->known.covers(*one.target); });
+    bool first = one.next_question == instant::never();
+    bool due = first || now >= one.next_question || (sent && !one.sent);
+    one.sent = sent;
+    if (!due) return;
+    for (session* s : with) {
+        if (!s->their_applied.covers(*one.target)) s->beats.next_heartbeat = now; // with a ping
+    }
+    one.next_question = now.after_ms(one.pause_ms);
+    one.pause_ms = std::min<std::int64_t>(2 * one.pause_ms, limits::heartbeat_ms);
+}
+
+bool progress_watch::reached(waiter& one, const std::vector<session*>& with, const turn& step,
+                             const version_vector& applied) {
+    if (one.what == peer_wait::until_it_gave_all) {
+        if (!one.target && !with.empty()) {
+            session& s = *with.front();
+            if (s.beats.stated >= one.asked) one.target = s.their_applied;
+            if (s.beats.pinged < one.asked) s.beats.next_heartbeat = step.now; // with a ping
+        }
+        return one.target && applied.covers(*one.target);
+    }
+    bool all = std::all_of(with.begin(), with.end(),
+                           [&](const session* s) { return s->their_applied.covers(*one.target); });
+    if (all && (!with.empty() || !one.whom)) return true;
+    ask(one, with, step.now);
+    return false;
+}
+
+void progress_watch::look(turn& step, std::map<session_id, session>& sessions,
+                          const peer_table& peers, const version_vector& applied) {
+    if (!is_watched()) return;
+    bool linking = std::any_of(peers.begin(), peers.end(), [](const peer_entry& p) {
+        return p.dialing.connecting && !p.ever_open && p.dialing.failures == 0;
+    });
+    for (auto at = waiting_.begin(); at != waiting_.end();) {
+        std::vector<session*> with;
+        for (auto& [id, s] : sessions) {
+            bool meant = at->whom ? s.peer == at->whom : !s.forked;
+            if (s.open && meant) with.push_back(&s);
+        }
+        bool done = reached(*at, with, step, applied);
+        if (done && linking && at->awaits_dials) {
+            done = false;
+            at->next_question = instant::never(); // linked peers have all: there is nothing to ask
+        }
+        if (!done && step.now < at->deadline) {
+            ++at;
+            continue;
+        }
+        result<void> outcome;
+        if (!done)
+            outcome = fail(errc::timed_out, with.empty() ? "there is no link with that peer"
+                                                         : "it did not get that far in time");
+        step.ask(answer{std::move(at->done), std::move(outcome)});
+        at = waiting_.erase(at);
+    }
+    if (subscribers_.empty()) return;
+    for (const auto& [id, s] : sessions) {
+        if (!s.open) continue;
+        peer_progress now{s.name, s.their_applied.covers(applied), applied.covers(s.their_applied)};
+        peer_progress& before = told_[s.name];
+        bool news = (now.has_all && !before.has_all) || (now.gave_all && !before.gave_all);
+        before = now;
+        if (!news) continue;
+        for (const auto& [which, whom] : subscribers_)
+            step.ask(answer{[whom, now](const result<void>&) { whom(now); }, {}});
+    }
+}
+
+instant progress_watch::deadline() const {
+    instant out = instant::never();
+    for (const waiter& one : waiting_) out = std::min({out, one.deadline, one.next_question});
+    return out;
+}
+
+void progress_watch::cancel(turn& step, const error& why) {
+    for (waiter& one : waiting_) step.ask(answer{std::move(one.done), fail(why)});
+    waiting_.clear();
+}
+
+} // namespace weft

@@ -1,0 +1,72 @@
+#pragma once
+#include "clock/version_vector.hpp"
+#include "replica/api/peer_progress.hpp"
+#include "replica/api/subscription.hpp"
+#include "replica/links/peer_table.hpp"
+#include "replica/links/session.hpp"
+#include "replica/turn.hpp"
+
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns the callers that wait for a peer, and the subscribers to peer_progress. Costs nothing while there are
+// none.
+//
+// A peer confirms changes by itself only after limits::ack_delay_ms. To spare a waiting caller that delay,
+// the peer is asked.
+class progress_watch {
+public:
+    using callback = std::function<void(result<void>)>;
+
+    // `here` is all that this replica has.
+    void wait(peer_id whom, peer_wait what, const version_vector& here, instant now,
+              instant deadline, callback done);
+    // Waits until every linked peer has all of `here`. If some of that is newer than the replica's start,
+    // peers that are being dialed for the first time count as linked: no peer can have it yet.
+    void wait_for_linked(const version_vector& here, instant now, instant deadline, callback done);
+    void start(const version_vector& there) { started_with_ = there; }
+    [[nodiscard]] subscription_id subscribe(progress_callback whom);
+    void unsubscribe(subscription_id id) { subscribers_.erase(id); }
+
+    // At the end of a step.
+    void look(turn& step, std::map<session_id, session>& sessions, const peer_table& peers,
+              const version_vector& applied);
+    [[nodiscard]] instant deadline() const;
+    // Ends all waits with this error.
+    void cancel(turn& step, const error& why);
+
+    [[nodiscard]] bool is_watched() const { return !waiting_.empty() || !subscribers_.empty(); }
+
+private:
+    struct waiter {
+        std::optional<peer_id> whom; // nothing: all that are linked
+        peer_wait what{};
+        std::optional<version_vector> target; // not known until the peer said what it has
+        instant asked;
+        instant deadline;
+        callback done;
+        // When peers are asked next what they have, and how long to wait after that.
+        instant next_question = instant::never();
+        std::int64_t pause_ms = 1;
+        bool sent = false; // all of `target` went to them
+        bool awaits_dials = false;
+    };
+    static bool reached(waiter& one, const std::vector<session*>& with, const turn& step,
+                        const version_vector& applied);
+    static void ask(waiter& one, const std::vector<session*>& with, instant now);
+
+    version_vector started_with_;
+    std::list<waiter> waiting_;
+    std::map<subscription_id, progress_callback> subscribers_;
+    std::map<std::string, peer_progress> told_;
+    // Starts high, so that the ids differ from those of other subscriptions.
+    std::uint64_t next_subscriber_ = std::uint64_t{1} << 62U;
+};
+
+} // namespace weft

@@ -1,0 +1,55 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/event.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/links/acks.hpp"
+#include "replica/links/forks.hpp"
+#include "replica/links/hangups.hpp"
+#include "replica/links/holders.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+namespace weft {
+
+// Owns nothing. Gives the history the runs that links and bundles bring, and acts on what becomes of each
+// run.
+class receiver {
+public:
+    receiver(const replica_options& options, turn& turn, const own_ids& ids, durability& durability,
+             history& history, const membership& membership, sessions& sessions, holders& holders,
+             hangups& hangups, acks& acks, forks& forks);
+
+    void on_runs(session& s, const runs_message& runs);
+    // Runs that no link brought: replica/api/bundle.hpp.
+    void on_brought(const brought_runs& brought);
+    void retry_held_back();
+    // The part of that change which waits here is applied: part_gate.
+    void take_part(std::uint64_t number) {
+        history_.parts().let_through(number, [this] { retry_held_back(); });
+    }
+    void tend() {
+        if (history_.retries()) retry_held_back();
+    }
+    [[nodiscard]] instant due() const { return history_.retries() ? turn_.now : instant::never(); }
+
+private:
+    [[nodiscard]] bool on_refused_run(session& s, replica_id origin_id, const error& why);
+    void tell_clock_ahead(replica_id whose);
+
+    const replica_options& options_;
+    turn& turn_;
+    const own_ids& ids_;
+    durability& durability_;
+    history& history_;
+    const membership& membership_;
+    sessions& sessions_;
+    holders& holders_;
+    hangups& hangups_;
+    acks& acks_;
+    forks& forks_;
+};
+
+} // namespace weft

@@ -1,0 +1,60 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/cluster/membership.hpp"
+#include "replica/event.hpp"
+#include "replica/formats.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/history/own_ids.hpp"
+#include "replica/history/snapshots.hpp"
+#include "replica/links/forks.hpp"
+#include "replica/links/heartbeats.hpp"
+#include "replica/links/old_members.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/turn.hpp"
+
+namespace weft {
+
+// Owns `session::sending`. Decides which runs go to a peer next. There is no queue: a peer is a cursor into
+// the log.
+//
+// With sync policy `commit` own runs are sent only when they are durable. Runs that spend rights wait for
+// that under every policy.
+class sender {
+public:
+    sender(const replica_options& options, turn& turn, const member_formats& formats, own_ids& ids,
+           durability& durability, history& history, const snapshots& snapshots,
+           membership& membership, sessions& sessions, const forks& forks, old_members& old_members,
+           heartbeats& heartbeats);
+
+    // The peer says what it wants on this link.
+    void on_interest(session& s, const interest_message& said);
+    // Sends what the peer lacks, as far as the link has room.
+    void pump(session& s);
+    // Runs that `pump` asked the log for.
+    void on_log_read(const log_read& read);
+    // The newest runs stay in memory whoever has them; older ones only for open sessions that have yet to
+    // send them. Runs before `logged` can be read from the log.
+    void trim_tail(log_index logged);
+
+private:
+    [[nodiscard]] log_index first_lacked(const session& s) const;
+    [[nodiscard]] bool add_if_wanted(session& s, const logged_run& run, runs_message& batch,
+                                     std::size_t& batch_bytes);
+    void send_runs(session& s, runs_message& batch, std::uint64_t changes);
+
+    const replica_options& options_;
+    turn& turn_;
+    const member_formats& formats_;
+    own_ids& ids_;
+    durability& durability_;
+    history& history_;
+    const snapshots& snapshots_;
+    membership& membership_;
+    sessions& sessions_;
+    const forks& forks_;
+    old_members& old_members_;
+    heartbeats& heartbeats_;
+};
+
+} // namespace weft

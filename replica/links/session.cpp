@@ -1,0 +1,79 @@
+#include "replica/links/session.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+namespace {
+
+bool admitted(const interest_message& by, replica_id origin, replica_id sender) {
+    if (by.only_own) return origin == sender;
+    return !std::binary_search(by.except.begin(), by.except.end(), origin);
+}
+
+} // namespace
+
+bool session::wants(replica_id origin, replica_id self) const {
+    return admitted(sending.interest, origin, self);
+}
+
+bool session::asked_for(replica_id origin) const {
+    return admitted(asking.asked, origin, their_id);
+}
+
+std::size_t session::vector_bytes() const {
+    std::size_t entries = 0;
+    for (const version_vector* each :
+         {&greeting.told_floor, &greeting.their_start, &greeting.our_start, &greeting.their_floor,
+          &sending.interest.applied, &known, &asking.asked.applied, &acks.reported_applied,
+          &acks.reported_durable, &their_applied, &their_durable, &asking.lacked, &asking.lacked_at,
+          &fork.lacked_past, &lag.probe}) {
+        entries += each->size();
+    }
+    return entries * sizeof(version_vector::entry) +
+           (sending.interest.except.size() + asking.asked.except.size() + greeting.rights.size() +
+            greeting.claims.size()) *
+               sizeof(replica_id);
+}
+
+void session::take_interest(interest_message fresh) {
+    their_applied.join(fresh.applied);
+    lag.probe_stale = true;
+    if (fresh.resend) {
+        known = fresh.applied;
+    } else {
+        known.join(fresh.applied);
+    }
+    sending.interest = std::move(fresh);
+    // The list is searched for each run.
+    std::sort(sending.interest.except.begin(), sending.interest.except.end());
+    sending.wanted = true;
+}
+
+void session::take_ack(const ack_message& ack) {
+    for (const auto& e : ack.applied) {
+        their_applied.advance(e.replica, e.counter);
+        known.advance(e.replica, e.counter);
+    }
+    lag.probe_stale = true;
+    for (const auto& e : ack.durable) their_durable.advance(e.replica, e.counter);
+    flow.acked_bytes = std::max(flow.acked_bytes, std::min(ack.taken_bytes, flow.sent_bytes));
+}
+
+std::optional<ack_message> session::make_ack(const version_vector& applied,
+                                             const version_vector& durable, bool waiting) {
+    ack_message out;
+    out.applied = applied.above(acks.reported_applied);
+    out.durable = durable.above(acks.reported_durable);
+    out.taken_bytes = flow.taken_bytes;
+    out.waiting = waiting;
+    bool news =
+        !out.applied.empty() || !out.durable.empty() || flow.taken_bytes != acks.reported_bytes;
+    if (!news && !waiting) return std::nullopt;
+    acks.reported_applied = applied;
+    acks.reported_durable = durable;
+    acks.reported_bytes = flow.taken_bytes;
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,218 @@
+#pragma once
+#include "base/env.hpp"
+#include "base/ids.hpp"
+#include "replica/api/status.hpp"
+#include "transport/message.hpp"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace weft {
+
+// The two Hellos of a session. Of `handshake`.
+struct session_greeting {
+    bool greeted = false;      // our Hello was sent
+    version_vector told_floor; // the floor in our Hello
+    version_vector our_start;  // what we had applied at the peer's Hello
+    log_index our_end{};       // of our log then
+    // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state
+    // instead of its log, unless another state comes first.
+    bool gives_whole = false;
+    // The Hello of a removed member, until the member has told its own list of removals.
+    std::optional<hello_message> held;
+    bool told_removals = false;
+
+    // What the peer said.
+    std::uint64_t nonce = 0;
+    std::uint64_t rules_version = 0;    // of what settles conflicts there
+    std::uint64_t features = 0;         // what it can do that others may lack
+    std::uint32_t reads = format_level; // the format level that its release reads
+    bool joins = false;             // it looks for a cluster to join, and had no list of members
+    member_settings states;         // of itself, for its entry in the list of members
+    std::vector<replica_id> rights; // its earlier ids whose rights on bounded counters it spends
+    std::vector<replica_id> claims; // ids whose rights it is about to claim
+    version_vector their_start;     // what it had applied
+    version_vector their_floor;     // what it holds only as state
+};
+
+// The bytes that went over the link, and those that are on their way. Of `sessions`.
+struct session_flow {
+    std::uint64_t sent_bytes = 0;    // of runs
+    std::uint64_t acked_bytes = 0;   // of sent runs that the peer has taken; that returns credit
+    std::uint64_t taken_bytes = 0;   // of runs that came
+    std::uint64_t saved_bytes = 0;   // by the compression of runs, in both directions
+    std::size_t undrained_bytes = 0; // sent since the link was last drained
+    // When the peer last took or confirmed outstanding bytes, or had none outstanding.
+    instant moved;
+    instant last_run_at; // when a run last came
+
+    std::uint64_t frames_bytes = 0; // of all frames that were sent
+    std::uint64_t frames_taken = 0; // the part of these that the link has taken
+    // The end of the last frame that carried runs or bytes of a state.
+    std::uint64_t owed_end = 0;
+    instant link_moved; // when the link last took something, or had taken all
+};
+
+// The cursor into our log. Of `sender`.
+struct session_sending {
+    bool wanted = false;                   // the peer's Interest came: streaming may start
+    interest_message interest;             // what the peer wants here
+    log_index cursor{};                    // everything before it was considered
+    std::optional<replica_id> passed_over; // the first id of which a run was withheld from the peer
+    bool reading = false;                  // a read_log is under way
+    log_index read_from{};                 // the cursor when that read began
+};
+
+// Whether the two sides have one history. Of `forks`.
+struct session_fork {
+    bool holds = false;         // some of our runs may be withheld from the peer
+    version_vector lacked_past; // what the peer had of our earlier ids, where we have less
+
+    std::set<replica_id> origins;  // that have two histories
+    version_vector their_verdicts; // as in fork_message
+    unsigned compares = 0;         // searches in the log on the disk, for what the peer said
+    // The peer has more of an own id than is here, and nobody is known to have our newest run of that id.
+    bool doubted = false;
+    bool judged = false;      // this replica cannot mend that by itself
+    bool gives_state = false; // the peer replaces its state by ours
+};
+
+// State transfer, in both directions. Of `state_exchange`.
+struct session_state {
+    // We lack operations below the peer's floor. Nothing streams until we have them.
+    bool below_floor = false;
+    // The peer is not asked for its state before this time, because its last state was no good.
+    instant bad_state_until;
+
+    std::optional<snapshot_ref> serving; // our snapshot that the peer fetches
+    std::optional<state_request> asked;  // in an area: waits for a snapshot that is new enough
+    std::uint64_t serve_next = 0;
+    std::uint64_t serve_until = 0;
+    bool serve_reading = false; // a read_state is under way
+    instant last_served_at;     // when the snapshot was last asked for, or some of it sent
+};
+
+// What the peer is asked for. Of `interests`.
+struct session_asking {
+    interest_message asked; // the Interest that we sent last
+    bool asked_once = false;
+    bool ask_resend = false; // a run from here was dropped
+    bool repairing = false;  // causes were missing: everything is wanted here until they came
+    // The peer sent a damaged run of these origins, so other peers are asked for them.
+    std::set<replica_id> unreadable;
+    instant next_repair;      // when to look whether something does not come
+    bool has_more = false;    // since the last look the peer said that it has more than we have
+    version_vector lacked;    // what it had and we lacked at the last look
+    version_vector lacked_at; // what we had at the last look
+};
+
+// What the peer was told, and what it waits for. Of `acks`.
+struct session_acks {
+    std::uint64_t reported_bytes = 0;
+    version_vector reported_applied;
+    version_vector reported_durable;
+    instant next_asking; // when the peer is told again that somebody here waits for its disk
+
+    // Until `at_once_until`, a caller at the peer, or behind it, waits for changes of the ids in `awaits` to
+    // be durable.
+    instant at_once_until;
+    std::vector<replica_id> awaits;
+    // What the peer was told that other members have of these ids.
+    std::map<std::pair<replica_id, std::string>, std::uint64_t> confirmed;
+    std::vector<replica_id> relayed; // ids that others await, as the peer was told
+    instant next_relay;              // when the peer is told of these again
+};
+
+// Of `heartbeats`.
+struct session_beats {
+    instant next_heartbeat;
+    instant pinged;   // when we sent the newest ping
+    instant answered; // when we sent the newest ping that the peer answered
+    // `their_applied` holds at least what the peer had at this moment: we sent a ping then, and the peer
+    // answered that ping before it stated its vector.
+    instant stated;
+    std::int64_t rtt_us = 0;
+    std::uint64_t told_applied = 0; // hash of the vector that the newest heartbeat had
+    std::uint64_t told_formats = 0; // member_formats::revision when the formats were told last
+};
+
+// Since when the peer lacks something. Of `lags`.
+struct session_lag {
+    bool probing = false; // the peer has not acknowledged `probe`
+    version_vector probe; // what was here at `probe_at`
+    instant probe_at;
+    bool probe_stale = true; // an acknowledgement came since the last look
+    log_index probed_end{0}; // where the log ended at the last look
+};
+
+// The protocol state of two replicas over one link. It lives as long as the link; what must outlive a
+// reconnect is in the peer's entry (peer_entry.hpp). All parts read the fields at the top, which say who the
+// peer is and what it has. Each group of fields is owned by the part that the comment on its type names.
+// Other parts write into a group only to start it, or to note something for its owner.
+struct session {
+    session_id id{};
+    std::optional<peer_id> peer; // the peer table's entry
+    bool dialed = false;         // by this side
+    bool tries = false;          // it was dialed only to see where the URL leads
+    std::string url;
+    std::optional<std::vector<std::string>> certified; // as link::certified
+    instant opened;
+    instant last_heard;
+    std::optional<instant> doubted; // since when the link may be lost: watchdog
+
+    bool open = false; // both said Hello, and neither refuses
+    std::string name;
+    replica_id their_id{};
+    bool caught_up = false;       // each side has what the other had at its Hello
+    bool too_old = false;         // its release cannot read what our data holds: it gets none
+    bool forked = false;          // it has another history of an origin
+    std::optional<error> blocked; // one of its runs cannot be applied
+    version_vector their_applied;
+    version_vector their_durable;
+    version_vector known; // what it has, or was sent here
+
+    session_greeting greeting;
+    session_flow flow;
+    session_sending sending;
+    session_fork fork;
+    session_state state;
+    session_asking asking;
+    session_acks acks;
+    session_beats beats;
+    session_lag lag;
+    instant next_mismatch_check;   // where heartbeats say that the two states differ: digests
+    std::size_t counted_bytes = 0; // of vectors, in the sum of `sessions`
+
+    // For people: the peer's URL until its name is known.
+    [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
+    // What the peer's Hello says. A peer whose release knows no areas is neither full nor partial.
+    [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }
+    [[nodiscard]] bool is_full() const {
+        return knows_areas() && (greeting.features & feature_full) != 0;
+    }
+    [[nodiscard]] bool is_partial() const { return knows_areas() && !is_full(); }
+    // While the two may have different histories, no run and no state passes, and no Ack counts.
+    [[nodiscard]] bool stands_still() const { return forked || fork.compares > 0 || fork.doubted; }
+    // What the vectors of this session take.
+    [[nodiscard]] std::size_t vector_bytes() const;
+    // Whether runs of `origin` are wanted on this link.
+    [[nodiscard]] bool wants(replica_id origin, replica_id self) const;
+    // Whether a run that ends with that operation is wanted on this link, and neither sent nor there.
+    [[nodiscard]] bool lacks(dot last, replica_id self) const {
+        return known.at(last.replica) < last.counter && wants(last.replica, self);
+    }
+    // Whether runs of `origin` were asked for on this link.
+    [[nodiscard]] bool asked_for(replica_id origin) const;
+    // Takes a new Interest. The cursor is then to be rewound to the first run that is lacked now.
+    void take_interest(interest_message fresh);
+    void take_ack(const ack_message& ack);
+    // What grew since the last Ack, and whether somebody waits; nothing if nothing is worth telling.
+    [[nodiscard]] std::optional<ack_message> make_ack(const version_vector& applied,
+                                                      const version_vector& durable, bool waiting);
+};
+
+} // namespace weft

@@ -1,0 +1,159 @@
+#include "replica/links/sessions.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// Runs handed to a link before it is drained: enough to keep it busy, too little to be a queue.
+constexpr std::size_t link_bytes_max = 4 * limits::batch_bytes_target;
+
+} // namespace
+
+sessions::sessions(const replica_options& options, turn& turn, durability& durability,
+                   const history& history, peers& peers)
+    : options_(options), turn_(turn), durability_(durability), history_(history), peers_(peers) {}
+
+std::optional<session> sessions::remove(session_id id) {
+    auto gone = all_.extract(id);
+    if (gone.empty()) return std::nullopt;
+    session& s = gone.mapped();
+    sending_bytes_ -= s.flow.undrained_bytes;
+    vector_bytes_ -= s.counted_bytes;
+    return std::move(s);
+}
+
+session* sessions::find(session_id id) {
+    auto found = all_.find(id);
+    return found == all_.end() ? nullptr : &found->second;
+}
+
+bool sessions::is_named_peer(const session& s) const { return s.peer && peers_[*s.peer].given; }
+
+peers::used_by_link sessions::used_entries() const {
+    return [this](peer_id which) {
+        return std::any_of(all_.begin(), all_.end(),
+                           [which](const auto& e) { return e.second.peer == which; });
+    };
+}
+
+void sessions::block(session& s, const error& why) {
+    s.forked = s.forked || why.code == errc::dot_reused;
+    if (s.blocked && s.blocked->detail == why.detail) return;
+    s.blocked = why;
+    if (peer_entry* entry = entry_of(s)) entry->blocked = why;
+    turn_.report(severity::error, "session.blocked", s.name + ": " + to_string(why));
+    send(s, notice_message{why.code, why.detail, false});
+}
+
+void sessions::note_durable(const session& s) {
+    peer_entry* entry = entry_of(s);
+    if (entry == nullptr || s.stands_still()) return;
+    entry->durable.join(s.their_durable);
+    entry->has.join(s.their_durable);
+    if (!entry->counted_as.empty())
+        durability_.of_members().seen_by(entry->counted_as, s.their_durable);
+}
+
+// ---- bytes on their way
+
+std::size_t sessions::room(const session& s) const {
+    std::size_t share = limits::buffer_share(options_.buffer_bytes_max);
+    std::size_t own = std::clamp(share / std::max<std::size_t>(all_.size(), 1),
+                                 limits::batch_bytes_target, link_bytes_max);
+    if (!options_.area.empty()) own = limits::batch_bytes_target; // many areas share one link
+    std::uint64_t limit = s.flow.acked_bytes + limits::credit_bytes;
+    if (s.flow.undrained_bytes >= own || sending_bytes_ >= share || s.flow.sent_bytes >= limit)
+        return 0;
+    return std::min(own - s.flow.undrained_bytes,
+                    static_cast<std::size_t>(limit - s.flow.sent_bytes));
+}
+
+void sessions::hand_to_link(session& s, std::size_t size) {
+    if (!owes(s)) s.flow.moved = turn_.now;
+    s.flow.undrained_bytes += size;
+    sending_bytes_ += size;
+}
+
+// Whether the peer has yet to take or confirm something. On a full disk runs are not sent yet.
+bool sessions::owes(const session& s) const {
+    return !durability_.disk_full() &&
+           (s.flow.undrained_bytes > 0 || s.flow.sent_bytes > s.flow.acked_bytes);
+}
+
+instant sessions::stalls_at(const session& s) const {
+    instant out = owes(s) ? s.flow.moved.after_ms(limits::stall_ms_max) : instant::never();
+    if (s.flow.frames_taken < s.flow.frames_bytes)
+        out = std::min(out, s.flow.link_moved.after_ms(limits::stall_ms_max));
+    return out;
+}
+
+bool sessions::stalled(const session& s) const { return turn_.now >= stalls_at(s); }
+
+void sessions::disk_has_space() {
+    for (auto& [id, s] : all_) s.flow.moved = turn_.now;
+}
+
+void sessions::count_sent(session_id id, std::size_t frame_bytes, bool owed, instant when) {
+    session* s = find(id);
+    if (s == nullptr) return;
+    if (peer_entry* entry = entry_of(*s)) entry->traffic.bytes_out += frame_bytes;
+    if (s->flow.frames_taken == s->flow.frames_bytes) s->flow.link_moved = when;
+    s->flow.frames_bytes += frame_bytes;
+    if (owed) s->flow.owed_end = s->flow.frames_bytes;
+}
+
+void sessions::count_taken(session_id id, std::uint64_t frame_bytes, instant when) {
+    session* s = find(id);
+    if (s == nullptr || frame_bytes <= s->flow.frames_taken) return;
+    s->flow.link_moved = when;
+    if (s->flow.frames_taken < s->flow.owed_end) s->flow.moved = when;
+    s->flow.frames_taken = frame_bytes;
+}
+
+void sessions::count_heard(session_id id, instant when) {
+    session* s = find(id);
+    if (s == nullptr) return;
+    s->last_heard = s->flow.moved = when; // the peer's Ack may be queued behind that frame
+}
+
+void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) {
+    count_heard(id, when);
+    session* s = find(id);
+    if (peer_entry* entry = s == nullptr ? nullptr : entry_of(*s))
+        entry->traffic.bytes_in += frame_bytes;
+}
+
+void sessions::count_drained(session_id id, instant when) {
+    session* s = find(id);
+    // Only runs count as progress. Draining other frames shows merely that the peer reads.
+    if (s == nullptr || s->flow.undrained_bytes == 0) return;
+    s->flow.moved = when;
+    sending_bytes_ -= std::exchange(s->flow.undrained_bytes, 0);
+}
+
+bool sessions::waits_for_room() const {
+    return std::any_of(all_.begin(), all_.end(), [this](const auto& e) {
+        const session& s = e.second;
+        return s.open && (s.state.serving || s.sending.cursor < history_.tail().end());
+    });
+}
+
+// ---- version vectors
+
+void sessions::count_vectors(session& s) {
+    std::size_t bytes_now = s.vector_bytes();
+    vector_bytes_ += bytes_now - std::exchange(s.counted_bytes, bytes_now);
+}
+
+const session* sessions::over_budget() const {
+    if (vector_bytes_ <= limits::buffer_share(options_.buffer_bytes_max)) return nullptr;
+    auto most = std::max_element(all_.begin(), all_.end(), [](auto& a, auto& b) {
+        return a.second.counted_bytes < b.second.counted_bytes;
+    });
+    return &most->second;
+}
+
+} // namespace weft

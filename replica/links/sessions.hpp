@@ -1,0 +1,97 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/history/durability.hpp"
+#include "replica/history/history.hpp"
+#include "replica/links/peers.hpp"
+#include "replica/links/session.hpp"
+#include "replica/turn.hpp"
+
+#include <map>
+#include <optional>
+
+namespace weft {
+
+// Owns the sessions, and counts the bytes that are on their way over each link. Decides how much may be
+// handed to a link, and when a link counts as stalled.
+class sessions {
+public:
+    sessions(const replica_options& options, turn& turn, durability& durability,
+             const history& history, peers& peers);
+
+    session& add(session fresh) { return all_.emplace(fresh.id, std::move(fresh)).first->second; }
+    // Takes a session out. Only `hangups` does that.
+    [[nodiscard]] std::optional<session> remove(session_id id);
+    void clear() { all_.clear(); }
+
+    // Null if the link is gone.
+    [[nodiscard]] session* find(session_id id);
+    [[nodiscard]] session& at(session_id id) { return all_.at(id); }
+    [[nodiscard]] const session& at(session_id id) const { return all_.at(id); }
+    [[nodiscard]] std::map<session_id, session>& all() { return all_; }
+    [[nodiscard]] auto begin() { return all_.begin(); }
+    [[nodiscard]] auto end() { return all_.end(); }
+    [[nodiscard]] auto begin() const { return all_.begin(); }
+    [[nodiscard]] auto end() const { return all_.end(); }
+    [[nodiscard]] std::size_t size() const { return all_.size(); }
+    // Null while it is not known who is there.
+    [[nodiscard]] peer_entry* entry_of(const session& s) {
+        return s.peer ? &peers_[*s.peer] : nullptr;
+    }
+    // Whether an operator named the peer of that session.
+    [[nodiscard]] bool is_named_peer(const session& s) const;
+    // For the calls of `peers` that look for a free entry.
+    [[nodiscard]] peers::used_by_link used_entries() const;
+
+    void send(const session& s, message what) { turn_.ask(send_message{s.id, std::move(what)}); }
+    // Something of that peer cannot be applied: reports it, and tells the peer.
+    void block(session& s, const error& why);
+    // Counts what the peer said is on its disk.
+    void note_durable(const session& s);
+
+    // How many bytes may be handed to the link now: within the link's share of the budget for buffers, and
+    // within the peer's credit.
+    [[nodiscard]] std::size_t room(const session& s) const;
+    void hand_to_link(session& s, std::size_t size);
+    // Whether the link takes nothing of what was sent, or the peer confirms nothing. A slow link that takes
+    // something is not stalled, nor one over which nothing is to be sent.
+    [[nodiscard]] bool stalled(const session& s) const;
+    // When the link counts as stalled, unless something moves before.
+    [[nodiscard]] instant stalls_at(const session& s) const;
+    // Runs that waited for space on the disk are sent from now on.
+    void disk_has_space();
+
+    // Frames were handed to the session's link. `owed`: they hold something that the peer must confirm.
+    void count_sent(session_id id, std::size_t frame_bytes, bool owed, instant when);
+    // The link has taken `frame_bytes` of these frames: a peer that takes a large one slowly is not stalled.
+    void count_taken(session_id id, std::uint64_t frame_bytes, instant when);
+    // A part of a frame arrived: a peer that sends a large one over a slow link is not silent.
+    void count_heard(session_id id, instant when);
+    // A frame came that is not for this core.
+    void count_came(session_id id, std::size_t frame_bytes, instant when);
+    // The session's link has sent everything. If waits_for_room() then, call core::step with `woken`.
+    void count_drained(session_id id, instant when);
+    [[nodiscard]] bool waits_for_room() const;
+    // Handed to all links and not drained yet.
+    [[nodiscard]] std::size_t sending_bytes() const { return sending_bytes_; }
+
+    // The version vectors that peers send have a budget, too. Counts those of a session again.
+    void count_vectors(session& s);
+    // The session whose vectors take most, if all together are over the budget; else null.
+    [[nodiscard]] const session* over_budget() const;
+    [[nodiscard]] std::size_t vector_bytes() const { return vector_bytes_; }
+
+private:
+    [[nodiscard]] bool owes(const session& s) const;
+
+    const replica_options& options_;
+    turn& turn_;
+    durability& durability_;
+    const history& history_;
+    peers& peers_;
+
+    std::map<session_id, session> all_;
+    std::size_t sending_bytes_ = 0;
+    std::size_t vector_bytes_ = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,231 @@
+#include "replica/links/state_exchange.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// After a link has come up, its peer's log gets this long to bring what we lack. Only then is a state
+// fetched.
+constexpr std::int64_t others_first_ms = 3'000;
+
+} // namespace
+
+state_exchange::state_exchange(const replica_options& options, turn& turn, own_ids& ids,
+                               const durability& durability, const history& history,
+                               snapshots& snapshots, state_transfer& transfer, sessions& sessions,
+                               interests& interests, digests& digests, acks& acks,
+                               const forks& forks, old_members& old_members, receiver& receiver)
+    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
+      snapshots_(snapshots), transfer_(transfer), sessions_(sessions), interests_(interests),
+      digests_(digests), acks_(acks), forks_(forks), old_members_(old_members),
+      receiver_(receiver) {}
+
+// ---- fetching
+
+void state_exchange::want_state() {
+    if (forks_.mends()) return;
+    transfer_.drop_needless([this](replica_id from) { return state_is_needless(from); });
+    if (!transfer_.may_fetch()) return;
+    const auto& incoming = transfer_.incoming();
+    bool moves = incoming && turn_.now.ms_since(incoming->moved) < limits::transfer_stall_ms;
+    if (moves && incoming->from && sessions_.find(*incoming->from) != nullptr) return;
+    bool wanted = std::any_of(sessions_.begin(), sessions_.end(),
+                              [](const auto& e) { return e.second.state.below_floor; });
+    const session* s = wanted ? state_source() : nullptr;
+    if (s == nullptr) return;
+    // The peer whose link was just cut may be back soon. That is worth a wait, for some of its state is here.
+    if (moves && incoming->staged > 0 && incoming->what.from != s->their_id) return;
+    transfer_.fetch(s->id, s->their_id, s->name);
+}
+
+// The session to fetch a state from: the peer whose bytes are here already, else one that has not just
+// stalled. Null: nobody, for now.
+session* state_exchange::state_source() {
+    const auto& incoming = transfer_.incoming();
+    session* best = nullptr;
+    for (auto& [id, s] : sessions_) {
+        if (!s.open || turn_.now < s.state.bad_state_until) continue;
+        if (s.stands_still()) continue;
+        if (!s.state.below_floor) {
+            // This peer's log still reaches us, and may bring all that we lack.
+            bool brings = !s.blocked && !history_.applied().covers(s.their_applied);
+            if (brings && turn_.now.ms_since(s.opened) < others_first_ms) return nullptr;
+            continue;
+        }
+        bool stalled = incoming && incoming->from == id;
+        bool begun = incoming && incoming->what.from == s.their_id && !stalled;
+        if (begun) return &s;
+        if (best == nullptr || (incoming && incoming->from == best->id)) best = &s;
+    }
+    return best;
+}
+
+// Whether the peer whose state is being fetched can send its log after all.
+bool state_exchange::state_is_needless(replica_id from) const {
+    return std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& e) {
+        const session& s = e.second;
+        return s.open && !s.state.below_floor && s.their_id == from;
+    });
+}
+
+void state_exchange::on_refused(session& s, std::int64_t for_ms) {
+    s.state.bad_state_until = std::max(s.state.bad_state_until, turn_.now.after_ms(for_ms));
+    transfer_.on_refused(s.id);
+}
+
+void state_exchange::blame(const std::optional<state_transfer::blame>& fault) {
+    session* s = fault ? sessions_.find(fault->whom) : nullptr;
+    if (s == nullptr) return;
+    s->state.bad_state_until = turn_.now.after_ms(limits::bad_state_ms);
+    sessions_.block(*s, fault->why);
+}
+
+void state_exchange::tend() {
+    if (!transfer_.incoming()) return;
+    // Its state may hold another history.
+    const incoming_state& comes = *transfer_.incoming();
+    const session* from = comes.from ? sessions_.find(*comes.from) : nullptr;
+    if (from != nullptr && !comes.replaces && comes.at <= transfer_phase::waiting &&
+        from->stands_still()) {
+        if (from->fork.compares == 0) transfer_.discard();
+        return;
+    }
+    transfer_.join_when_ready();
+    blame(transfer_.catch_up());
+    if (!transfer_.stand_on_joined()) return;
+    digests_.end_all({errc::outdated,
+                      "a peer's state took the place of the one that was compared, and "
+                      "what it brought is in no log"});
+    receiver_.retry_held_back();
+    for (auto& [id, s] : sessions_) {
+        s.state.below_floor = s.open && interests_.below_floor(s);
+        if (s.open) acks_.send(s);
+    }
+    interests_.refresh();
+}
+
+// ---- serving
+
+bool state_exchange::left_behind(const session& s) const {
+    return s.open && !s.stands_still() && !s.known.covers(history_.floor()) &&
+           s.known.covers(s.greeting.told_floor);
+}
+
+// Why this peer gets no state of ours, for now or for good. A state holds the same operations as runs, so
+// what is withheld as runs is withheld here, too. But the lost end of our log may come back only after the
+// peer has got our state. So we wait for that end only as long as the peer still sends something.
+std::optional<error> state_exchange::no_state_for(const session& s) const {
+    if (forks_.mends()) return error{errc::outdated, "it is starting afresh itself"};
+    if (s.fork.gives_state) return std::nullopt;
+    if (ids_.forked() != replica_id{}) {
+        return error{errc::dot_reused, "replica id " + to_string(ids_.forked()) +
+                                           ", of its past, has two histories: it gives nobody its "
+                                           "state"};
+    }
+    if (s.forked) {
+        return error{errc::dot_reused, "the two have two histories of a replica id: no state goes "
+                                       "from one to the other"};
+    }
+    if (s.fork.doubted) return error{errc::outdated, "it compares its history with yours first"};
+    bool comes =
+        durability_.disk_full() ||
+        turn_.now.ms_since(std::max(s.opened, s.flow.last_run_at)) < limits::lost_end_wait_ms;
+    if (!comes || !forks_.is_withheld(s, ids_.id())) return std::nullopt;
+    return error{errc::outdated, "it lost the end of its log, and gives its state when that came "
+                                 "back, or nothing came for " +
+                                     std::to_string(limits::lost_end_wait_ms / 1000) + " s"};
+}
+
+void state_exchange::on_request(session& s, const state_request& asked) {
+    s.state.asked.reset();
+    if (auto why = no_state_for(s)) {
+        turn_.report_seldom(severity::warning, "transfer.refused", s.name, why->detail);
+        return sessions_.send(s, notice_message{why->code, why->detail, false});
+    }
+    const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
+    if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
+    if (!has_snapshot_for(s) || s.fork.compares > 0) {
+        s.state.asked = asked;
+        if (!has_snapshot_for(s)) snapshots_.take_for_peer(false);
+        return;
+    }
+    bool reads_old_only = s.greeting.reads < level_of(newest_image_format);
+    bool readable = !kept.empty() && (!reads_old_only || snapshots_.has_old_format(kept.back().at));
+    if (!readable) return snapshots_.take_for_peer(reads_old_only); // the peer asks again
+    auto found = std::find_if(kept.begin(), kept.end(), [&](const snapshot_info& i) {
+        return i.at == asked.snapshot.at && i.size_bytes == asked.snapshot.size;
+    });
+    bool newest = found == kept.end();
+    if (newest) found = std::prev(kept.end());
+    snapshot_ref ref{found->at, found->size_bytes};
+    std::uint64_t from = newest ? 0 : asked.from;
+    std::uint64_t until = newest ? asked.until - asked.from : asked.until;
+    bool extends = s.state.serving == ref && s.state.serve_until == from;
+    if (peer_entry* entry = sessions_.entry_of(s))
+        entry->fetching.reset(); // the session says so from here on
+    if (s.state.serving != ref) {
+        turn_.report(severity::info, "transfer.sending",
+                     "the state at log run " + std::to_string(static_cast<std::uint64_t>(ref.at)) +
+                         ", " + std::to_string(ref.size) + " bytes, to '" + s.name + "'");
+    }
+    if (s.state.serving != ref) {
+        for (const auto& e : history_.applied().entries())
+            ids_.note_given({e.replica, e.counter}, s.name);
+    }
+    s.state.serving = ref;
+    s.state.last_served_at = turn_.now;
+    if (!extends) s.state.serve_next = from;
+    s.state.serve_until = std::min(until, ref.size);
+}
+
+// A peer that fetches an area, or replaces its state, must get all that was here when it began. So its
+// request waits for a snapshot that has it.
+bool state_exchange::has_snapshot_for(const session& s) const {
+    if (options_.area.empty() && !s.fork.gives_state) return true;
+    const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
+    return !kept.empty() && kept.back().at >= s.greeting.our_end;
+}
+
+void state_exchange::serve(session& s) {
+    if (s.state.asked && s.fork.compares == 0 && has_snapshot_for(s))
+        on_request(s, state_request(*s.state.asked));
+    if (!s.fork.gives_state && (ids_.forked() != replica_id{} || s.forked))
+        s.state.serving.reset(); // a state holds the ids after the fork, too
+    if (!s.open || !s.state.serving || s.state.serve_reading ||
+        s.state.serve_next >= s.state.serve_until || sessions_.room(s) == 0)
+        return;
+    s.state.serve_reading = true;
+    std::size_t size = static_cast<std::size_t>(std::min<std::uint64_t>(
+        limits::transfer_chunk_bytes, s.state.serve_until - s.state.serve_next));
+    turn_.ask(read_state{s.id, *s.state.serving, s.state.serve_next, size});
+}
+
+void state_exchange::on_read(const state_read& read) {
+    session* s = sessions_.find(read.session);
+    if (s == nullptr) return;
+    s->state.serve_reading = false;
+    // The peer has asked for something else meanwhile.
+    if (s->state.serving != read.snapshot || s->state.serve_next != read.offset) return;
+    error why{errc::io_failed, "a snapshot ends early"};
+    if (!read.data) why = read.data.error();
+    if (!read.data || read.data->view.empty()) {
+        s->state.serving.reset();
+        if (why.code == errc::not_found) return; // dropped or replaced: it asks again
+        if (why.code == errc::log_damaged) {
+            snapshots_.lose(read.snapshot.at, why);
+        } else {
+            turn_.report(severity::error, "transfer.unreadable", to_string(why));
+        }
+        return sessions_.send(*s, notice_message{why.code, "its snapshot: " + why.detail, false});
+    }
+    std::size_t size = read.data->view.size();
+    s->state.serve_next += size;
+    s->state.last_served_at = turn_.now;
+    sessions_.hand_to_link(*s, size);
+    sessions_.send(*s, state_chunk{read.snapshot, read.offset, *read.data});
+}
+
+} // namespace weft

@@ -1,0 +1,105 @@
+#include "replica/links/watchdog.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// A silent session is doubted this long before its time is up.
+constexpr std::int64_t doubt_ms = 1'000;
+static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_ms_max);
+
+} // namespace
+
+watchdog::watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
+                   interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
+                   const state_exchange& exchange)
+    : options_(options), turn_(turn), history_(history), sessions_(sessions), interests_(interests),
+      hangups_(hangups), lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
+
+// A channel of an area may be silent, and its Hello may wait behind frames of other areas. The member's link
+// is watched.
+instant watchdog::doubted_from(const session& s) const {
+    if (!options_.area.empty()) return instant::never();
+    return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
+                  : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
+}
+
+// Why a session has to end: no Hello came, or the peer was silent for too long. A process that was suspended
+// or busy may find a peer silent only because it has not read its input yet. So the session is checked twice,
+// with time to read in between.
+std::optional<error> watchdog::why_lost(session& s) const {
+    if (turn_.now < doubted_from(s)) {
+        s.doubted.reset();
+        return std::nullopt;
+    }
+    if (!s.doubted) s.doubted = turn_.now;
+    if (turn_.now.ms_since(*s.doubted) < doubt_ms) return std::nullopt;
+    if (!s.open) {
+        if (turn_.now.ms_since(s.opened) < limits::handshake_ms_max) return std::nullopt;
+        if (s.greeting.held) return removal_of_member(s.greeting.held->name);
+        return error{errc::link_lost, s.url + ": no Hello within " +
+                                          std::to_string(limits::handshake_ms_max) + " ms"};
+    }
+    std::int64_t silent_ms = turn_.now.ms_since(s.last_heard);
+    if (silent_ms < limits::silence_ms_max) return std::nullopt;
+    return error{errc::link_lost,
+                 s.name + " (" + s.url + ") was silent for " + std::to_string(silent_ms) + " ms"};
+}
+
+void watchdog::tend() {
+    std::vector<std::pair<session_id, error>> lost;
+    std::vector<session_id> taking_nothing;
+    bool refresh = false;
+    for (auto& [id, s] : sessions_) {
+        if (auto why = why_lost(s)) {
+            lost.emplace_back(id, std::move(*why));
+            continue;
+        }
+        if (!s.open) continue;
+        if (sessions_.stalled(s)) {
+            taking_nothing.push_back(id);
+            continue;
+        }
+        heartbeats_.tend(s);
+        lags_.probe(s);
+        if (turn_.now < s.asking.next_repair) continue;
+        s.asking.next_repair = turn_.now.after_ms(limits::repair_ms);
+        if (exchange_.left_behind(s)) {
+            lost.emplace_back(id, error{errc::closed,
+                                        "our log does not reach back to it any more; it comes back "
+                                        "and fetches the state"});
+            continue;
+        }
+        refresh = interests_.look_for_repair(s) || refresh;
+    }
+    for (const auto& [id, why] : lost) hangups_.drop(id, why, false);
+    for (session_id id : taking_nothing) {
+        error why{errc::over_limit, "nothing of what was sent was taken for " +
+                                        std::to_string(limits::stall_ms_max / 1000) + " s"};
+        turn_.ask(close_link{id, notice_message{why.code, why.detail, true}});
+        hangups_.forget(id, why);
+    }
+    if (history_.held().runs() > 0) {
+        history_.drop_orphans([this](session_id id) { return sessions_.find(id) == nullptr; },
+                              {turn_.now.ns - std::int64_t{limits::silence_ms_max} * 1'000'000});
+    }
+    if (refresh) interests_.refresh();
+}
+
+instant watchdog::due() const {
+    instant out = instant::never();
+    for (const auto& [id, s] : sessions_) {
+        if (s.open) {
+            out = std::min({out, s.beats.next_heartbeat, sessions_.stalls_at(s)});
+            if (interests_.may_need_repair(s) || exchange_.left_behind(s))
+                out = std::min(out, s.asking.next_repair);
+        }
+        out = std::min(out, s.doubted ? s.doubted->after_ms(doubt_ms) : doubted_from(s));
+    }
+    return out;
+}
+
+} // namespace weft

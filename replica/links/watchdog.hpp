@@ -1,0 +1,41 @@
+#pragma once
+#include "replica/history/history.hpp"
+#include "replica/links/hangups.hpp"
+#include "replica/links/heartbeats.hpp"
+#include "replica/links/interests.hpp"
+#include "replica/links/lags.hpp"
+#include "replica/links/sessions.hpp"
+#include "replica/links/state_exchange.hpp"
+#include "replica/turn.hpp"
+
+#include <optional>
+
+namespace weft {
+
+// Owns `session::doubted`. Decides how long a peer may be silent, or take nothing, before its session ends.
+// Gives heartbeats, lags and repairs their turns on each link.
+class watchdog {
+public:
+    watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
+             interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
+             const state_exchange& exchange);
+
+    void tend();
+    [[nodiscard]] instant due() const;
+
+private:
+    [[nodiscard]] instant doubted_from(const session& s) const;
+    [[nodiscard]] std::optional<error> why_lost(session& s) const;
+
+    const replica_options& options_;
+    turn& turn_;
+    history& history_;
+    sessions& sessions_;
+    interests& interests_;
+    hangups& hangups_;
+    lags& lags_;
+    heartbeats& heartbeats_;
+    const state_exchange& exchange_;
+};
+
+} // namespace weft

@@ -1,0 +1,97 @@
+#include "replica/primary/electoral_roll.hpp"
+
+#include "base/reserved_key.hpp"
+
+#include <set>
+#include <tuple>
+
+namespace weft {
+
+electoral_roll::electoral_roll(const replica_options& options, history& history,
+                               local_changes& changes, const membership& membership,
+                               const peers& peers, const sessions& sessions, const lags& lags,
+                               enlisting& enlisting)
+    : options_(options), history_(history), changes_(changes), membership_(membership),
+      peers_(peers), sessions_(sessions), lags_(lags), enlisting_(enlisting) {}
+
+std::vector<linked_member> electoral_roll::linked(instant now) const {
+    std::vector<linked_member> out;
+    for (const peer_entry& p : peers_) {
+        if (!p.session) continue;
+        const session& s = sessions_.at(*p.session);
+        out.push_back({s.id, s.name, (s.greeting.features & feature_election) != 0,
+                       (s.greeting.features & feature_consent) != 0, s.caught_up,
+                       lags_.lag_ms(p, now), s.their_applied});
+    }
+    return out;
+}
+
+primary_record electoral_roll::primary() const { return read_primary(history_.objects()); }
+
+result<void> electoral_roll::write_primary(const primary_record& what, std::uint64_t wall_ms) {
+    return changes_.make(wall_ms, [&]() -> result<void> {
+        const primary_record there = read_primary(history_.state());
+        if (there.group > what.group)
+            return fail(errc::outdated, "a newer group of voters is there");
+        if (std::tie(there.group, there.at) >= std::tie(what.group, what.at)) return {};
+        // Voters are linked by the list of members, so a cluster without a list gets one.
+        auto done = enlisting_.write_catalogue(membership_.listed().exists
+                                                   ? std::vector<catalogue_write>()
+                                                   : enlisting_.missing_entries(true));
+        if (done)
+            done = changes_.write_reserved(
+                primary_key, {{record_of_primary}, value::of_bytes(as_bytes(encode_record(what)))});
+        // The consents go in the same change. So a member that sees them gone also sees the new group.
+        for (const auto& [name, given] : read_consents(history_.state())) {
+            if (done && there.group != what.group)
+                done = changes_.write_reserved(primary_key,
+                                               {{consents_of_members, name}, std::nullopt});
+        }
+        return done;
+    });
+}
+
+result<void> electoral_roll::wish_of_primary(const std::string& who,
+                                             const std::optional<primary_wish>& what,
+                                             std::uint64_t wall_ms) {
+    catalogue_write write{{wishes_of_members, who}, std::nullopt};
+    if (what) write.content = value::of_bytes(as_bytes(encode_wish(*what)));
+    return changes_.make(wall_ms, [&] { return changes_.write_reserved(primary_key, write); });
+}
+
+result<void> electoral_roll::check_may_found() const {
+    if (auto joined = enlisting_.check_joined(); !joined) return joined;
+    return enlisting_.check_catalogue_readable();
+}
+
+std::vector<std::string> electoral_roll::electorate() const {
+    std::set<std::string> out;
+    for (const listed_member& one : membership_.listed().members) {
+        if (!one.observer) out.insert(one.what.name);
+    }
+    bool listed = membership_.listed().find(options_.name) != nullptr;
+    if (!listed && !options_.observes() && !membership_.is_removed()) out.insert(options_.name);
+    for (const peer_entry& p : peers_) {
+        if (!p.listed && !p.counted_as.empty()) out.insert(p.shown_name());
+    }
+    return {out.begin(), out.end()};
+}
+
+// Under every sync policy a consent is sent only once it is durable, like a change that spends rights.
+// Otherwise it could be given twice.
+result<void> electoral_roll::state_consent(const std::optional<consent>& to,
+                                           std::uint64_t wall_ms) {
+    catalogue_write write{{consents_of_members, options_.name}, std::nullopt};
+    if (to) write.content = value::of_bytes(as_bytes(encode_consent(*to)));
+    return changes_.make(wall_ms, [&]() -> result<void> {
+        bool begins = !membership_.listed().exists && to && to->to == options_.name;
+        if (begins) {
+            if (auto listed = enlisting_.write_catalogue(enlisting_.missing_entries(true)); !listed)
+                return listed;
+        }
+        history_.spends();
+        return changes_.write_reserved(primary_key, write);
+    });
+}
+
+} // namespace weft

@@ -1,0 +1,40 @@
+#pragma once
+#include "replica/api/primary_task.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+namespace weft {
+
+// The primary jobs of a replica, and whether they may run. A job's callbacks must not call this object. Loop
+// thread only.
+class primary_jobs {
+public:
+    using job_id = std::uint64_t;
+
+    job_id add(primary_job what);
+    void ended(job_id which);  // the job stopped; it starts again when the role comes back
+    void remove(job_id which); // it has ended, and wants no other turn
+
+    void allow(std::uint64_t token);
+    void forbid(std::int64_t within_ms);
+    void renew(std::int64_t ms);
+    [[nodiscard]] bool allowed() const { return token_ != 0; }
+    [[nodiscard]] bool all_ended() const;
+    [[nodiscard]] std::size_t running() const;
+
+private:
+    struct entry {
+        primary_job what;
+        bool runs = false;
+        bool told_to_stop = false;
+    };
+    void start(entry& one) const;
+
+    std::map<job_id, entry> jobs_;
+    job_id next_ = 1;
+    std::uint64_t token_ = 0; // 0: none may run
+};
+
+} // namespace weft

@@ -1,0 +1,126 @@
+#include "replica/runtime/callbacks.hpp"
+
+#include "base/limits.hpp"
+
+#include <exception>
+#include <utility>
+
+namespace weft {
+namespace {
+
+std::size_t bytes_of(const notify& one) {
+    return sizeof one + one.what.member.size() + one.what.objects.memory_bytes();
+}
+
+std::size_t bytes_of(const notify_conflict& one) {
+    std::size_t bytes = sizeof one;
+    for (const sibling& each : one.what.now.what.siblings)
+        bytes += sizeof each + (each.content ? each.content->content_bytes() : 0);
+    return bytes;
+}
+
+} // namespace
+
+void callbacks::add(task whom) {
+    ++waiting_;
+    call([this, whom = std::move(whom)] {
+        run(whom);
+        --waiting_;
+    });
+}
+
+void callbacks::add_events(std::vector<event> all) {
+    std::size_t size = 0;
+    for (const event& one : all) size += std::visit([](auto& e) { return bytes_of(e); }, one);
+    event_bytes_ += size;
+    call([this, size, all = std::make_shared<std::vector<event>>(std::move(all))] {
+        for (event& one : *all) {
+            if (!events_end_) run([&] { tell(one); });
+        }
+        event_bytes_ -= size;
+        look_for_calm();
+    });
+}
+
+void callbacks::tell(event& one) const {
+    if (auto* change = std::get_if<notify>(&one)) return change->whom->tell(change->what);
+    auto& conflict = std::get<notify_conflict>(one);
+    (*conflict.whom)(conflict.what);
+}
+
+void callbacks::call(task whom) {
+    ++under_way_;
+    run_.call_application([self = shared_from_this(), whom = std::move(whom)]() mutable {
+        if (self->elsewhere_) {
+            self->hand_over(std::move(whom));
+        } else {
+            whom();
+        }
+        whom = nullptr;
+        --self->under_way_;
+    });
+}
+
+// The application's loop gets a limited number of tasks at a time, because it may stand still.
+void callbacks::hand_over(task whom) {
+    {
+        std::lock_guard hold(mutex_);
+        queued_elsewhere_.push_back(std::move(whom));
+        if (tasks_handed_ >= limits::tasks_elsewhere_max) return;
+        ++tasks_handed_;
+    }
+    hand_task();
+}
+
+void callbacks::hand_task() {
+    run([this] { elsewhere_([self = shared_from_this()] { self->call_next(); }); });
+}
+
+void callbacks::call_next() {
+    std::unique_lock hold(mutex_);
+    task next = std::move(queued_elsewhere_.front());
+    queued_elsewhere_.pop_front();
+    auto running = running_elsewhere_.emplace(++begun_elsewhere_, std::this_thread::get_id()).first;
+    hold.unlock();
+    next();
+    next = nullptr;
+    hold.lock();
+    running_elsewhere_.erase(running);
+    returned_.notify_all();
+    bool more = queued_elsewhere_.size() >= tasks_handed_; // beyond the tasks that the loop has
+    if (!more) --tasks_handed_;
+    hold.unlock();
+    if (more) hand_task();
+}
+
+void callbacks::wait_elsewhere() {
+    std::unique_lock hold(mutex_);
+    for (const auto& [number, who] : running_elsewhere_) {
+        if (who == std::this_thread::get_id()) return;
+    }
+    returned_.wait(hold, [this, newest = begun_elsewhere_] {
+        return running_elsewhere_.empty() || running_elsewhere_.begin()->first > newest;
+    });
+}
+
+void callbacks::ask_for_calm(std::size_t most) {
+    calm_bytes_ = most;
+    calm_asked_ = true;
+    look_for_calm();
+}
+
+void callbacks::look_for_calm() {
+    if (calm_asked_ && event_bytes_ <= calm_bytes_ && calm_asked_.exchange(false)) listener_.calm();
+}
+
+void callbacks::run(const task& whom) const {
+    try {
+        whom();
+    } catch (const std::exception& why) {
+        listener_.threw(why.what());
+    } catch (...) {
+        listener_.threw("something that is no std::exception");
+    }
+}
+
+} // namespace weft
