@@ -51,15 +51,17 @@ public:
 };
 
 // Tells one file from another, whatever their names and contents. A copy is another file.
-struct file_facts {
+struct file_stat {
     std::uint64_t inode = 0;
     std::int64_t birth_ns = 0; // 0 if the file system keeps none
     // Both are equal after a write.
     std::int64_t written_ns = 0; // when it was last written; programs may set this
     std::int64_t changed_ns = 0; // when anything of it last changed; only the system sets this
 
-    bool operator==(const file_facts&) const = default;
+    bool operator==(const file_stat&) const = default;
 };
+// The name that file_stat had in 0.2.0.
+using file_facts = file_stat;
 
 // An open file of a `disk`. One thread at a time.
 class file {
@@ -80,7 +82,7 @@ public:
         return read(offset, size);
     }
     [[nodiscard]] virtual result<std::uint64_t> size() = 0;
-    [[nodiscard]] virtual result<file_facts> facts() = 0;
+    [[nodiscard]] virtual result<file_stat> facts() = 0;
     // Sets `written_ns`; the next write changes it again. A disk whose files have no times does nothing.
     [[nodiscard]] virtual result<void> set_written(std::int64_t) { return {}; }
     [[nodiscard]] virtual result<void> truncate(std::uint64_t size) = 0;

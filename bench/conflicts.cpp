@@ -27,13 +27,13 @@ class member {
 public:
     member(const bench::scratch& place, const std::string& name, std::uint64_t id, const rules& all)
         : files_(*open_posix_disk((place.path / name).string(), run_)),
-          trail_(*audit_log::open(doors_, {})), decisions_({.name = name,
-                                                            .sync = sync_policy::interval,
-                                                            .packed = codec::none,
-                                                            .snapshot_log_bytes = 0,
-                                                            .snapshot_interval_ms = 0,
-                                                            .conflict_rules = all},
-                                                           id) {
+          trail_(*audit_log::open(environment_, {})), decisions_({.name = name,
+                                                                  .sync = sync_policy::interval,
+                                                                  .packed = codec::none,
+                                                                  .snapshot_log_bytes = 0,
+                                                                  .snapshot_interval_ms = 0,
+                                                                  .conflict_rules = all},
+                                                                 id) {
         decisions_.start({replica_id{id}, {}, {}}, {}, now_);
     }
 
@@ -71,7 +71,7 @@ private:
     system_random random_;
     nobody events_;
     std::unique_ptr<disk> files_;
-    env doors_{time_, random_, *files_, run_, events_};
+    env environment_{time_, random_, *files_, run_, events_};
     std::unique_ptr<audit_log> trail_;
     core decisions_;
     std::uint64_t wall_ms_ = 1'800'000'000'000;

@@ -1,6 +1,6 @@
 election_sources = files(
-  'ballot.cpp',
-  'founding.cpp',
+  'hard_state.cpp',
+  'bootstrap.cpp',
   'primary_record.cpp',
   'raft.cpp',
   'succession.cpp',

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/codec.hpp"
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 #include "election/primary_settings.hpp"
 
 #include <string>

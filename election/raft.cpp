@@ -14,7 +14,7 @@ constexpr std::int64_t patience_max = 4;
 
 } // namespace
 
-void raft::start(ballot on_disk, instant now) {
+void raft::start(hard_state on_disk, instant now) {
     mine_ = std::move(on_disk);
     now_ = heard_ = missed_at_ = now; // whoever leads has time to say so
 }

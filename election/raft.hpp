@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/random.hpp"
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 #include "election/primary_settings.hpp"
 
 #include <map>
@@ -33,7 +33,7 @@ public:
     explicit raft(std::uint64_t seed) : random_(seed) {}
 
     // Called before all else, with the content of the vote file.
-    void start(ballot on_disk, instant now);
+    void start(hard_state on_disk, instant now);
     void set_times(const raft_times& times) { times_ = times; }
     // Begins a group with this one voter. `term` must be above every term of every earlier group.
     void found(std::uint64_t term, const std::string& member, instant now);
@@ -66,12 +66,12 @@ public:
     struct output {
         // A version and the ballot to write to the vote file. Call `stored` with the version when it is on
         // disk. No further ballot is given out before that.
-        std::optional<std::pair<std::uint64_t, ballot>> store;
+        std::optional<std::pair<std::uint64_t, hard_state>> store;
         std::vector<raft_message> send;
     };
     [[nodiscard]] output take_output();
 
-    [[nodiscard]] const ballot& state() const { return mine_; }
+    [[nodiscard]] const hard_state& state() const { return mine_; }
     [[nodiscard]] bool votes() const { return mine_.newest.has(mine_.self); }
     [[nodiscard]] bool leads() const { return role_ == role::leader; }
     // Whether the newest entry is committed.
@@ -131,7 +131,7 @@ private:
 
     random_generator random_;
     raft_times times_;
-    ballot mine_;
+    hard_state mine_;
     role role_ = role::follower;
     std::uint64_t left_group_ =
         0;        // the newest group that was given up: its late messages are ignored

@@ -1,5 +1,5 @@
 #pragma once
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 
 #include <optional>
 #include <string>

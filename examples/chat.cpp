@@ -57,7 +57,7 @@ int main(int argc, char** argv) {
     // The link may have brought lines since open_replica, so the subscription begins with the state. It ends
     // before what `hear` uses is gone.
     weft::scoped_subscription hearing(room,
-                                      room.subscribe_prefix(prefix, hear, weft::told_first::state));
+                                      room.subscribe_prefix(prefix, hear, weft::start_with::state));
 
     // A list can be written once the peer has said that its release reads lists.
     if (auto met = room.wait_for_peer(argv[4], weft::peer_wait::until_it_gave_all); !met)

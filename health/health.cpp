@@ -102,7 +102,7 @@ health_facts health::facts() const {
     }
     out.primary = of_.primary();
     std::error_code unknown;
-    auto space = std::filesystem::space(of_.engine().doors().files.place(), unknown);
+    auto space = std::filesystem::space(of_.engine().environment().files.place(), unknown);
     if (!unknown) {
         out.disk_free_bytes = space.available;
         out.disk_bytes = space.capacity;

@@ -22,9 +22,9 @@ constexpr std::uint64_t area_segment_bytes = 128U << 10U;
 constexpr std::uint64_t area_log_bytes_max = 64U << 20U;
 
 // The doors that an area has of its own.
-class area_doors final : public time_source, public event_sink {
+class area_environment final : public time_source, public event_sink {
 public:
-    area_doors(const env& member, area_opening& how)
+    area_environment(const env& member, area_opening& how)
         : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
           clock_behind_ms_(*how.clock_behind_ms) {}
 
@@ -70,15 +70,16 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
                                           area_opening how) {
     options.area = how.name;
     options.cluster = cluster_of_area(options.cluster, how.name);
-    auto doors = std::make_shared<area_doors>(member.doors, how);
-    how.ties->doors = doors;
+    auto environment = std::make_shared<area_environment>(member.doors, how);
+    how.ties->environment = environment;
     auto stop_member = [weak = how.ties->member](const error& why) {
         if (auto common = weak.lock()) common->fatal(why);
     };
-    replica_home home{{*doors, member.doors.random, *doors->files, member.doors.run, *doors},
-                      member.transports,
-                      stop_member,
-                      member.archive};
+    replica_home home{
+        {*environment, member.doors.random, *environment->files, member.doors.run, *environment},
+        member.transports,
+        stop_member,
+        member.archive};
     auto engine = open_engine(std::move(home), std::move(options),
                               {std::move(how.ties), how.expects_state, how.copied, how.cut});
     if (!engine) return engine;
@@ -134,11 +135,11 @@ result<void> check_hold(const replica_options& options) {
 
 result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_options& options,
                                              const version_vector& common, bool copied) {
-    env doors = home.doors;
+    env environment = home.doors;
     auto store =
-        open_volume(doors, {.cluster = options.cluster, .common = common, .copied = copied});
+        open_volume(environment, {.cluster = options.cluster, .common = common, .copied = copied});
     if (!store) return fail(store.error());
-    if (auto settled = settle_hold(**store, options, doors.files.place()); !settled) {
+    if (auto settled = settle_hold(**store, options, environment.files.place()); !settled) {
         (*store)->abandon();
         return fail(settled.error());
     }

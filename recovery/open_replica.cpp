@@ -69,11 +69,12 @@ bool names_this_host(std::string_view url, const std::vector<std::string>& liste
 }
 
 // A URL of this replica itself is no peer.
-void leave_out_self(env& doors, replica_options& options) {
+void leave_out_self(env& environment, replica_options& options) {
     auto leads_here = [&](const std::string& url) {
         if (!names_this_host(url, options.listen)) return false;
-        doors.events.on({severity::info, "peer.self",
-                         url + " names this host and its port: it counts as no other member"});
+        environment.events.on(
+            {severity::info, "peer.self",
+             url + " names this host and its port: it counts as no other member"});
         return true;
     };
     std::erase_if(options.peers, leads_here);
@@ -114,7 +115,7 @@ result<void> check_options(const replica_options& options) {
 }
 
 // Opens the stores of the archive and of regular backups once, to find out whether their options are right.
-result<void> check_stores(const archive_doors& archive, const replica_options& options) {
+result<void> check_stores(const archive_environment& archive, const replica_options& options) {
     if (!options.archive.url.empty()) {
         auto store = archive.open(options.archive.url, options.archive.store);
         if (!store) return fail(store.error());
@@ -129,11 +130,12 @@ result<void> check_stores(const archive_doors& archive, const replica_options& o
 // ---- the directory
 
 // Puts aside damaged snapshots that the start did without.
-result<void> leave_out(env& doors, std::span<const damaged_snapshot> damaged, log_index used) {
+result<void> leave_out(env& environment, std::span<const damaged_snapshot> damaged,
+                       log_index used) {
     for (const damaged_snapshot& one : damaged) {
-        auto aside = put_aside(doors.files, snapshot_name(one.at));
+        auto aside = put_aside(environment.files, snapshot_name(one.at));
         if (!aside) return fail(aside.error());
-        doors.events.on(
+        environment.events.on(
             {severity::warning, "snapshot.damaged",
              one.why.detail +
                  (one.at > used ? ". An older state and the log after it were read instead"
@@ -145,16 +147,16 @@ result<void> leave_out(env& doors, std::span<const damaged_snapshot> damaged, lo
 }
 
 // The identity in the directory; nothing if there is none, or if it is damaged.
-result<std::optional<identity>> find_identity(env& doors, const std::string& cluster) {
-    auto stored = load_identity(doors.files);
+result<std::optional<identity>> find_identity(env& environment, const std::string& cluster) {
+    auto stored = load_identity(environment.files);
     if (!stored) {
         if (stored.error().code != errc::log_damaged) return fail(stored.error());
         // A damaged identity is a lost one: the log decides, and a new id is always safe.
-        doors.events.on({severity::warning, "identity.damaged", stored.error().detail});
+        environment.events.on({severity::warning, "identity.damaged", stored.error().detail});
         return std::nullopt;
     }
     if (*stored && (*stored)->cluster != cluster) {
-        return fail(errc::wrong_cluster, doors.files.place() + " belongs to cluster '" +
+        return fail(errc::wrong_cluster, environment.files.place() + " belongs to cluster '" +
                                              (*stored)->cluster + "', not '" + cluster +
                                              "'; give its own cluster, or another directory");
     }
@@ -162,9 +164,10 @@ result<std::optional<identity>> find_identity(env& doors, const std::string& clu
 }
 
 // Decides who the replica is from now on. `there` is what was replayed.
-identity identify(env& doors, const replica_options& options, const std::optional<identity>& known,
-                  const directory_facts& facts, std::span<const snapshot_info> snapshots,
-                  const replayed_state& there, const engine_place& place, bool& may_be_copy) {
+identity identify(env& environment, const replica_options& options,
+                  const std::optional<identity>& known, const directory_facts& facts,
+                  std::span<const snapshot_info> snapshots, const replayed_state& there,
+                  const engine_place& place, bool& may_be_copy) {
     const core& decisions = *there.start.state;
     const wal& log = *there.log;
     identity now;
@@ -176,9 +179,10 @@ identity identify(env& doors, const replica_options& options, const std::optiona
     const std::string far =
         std::to_string(limits::clock_drift_ms_max / 1000) + " s ahead of this machine's clock";
     if (!decisions.basics.clocks.stamped_ahead().empty() && !(known && known->clock_behind)) {
-        doors.events.on({severity::warning, "clock.ahead",
-                         "changes in the log are stamped more than " + far +
-                             "; new ones are stamped by that clock. Set the clock if it is wrong"});
+        environment.events.on(
+            {severity::warning, "clock.ahead",
+             "changes in the log are stamped more than " + far +
+                 "; new ones are stamped by that clock. Set the clock if it is wrong"});
     }
     if (decision.keep && known && decisions.basics.clocks.stamped_ahead().at(known->id) > 0) {
         decision = {false,
@@ -200,7 +204,7 @@ identity identify(env& doors, const replica_options& options, const std::optiona
     // An id that wrote nothing needs no successor.
     if (known)
         now.predecessor = decisions.applied().at(known->id) > 0 ? known->id : known->predecessor;
-    replica_id fresh{doors.random.draw() | 1U}; // never 0
+    replica_id fresh{environment.random.draw() | 1U}; // never 0
     identity who = settle_identity(known, decision, now, fresh);
     if (decisions.applied().empty())
         who.awaits_state = !options.peers.empty() || !options.join.empty() || place.expects_state;
@@ -208,15 +212,15 @@ identity identify(env& doors, const replica_options& options, const std::optiona
     // The snapshot holds a peer's state, and the process died before the identity said so.
     if (!who.base && !log.floor().covers(there.start.floor)) who.base = there.start.at;
     if (options.new_cluster && options.area.empty() && !who.awaits_state && known) {
-        doors.events.on(
+        environment.events.on(
             {severity::warning, "cluster.not_new",
              "--new-cluster is given, and the cluster exists. Leave it out: after a lost "
              "disk this member would take itself for the first again"});
     }
     if (!decision.keep) {
         bool lost = !known && log.report().exists;
-        doors.events.on({lost ? severity::warning : severity::info, "identity.new",
-                         to_string(who.id) + ": " + decision.reason});
+        environment.events.on({lost ? severity::warning : severity::info, "identity.new",
+                               to_string(who.id) + ": " + decision.reason});
     }
     return who;
 }
@@ -224,10 +228,10 @@ identity identify(env& doors, const replica_options& options, const std::optiona
 // Stores the identity, then begins the log. On a full disk it first removes what can be spared: the log that
 // is kept for other members, then everything before `state_at`, the snapshot that was read. False if there is
 // still no space: the replica reads and sends, and its log begins later.
-result<bool> begin_log(env& doors, snapshot_store& snapshots, wal& log, log_index state_at,
+result<bool> begin_log(env& environment, snapshot_store& snapshots, wal& log, log_index state_at,
                        identity& who) {
     auto begin = [&]() -> result<void> {
-        if (auto kept = store_identity(doors.files, who); !kept) return kept;
+        if (auto kept = store_identity(environment.files, who); !kept) return kept;
         return log.start();
     };
     result<void> ready = begin();
@@ -257,10 +261,10 @@ result<bool> begin_log(env& doors, snapshot_store& snapshots, wal& log, log_inde
 }
 
 // Opens the audit trail, and gives it the decisions of the replay that it lacks.
-result<std::unique_ptr<audit_log>> open_trail(env& doors, const replica_options& options,
+result<std::unique_ptr<audit_log>> open_trail(env& environment, const replica_options& options,
                                               core& decisions, replica_id self) {
-    auto trail = audit_log::open(
-        doors, {.age_ms_max = options.audit_age_ms_max, .bytes_max = options.audit_bytes_max});
+    auto trail = audit_log::open(environment, {.age_ms_max = options.audit_age_ms_max,
+                                               .bytes_max = options.audit_bytes_max});
     if (!trail) return trail;
     std::vector<audit_entry> replayed = decisions.data.arbiter.take_audits();
     std::vector<audit_entry> open =
@@ -271,13 +275,13 @@ result<std::unique_ptr<audit_log>> open_trail(env& doors, const replica_options&
             entry.member = options.name;
             // An entry has the stamp of a change, which may be ahead of our clock. It has none if the state
             // only brought stamps that are far ahead.
-            hlc now = hlc::at_ms(doors.time.wall_ms());
+            hlc now = hlc::at_ms(environment.time.wall_ms());
             entry.at = entry.at == hlc{} ? now : std::min(entry.at, now);
         }
     }
     if (auto taken = (*trail)->take_replayed(replayed, open, decisions.data.arbiter.decides_anew());
         !taken) {
-        doors.events.on({severity::warning, "audit.not_written", to_string(taken.error())});
+        environment.events.on({severity::warning, "audit.not_written", to_string(taken.error())});
         decisions.data.arbiter.give_back_audits(std::move(replayed));
     }
     decisions.data.arbiter.date(open);
@@ -289,9 +293,9 @@ result<std::unique_ptr<audit_log>> open_trail(env& doors, const replica_options&
 class kept_identity final : public identity_store {
 public:
     // The log outlives this.
-    kept_identity(env& doors, wal& log, identity who, bool of_area)
-        : files_(doors.files), run_(doors.run), log_(log), who_(std::move(who)), of_area_(of_area) {
-    }
+    kept_identity(env& environment, wal& log, identity who, bool of_area)
+        : files_(environment.files), run_(environment.run), log_(log), who_(std::move(who)),
+          of_area_(of_area) {}
 
     void store_later(const replica_identity& next,
                      std::function<void(result<void>)> done) override {
@@ -344,37 +348,39 @@ private:
 
 result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options options,
                                             engine_place place) {
-    env& doors = home.doors;
-    auto lock = doors.files.lock();
+    env& environment = home.doors;
+    auto lock = environment.files.lock();
     if (!lock) return fail(lock.error());
-    if (auto whole = check_restored(doors.files); !whole) return fail(whole.error());
+    if (auto whole = check_restored(environment.files); !whole) return fail(whole.error());
     if (options.rejoin) { // the old changes could not be written into another cluster
-        if (auto old = find_identity(doors, options.cluster); !old) return fail(old.error());
-        if (auto aside = set_aside_member(doors.files); !aside) return fail(aside.error());
+        if (auto old = find_identity(environment, options.cluster); !old) return fail(old.error());
+        if (auto aside = set_aside_member(environment.files); !aside) return fail(aside.error());
     }
-    auto facts = doors.files.facts();
+    auto facts = environment.files.facts();
     if (!facts) return fail(facts.error());
-    auto known = find_identity(doors, options.cluster);
+    auto known = find_identity(environment, options.cluster);
     if (!known) return fail(known.error());
-    if (auto settled = settle_afresh(doors.files, *known ? (*known)->base : std::nullopt); !settled)
+    if (auto settled = settle_afresh(environment.files, *known ? (*known)->base : std::nullopt);
+        !settled)
         return fail(settled.error());
 
-    auto snapshots = open_snapshots(doors.files, doors.run);
+    auto snapshots = open_snapshots(environment.files, environment.run);
     if (!snapshots) return fail(snapshots.error());
-    auto there = replay_directory(doors, (*snapshots)->kept(), options, *known);
+    auto there = replay_directory(environment, (*snapshots)->kept(), options, *known);
     if (!there) return fail(there.error());
     auto& [start, log, missing] = *there;
     for (const std::string& name : missing)
-        doors.events.on({severity::warning, "file.missing", name});
+        environment.events.on({severity::warning, "file.missing", name});
     if (!start.damaged.empty()) {
-        if (auto left = leave_out(doors, start.damaged, start.at); !left) return fail(left.error());
-        snapshots = open_snapshots(doors.files, doors.run);
+        if (auto left = leave_out(environment, start.damaged, start.at); !left)
+            return fail(left.error());
+        snapshots = open_snapshots(environment.files, environment.run);
         if (!snapshots) return fail(snapshots.error());
     }
 
     bool may_be_copy = false;
-    identity who =
-        identify(doors, options, *known, *facts, (*snapshots)->kept(), *there, place, may_be_copy);
+    identity who = identify(environment, options, *known, *facts, (*snapshots)->kept(), *there,
+                            place, may_be_copy);
     // The areas learn of a copy before the identity that is stored next forgets it.
     if (options.area.empty()) {
         auto areas = open_areas(home, options, start.state->applied(), may_be_copy);
@@ -385,9 +391,9 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     // Without `formats`, the core assumes that a release without format levels wrote the directory.
     bool knew_levels = !*known || (*known)->spent_durably;
     if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
-    auto begun = begin_log(doors, **snapshots, *log, start.at, who);
+    auto begun = begin_log(environment, **snapshots, *log, start.at, who);
     if (!begun) return fail(begun.error());
-    auto transfers = open_transfers(doors.files, doors.run, options.cluster);
+    auto transfers = open_transfers(environment.files, environment.run, options.cluster);
     if (!transfers) return fail(transfers.error());
     core& decisions = *start.state;
     decisions.start({who.id,
@@ -405,25 +411,27 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      who.newest,
                      who.removed},
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged()},
-                    doors.time.now());
+                    environment.time.now());
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
 
-    auto audits = open_trail(doors, options, decisions, who.id);
+    auto audits = open_trail(environment, options, decisions, who.id);
     if (!audits) return fail(audits.error());
-    auto marks = open_marks(doors.files, doors.events, options.cluster, log->end());
+    auto marks = open_marks(environment.files, environment.events, options.cluster, log->end());
     if (!marks) return fail(marks.error());
-    auto identities = std::make_unique<kept_identity>(doors, *log, who, !options.area.empty());
+    auto identities =
+        std::make_unique<kept_identity>(environment, *log, who, !options.area.empty());
     bool same_place = *known && same_directory((*known)->where, *facts) && !log->report().put_back;
-    auto votes = open_votes(doors.files, voter_id{doors.random.draw() | 1U}, same_place);
+    auto votes =
+        open_votes(environment.files, voter_id{environment.random.draw() | 1U}, same_place);
     if (!votes) return fail(votes.error());
-    auto afresh = open_afresh_files(doors, options.cluster, *log, **snapshots, *identities);
+    auto afresh = open_afresh_files(environment, options.cluster, *log, **snapshots, *identities);
     auto engine = std::make_shared<driver>(
         std::move(start.state),
-        driver_parts{doors, home.transports, std::move(place.ties), std::move(*lock),
+        driver_parts{environment, home.transports, std::move(place.ties), std::move(*lock),
                      std::move(log), std::move(*snapshots), std::move(*transfers),
                      std::move(*audits), std::move(identities), std::move(*marks),
                      std::move(votes->store), std::move(votes->on_disk), !*begun, home.on_fatal,
-                     std::make_shared<const archive_doors>(home.archive)},
+                     std::make_shared<const archive_environment>(home.archive)},
         options);
     auto started = mender::begin(*engine, std::move(afresh));
     if (started) started = engine->start();
@@ -435,13 +443,13 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 }
 
 result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& given) {
-    env& doors = home.doors;
+    env& environment = home.doors;
     if (auto good = check_options(given); !good) return fail(good.error());
     replica_options options = given;
     options.memory = std::make_shared<memory_budget>(options.memory_bytes_max);
-    options.conflict_rules = watched(given.conflict_rules, doors);
-    fit_disk(options, doors.files.space().size);
-    leave_out_self(doors, options);
+    options.conflict_rules = watched(given.conflict_rules, environment);
+    fit_disk(options, environment.files.space().size);
+    leave_out_self(environment, options);
     if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
 
     home.archive.areas = options.archive.url.empty() ? nullptr : std::make_shared<area_rounds>();
@@ -452,7 +460,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
         (void)engine->close();
         return fail(started.error());
     }
-    write_again_later(engine->doors(), engine->options(), engine);
+    write_again_later(engine->environment(), engine->options(), engine);
     watch_contacts(engine);
     resume_revert(engine);
     if (!options.archive.url.empty()) {

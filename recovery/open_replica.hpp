@@ -16,7 +16,7 @@ struct replica_home {
     env doors; // `doors.files` is the replica's directory
     transport_registry& transports;
     std::function<void(const error&)> on_fatal; // see driver_parts
-    archive_doors archive = archive_doors::real();
+    archive_environment archive = archive_environment::real();
 };
 
 // Opens the replica in a directory, or makes a new one if the directory is empty. It locks the directory,

@@ -55,8 +55,8 @@ struct rewritten_sums {
 class old_log {
 public:
     // `files` and `sums` outlive it.
-    old_log(env doors, disk& files, std::string cluster, rewritten_sums& sums)
-        : doors_(doors), files_(files), cluster_(std::move(cluster)), sums_(sums) {}
+    old_log(env environment, disk& files, std::string cluster, rewritten_sums& sums)
+        : environment_(environment), files_(files), cluster_(std::move(cluster)), sums_(sums) {}
 
     result<void> open() {
         auto known = load_identity(files_);
@@ -73,7 +73,7 @@ public:
             next_ = log_index{*first};
             break;
         }
-        auto log = open_wal(files_, doors_.run, nobody_, {.cluster = cluster_, .from = next_},
+        auto log = open_wal(files_, environment_.run, nobody_, {.cluster = cluster_, .from = next_},
                             [](log_index, const shared_bytes&) -> result<void> { return {}; });
         if (!log) return fail(log.error());
         log_ = std::move(*log);
@@ -112,7 +112,7 @@ private:
         });
         if (missing == 0) return;
         sums_.complete = false;
-        doors_.events.on(
+        environment_.events.on(
             {severity::error, "rejoin.incomplete",
              std::to_string(missing) + " operations of the old member" +
                  (engine.area().empty() ? "" : " in area '" + engine.area() + "'") +
@@ -156,7 +156,7 @@ private:
     }
 
     silent_events nobody_;
-    env doors_;
+    env environment_;
     disk& files_;
     std::string cluster_;
     rewritten_sums& sums_;
@@ -172,21 +172,22 @@ private:
 // comes first, then each area of the old volume.
 class rewriting : public std::enable_shared_from_this<rewriting> {
 public:
-    rewriting(env doors, std::string cluster, const std::shared_ptr<driver>& by)
-        : doors_(doors), files_(files_with_prefix(doors.files, std::string(rejoin_prefix))),
+    rewriting(env environment, std::string cluster, const std::shared_ptr<driver>& by)
+        : environment_(environment),
+          files_(files_with_prefix(environment.files, std::string(rejoin_prefix))),
           cluster_(std::move(cluster)), member_(by) {}
 
     result<void> begin() {
-        log_.emplace(doors_, *files_, cluster_, sums_);
+        log_.emplace(environment_, *files_, cluster_, sums_);
         if (auto opened = log_->open(); !opened) return opened;
         auto areas = salvage_volume(*files_, cluster_);
         if (!areas) return fail(areas.error());
         areas_ = std::move(*areas);
         areas_.erase(""); // that directory is the member's own
-        timer_ = doors_.run.make_timer([weak = weak_from_this()] {
+        timer_ = environment_.run.make_timer([weak = weak_from_this()] {
             if (auto self = weak.lock()) self->go_on();
         });
-        timer_->set(doors_.time.now());
+        timer_->set(environment_.time.now());
         return {};
     }
 
@@ -206,7 +207,7 @@ private:
         later(0);
     }
 
-    void later(std::int64_t ms) { timer_->set(doors_.time.now().after_ms(ms)); }
+    void later(std::int64_t ms) { timer_->set(environment_.time.now().after_ms(ms)); }
 
     void end_log() {
         log_.reset();
@@ -217,7 +218,7 @@ private:
     // The other areas go on. The next start tries this one again.
     void give_up(const error& why) {
         failed_ = true;
-        doors_.events.on(
+        environment_.events.on(
             {severity::error, "rejoin.failed",
              (area_files_ ? "area '" + areas_.begin()->first + "': " : "") + to_string(why)});
         end_log();
@@ -231,8 +232,8 @@ private:
             has_areas_ || (std::exchange(giver_gave_all_, false) && giver_of(member) == giver_);
         if (!has_areas_) return wait_for_areas(member);
         const auto& [name, files] = *areas_.begin();
-        area_files_ = open_salvaged(files, doors_.files.place() + " (old area " + name + ")");
-        log_.emplace(doors_, *area_files_, cluster_of_area(cluster_, name), sums_);
+        area_files_ = open_salvaged(files, environment_.files.place() + " (old area " + name + ")");
+        log_.emplace(environment_, *area_files_, cluster_of_area(cluster_, name), sums_);
         if (auto opened = log_->open(); !opened) return give_up(opened.error());
         auto area = member.ties().all->open(name);
         if (!area) return give_up(area.error());
@@ -279,15 +280,16 @@ private:
     void finish() {
         if (failed_) return;
         // If that fails or is lost, the next start looks again, and finds all written.
-        (void)doors_.files.rename(aside(identity_file), aside(done_file));
-        doors_.events.on({severity::info, "rejoin.done",
-                          std::to_string(sums_.changes) +
-                              " changes that only the old member had were written again; " +
-                              std::to_string(sums_.listed) + " were refused, and stay listed" +
-                              (sums_.complete ? ". The files rejoin-* can be deleted" : "")});
+        (void)environment_.files.rename(aside(identity_file), aside(done_file));
+        environment_.events.on({severity::info, "rejoin.done",
+                                std::to_string(sums_.changes) +
+                                    " changes that only the old member had were written again; " +
+                                    std::to_string(sums_.listed) +
+                                    " were refused, and stay listed" +
+                                    (sums_.complete ? ". The files rejoin-* can be deleted" : "")});
     }
 
-    env doors_;
+    env environment_;
     std::unique_ptr<disk> files_; // that were put aside; they are only read
     std::string cluster_;
     std::weak_ptr<driver> member_;
@@ -328,15 +330,15 @@ result<void> set_aside_member(disk& files) {
     return files.sync_directory();
 }
 
-void write_again_later(env doors, const replica_options& options,
+void write_again_later(env environment, const replica_options& options,
                        const std::shared_ptr<driver>& by) {
-    auto names = doors.files.list();
+    auto names = environment.files.list();
     bool unfinished =
         names && std::find(names->begin(), names->end(), aside(identity_file)) != names->end();
     if (!unfinished) return;
-    auto work = std::make_shared<rewriting>(doors, options.cluster, by);
+    auto work = std::make_shared<rewriting>(environment, options.cluster, by);
     if (auto opened = work->begin(); !opened) {
-        doors.events.on(
+        environment.events.on(
             {severity::error, "rejoin.failed",
              "what only the old member had is not written again: " + to_string(opened.error())});
         return;

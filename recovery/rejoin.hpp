@@ -18,11 +18,11 @@ class driver;
 
 // Begins to write the old member's changes again, once the replica has the state of the cluster. Each start
 // does so until all are written. The areas follow the common one, and a partial member holds its old areas
-// again. What others wrote later stays; see second_writing.
+// again. What others wrote later stays; see rejoin_replay.
 //
 //   events  rejoin.done says how much was written, and how much stays listed. rejoin.incomplete: some of it
 //           is no longer in the old log, but only in a snapshot. rejoin.failed: the old log cannot be read
-void write_again_later(env doors, const replica_options& options,
+void write_again_later(env environment, const replica_options& options,
                        const std::shared_ptr<driver>& by);
 
 } // namespace weft

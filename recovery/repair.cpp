@@ -36,8 +36,8 @@ bool may_follow(byte_view from, std::uint64_t runs_before, std::size_t offset) {
 // One repair of one directory.
 class salvage {
 public:
-    salvage(env& doors, const replica_options& options, repair_report& report)
-        : doors_(doors), options_(options), report_(report) {}
+    salvage(env& environment, const replica_options& options, repair_report& report)
+        : environment_(environment), options_(options), report_(report) {}
 
     result<void> read(const std::optional<identity>& known);
     // The intact runs of segments put aside that continue this state.
@@ -52,12 +52,12 @@ private:
     result<void> begin_log(const image_header& header);
 
     void damaged(const std::string& name, std::uint64_t at, const std::string& why) {
-        report_.found.push_back(doors_.files.place() + "/" + name + ": damaged at byte " +
+        report_.found.push_back(environment_.files.place() + "/" + name + ": damaged at byte " +
                                 std::to_string(at) + ": " + why);
     }
     void move_end_past(std::uint64_t index) { at_ = std::max(at_, index + 1); }
 
-    env& doors_;
+    env& environment_;
     const replica_options& options_;
     repair_report& report_;
     std::unique_ptr<core> state_;
@@ -74,7 +74,7 @@ private:
 result<void> salvage::read(const std::optional<identity>& known) {
     if (known) own_ = known->id;
     if (auto loaded = read_snapshots(); !loaded) return loaded;
-    auto names = doors_.files.list();
+    auto names = environment_.files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
         if (!parse_segment_name(name)) continue;
@@ -90,12 +90,12 @@ result<void> salvage::read(const std::optional<identity>& known) {
 
 // The repair starts from the newest good snapshot. The others are read only to report their damage.
 result<void> salvage::read_snapshots() {
-    auto kept = list_snapshots(doors_.files);
+    auto kept = list_snapshots(environment_.files);
     if (!kept) return fail(kept.error());
     for (std::size_t i = kept->size(); i-- > 0;) {
         log_index at = (*kept)[i].at;
         move_end_past(static_cast<std::uint64_t>(at));
-        auto one = load_newest(doors_, std::span(*kept).subspan(i, 1), options_, std::nullopt,
+        auto one = load_newest(environment_, std::span(*kept).subspan(i, 1), options_, std::nullopt,
                                std::nullopt);
         if (!one && !is_damage(one.error().code)) return fail(one.error());
         if (one && one->damaged.empty()) {
@@ -105,12 +105,12 @@ result<void> salvage::read_snapshots() {
         report_.found.push_back(one ? one->damaged.front().why.detail : one.error().detail);
         replaced_.push_back(snapshot_name(at));
     }
-    if (!state_) state_ = std::make_unique<core>(options_, doors_.random.draw());
+    if (!state_) state_ = std::make_unique<core>(options_, environment_.random.draw());
     return {};
 }
 
 result<void> salvage::read_segment(const std::string& name) {
-    auto whole = read_file(doors_.files, name);
+    auto whole = read_file(environment_.files, name);
     if (!whole) return fail(whole.error());
     shared_bytes content(std::move(*whole));
 
@@ -121,7 +121,7 @@ result<void> salvage::read_segment(const std::string& name) {
     move_end_past(first);
     auto header = parse_segment_header(content.view);
     if (header && header->version != segment_version) {
-        return fail(errc::incompatible, doors_.files.place() + "/" + name + ": log format " +
+        return fail(errc::incompatible, environment_.files.place() + "/" + name + ": log format " +
                                             std::to_string(header->version) +
                                             ", this release reads " +
                                             std::to_string(segment_version));
@@ -170,12 +170,12 @@ void salvage::take(const shared_bytes& run) {
     seen_[header->origin] = std::max(seen_[header->origin], header->end - 1);
     if (header->origin == own_) own_runs_may_be_lost_ = false;
     if (state_->applied().covers({header->origin, header->end - 1})) return;
-    if (state_->data.history.replay(run, doors_.time.wall_ms())) taken_.push_back(run);
+    if (state_->data.history.replay(run, environment_.time.wall_ms())) taken_.push_back(run);
 }
 
 result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> state) {
     state_ = std::move(state);
-    auto names = doors_.files.list();
+    auto names = environment_.files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
         std::size_t whole = segment_name(0).size();
@@ -188,10 +188,10 @@ result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> stat
 }
 
 // Appends what an earlier repair could not use yet.
-result<void> regain(env& doors, const replica_options& options, replayed_state there,
+result<void> regain(env& environment, const replica_options& options, replayed_state there,
                     repair_report& report, bool dry_run) {
     repair_report discarded; // what is damaged there was said when it was put aside
-    auto runs = salvage(doors, options, discarded).read_aside(std::move(there.start.state));
+    auto runs = salvage(environment, options, discarded).read_aside(std::move(there.start.state));
     if (!runs) return fail(runs.error());
     if (runs->empty()) return {};
     for (const shared_bytes& run : *runs) {
@@ -206,7 +206,7 @@ result<void> regain(env& doors, const replica_options& options, replayed_state t
     if (dry_run) return {};
     if (!there.log->report().clean) {
         return fail(errc::invalid_argument,
-                    doors.files.place() +
+                    environment.files.place() +
                         ": segments put aside hold runs that can be taken back, but "
                         "the last stop was not clean; start it, stop it, then "
                         "repair again");
@@ -230,7 +230,8 @@ result<void> salvage::write(const std::optional<identity>& known) {
     image.header.at = log_index{at_};
     image.header.floor = image.header.vector();
     image_header header = image.header;
-    if (auto written = write_snapshot_now(doors_.files, std::move(image)); !written) return written;
+    if (auto written = write_snapshot_now(environment_.files, std::move(image)); !written)
+        return written;
 
     identity who = known.value_or(identity{});
     who.cluster = options_.cluster;
@@ -239,10 +240,10 @@ result<void> salvage::write(const std::optional<identity>& known) {
     who.base = header.at;
     who.log_first = header.at;
     who.snapshots = {header.at};
-    if (auto kept = store_identity(doors_.files, who); !kept) return kept;
+    if (auto kept = store_identity(environment_.files, who); !kept) return kept;
 
     for (const std::string& name : replaced_) {
-        auto aside = put_aside(doors_.files, name);
+        auto aside = put_aside(environment_.files, name);
         if (!aside) return fail(aside.error());
         report_.aside.push_back(*aside);
     }
@@ -254,11 +255,11 @@ result<void> salvage::begin_log(const image_header& header) {
     first.cluster = options_.cluster;
     first.first = at_;
     for (const image_origin& o : header.origins) first.origins.push_back({o.id, o.counter, o.last});
-    auto made = doors_.files.create(segment_name(at_));
+    auto made = environment_.files.create(segment_name(at_));
     if (!made) return fail(made.error());
     if (auto written = (*made)->append(encode(first)); !written) return written;
     if (auto synced = (*made)->sync(); !synced) return synced;
-    return doors_.files.sync_directory();
+    return environment_.files.sync_directory();
 }
 
 // Whether a segment or snapshot there is of that cluster.
@@ -303,21 +304,23 @@ std::vector<std::string> describe(const repair_report& report) {
     return out;
 }
 
-result<repair_report> repair_replica(env doors, const replica_options& options, bool dry_run) {
-    auto lock = doors.files.lock();
+result<repair_report> repair_replica(env environment, const replica_options& options,
+                                     bool dry_run) {
+    auto lock = environment.files.lock();
     if (!lock) return fail(lock.error());
-    if (auto whole = check_restored(doors.files); !whole) return fail(whole.error());
-    auto report = repair_history(doors, options, dry_run);
+    if (auto whole = check_restored(environment.files); !whole) return fail(whole.error());
+    auto report = repair_history(environment, options, dry_run);
     if (!report) return report;
-    if (auto done = repair_areas(doors, options, dry_run, *report); !done)
+    if (auto done = repair_areas(environment, options, dry_run, *report); !done)
         return fail(done.error());
     return report;
 }
 
-result<repair_report> repair_history(env doors, const replica_options& options, bool dry_run) {
+result<repair_report> repair_history(env environment, const replica_options& options,
+                                     bool dry_run) {
     repair_report report;
     std::string stopped; // why it does not open
-    auto stored = load_identity(doors.files);
+    auto stored = load_identity(environment.files);
     std::optional<identity> known;
     bool bad_identity = !stored;
     if (stored) {
@@ -328,40 +331,41 @@ result<repair_report> repair_history(env doors, const replica_options& options, 
         return fail(stored.error());
     }
     if (known && known->cluster != options.cluster) {
-        std::string what = doors.files.place() + "/" + std::string(identity_file) +
+        std::string what = environment.files.place() + "/" + std::string(identity_file) +
                            ": of cluster '" + known->cluster + "', not of '" + options.cluster +
                            "'";
-        if (!holds_files_of(doors.files, options.cluster)) return fail(errc::wrong_cluster, what);
+        if (!holds_files_of(environment.files, options.cluster))
+            return fail(errc::wrong_cluster, what);
         report.found.push_back(what);
         known.reset();
         bad_identity = report.needed = true;
     }
-    auto kept = list_snapshots(doors.files);
+    auto kept = list_snapshots(environment.files);
     if (!kept) return fail(kept.error());
     if (!report.needed) {
-        auto there = replay_directory(doors, *kept, options, known);
+        auto there = replay_directory(environment, *kept, options, known);
         if (there) {
             for (const auto& one : there->start.damaged) report.found.push_back(one.why.detail);
             for (const std::string& one : there->missing) report.found.push_back(one);
-            auto regained = regain(doors, options, std::move(*there), report, dry_run);
+            auto regained = regain(environment, options, std::move(*there), report, dry_run);
             if (!regained) return fail(regained.error());
             return report; // a start copes with the rest
         }
         if (!is_damage(there.error().code)) return fail(there.error());
         if (there.error().code == errc::wrong_cluster && !known &&
-            !holds_files_of(doors.files, options.cluster))
+            !holds_files_of(environment.files, options.cluster))
             return fail(there.error());
         report.needed = true;
         stopped = there.error().detail;
     }
     std::size_t said = report.found.size();
-    salvage work(doors, options, report);
+    salvage work(environment, options, report);
     if (auto read = work.read(known); !read) return fail(read.error());
     if (report.found.size() == said) // every file is whole, but not all of them are there
         report.found.push_back(stopped.substr(0, stopped.find(damage_remedy)));
     if (dry_run) return report;
     if (bad_identity) {
-        auto aside = put_aside(doors.files, std::string(identity_file));
+        auto aside = put_aside(environment.files, std::string(identity_file));
         if (!aside) return fail(aside.error());
         report.aside.push_back(*aside);
     }

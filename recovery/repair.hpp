@@ -46,11 +46,11 @@ struct repair_report {
 //   dry_run  says what it would do
 //   errors   locked. wrong_cluster: nothing there is of `options.cluster`. incompatible: a newer release
 //            wrote it. io_failed, disk_full: the disk's
-[[nodiscard]] result<repair_report> repair_replica(env doors, const replica_options& options,
+[[nodiscard]] result<repair_report> repair_replica(env environment, const replica_options& options,
                                                    bool dry_run = false);
 
 // The same for the files of one area, or of the common one. The caller has locked the directory.
-[[nodiscard]] result<repair_report> repair_history(env doors, const replica_options& options,
+[[nodiscard]] result<repair_report> repair_history(env environment, const replica_options& options,
                                                    bool dry_run);
 
 // Renames a file so that nothing reads it any more, durably; gives its new name.

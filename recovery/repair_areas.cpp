@@ -16,13 +16,14 @@ namespace {
 // Without this file a start opens the area, and so does not rely on what it was before the repair.
 constexpr std::string_view area_summary_file = "area.weft";
 
-result<void> repair_area(env doors, disk& files, const std::string& area, replica_options options,
-                         bool dry_run, repair_report& report) {
+result<void> repair_area(env environment, disk& files, const std::string& area,
+                         replica_options options, bool dry_run, repair_report& report) {
     if (area.empty()) return {}; // that directory is the member's own
     options.cluster = cluster_of_area(options.cluster, area);
     options.area = area;
-    auto done = repair_history({doors.time, doors.random, files, doors.run, doors.events}, options,
-                               dry_run);
+    auto done = repair_history(
+        {environment.time, environment.random, files, environment.run, environment.events}, options,
+        dry_run);
     if (!done) return fail(done.error().code, "area '" + area + "': " + done.error().detail);
     bool changed = done->needed || !done->regained.empty();
     if (changed && !dry_run) (void)files.remove(area_summary_file);
@@ -54,12 +55,13 @@ result<void> write_salvaged(disk& into, const salvaged_files& files) {
     return {};
 }
 
-result<void> look_at_areas(env doors, const replica_options& options, repair_report& report) {
-    auto all = salvage_volume(doors.files, options.cluster);
+result<void> look_at_areas(env environment, const replica_options& options, repair_report& report) {
+    auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
     for (const auto& [area, files] : *all) {
-        auto read = open_salvaged(files, doors.files.place() + " (area " + area + ")");
-        if (auto seen = repair_area(doors, *read, area, options, true, report); !seen) return seen;
+        auto read = open_salvaged(files, environment.files.place() + " (area " + area + ")");
+        if (auto seen = repair_area(environment, *read, area, options, true, report); !seen)
+            return seen;
     }
     return {};
 }
@@ -68,29 +70,29 @@ struct common_facts {
     version_vector held;  // for the records that depend on it
     bool partial = false; // as the list of members has this member
 };
-result<common_facts> read_common(env doors, const replica_options& options) {
-    auto kept = list_snapshots(doors.files);
+result<common_facts> read_common(env environment, const replica_options& options) {
+    auto kept = list_snapshots(environment.files);
     if (!kept) return fail(kept.error());
-    std::optional<identity> known = load_identity(doors.files).value_or(std::nullopt);
-    auto there = replay_directory(doors, *kept, options, known);
+    std::optional<identity> known = load_identity(environment.files).value_or(std::nullopt);
+    auto there = replay_directory(environment, *kept, options, known);
     if (!there) return fail(there.error());
     catalogue members = read_catalogue(there->start.state->state());
     const listed_member* self = known ? members.find(known->member) : nullptr;
     return common_facts{there->start.state->applied(), self != nullptr && self->what.partial};
 }
 
-result<void> renew_volume(env doors, const replica_options& options, repair_report& report) {
-    auto all = salvage_volume(doors.files, options.cluster);
+result<void> renew_volume(env environment, const replica_options& options, repair_report& report) {
+    auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
-    auto common = read_common(doors, options);
+    auto common = read_common(environment, options);
     if (!common) return fail(common.error());
-    if (auto aside = put_volume_aside(doors.files, report); !aside) return aside;
-    auto volume = open_volume(doors, {.cluster = options.cluster, .copied = true});
+    if (auto aside = put_volume_aside(environment.files, report); !aside) return aside;
+    auto volume = open_volume(environment, {.cluster = options.cluster, .copied = true});
     if (!volume) return fail(volume.error());
     for (auto& [area, files] : *all) {
         auto into = (*volume)->directory(area);
         result<void> done = write_salvaged(*into, std::exchange(files, {}));
-        if (done) done = repair_area(doors, *into, area, options, false, report);
+        if (done) done = repair_area(environment, *into, area, options, false, report);
         if (done) done = (*volume)->sync_now();
         if (!done) return done;
     }
@@ -100,15 +102,16 @@ result<void> renew_volume(env doors, const replica_options& options, repair_repo
     return (*volume)->close();
 }
 
-result<void> repair_in_volume(env doors, const replica_options& options, repair_report& report) {
-    auto common = read_common(doors, options);
+result<void> repair_in_volume(env environment, const replica_options& options,
+                              repair_report& report) {
+    auto common = read_common(environment, options);
     if (!common) return fail(common.error());
     auto volume =
-        open_volume(doors, {.cluster = options.cluster, .common = std::move(common->held)});
+        open_volume(environment, {.cluster = options.cluster, .common = std::move(common->held)});
     if (!volume) return fail(volume.error());
     for (const std::string& area : (*volume)->names()) {
         result<void> done =
-            repair_area(doors, *(*volume)->directory(area), area, options, false, report);
+            repair_area(environment, *(*volume)->directory(area), area, options, false, report);
         if (done) done = (*volume)->sync_now();
         if (!done) return done;
     }
@@ -117,12 +120,12 @@ result<void> repair_in_volume(env doors, const replica_options& options, repair_
 
 } // namespace
 
-result<void> repair_areas(env doors, const replica_options& options, bool dry_run,
+result<void> repair_areas(env environment, const replica_options& options, bool dry_run,
                           repair_report& report) {
-    auto names = doors.files.list();
+    auto names = environment.files.list();
     if (!names) return fail(names.error());
     if (std::none_of(names->begin(), names->end(), is_volume_file)) return {};
-    auto whole = check_volume(doors, options.cluster);
+    auto whole = check_volume(environment, options.cluster);
     if (!whole && whole.error().code != errc::log_damaged) return whole;
     if (!whole) {
         const std::string& why = whole.error().detail;
@@ -130,8 +133,9 @@ result<void> repair_areas(env doors, const replica_options& options, bool dry_ru
         report.end_known = false;
         report.found.push_back(why.substr(0, why.find(damage_remedy)));
     }
-    if (dry_run) return look_at_areas(doors, options, report);
-    return whole ? repair_in_volume(doors, options, report) : renew_volume(doors, options, report);
+    if (dry_run) return look_at_areas(environment, options, report);
+    return whole ? repair_in_volume(environment, options, report)
+                 : renew_volume(environment, options, report);
 }
 
 } // namespace weft

@@ -8,7 +8,7 @@ namespace weft {
 // Each area is repaired like a directory of its own. If the volume itself is damaged, its files are put
 // aside, and a new volume gets what their intact records hold. A crash on the way leaves some areas out, and
 // peers bring them again.
-[[nodiscard]] result<void> repair_areas(env doors, const replica_options& options, bool dry_run,
-                                        repair_report& report);
+[[nodiscard]] result<void> repair_areas(env environment, const replica_options& options,
+                                        bool dry_run, repair_report& report);
 
 } // namespace weft

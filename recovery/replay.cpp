@@ -13,11 +13,12 @@ std::uint64_t segment_bytes(const replica_options& options) {
     return std::min(options.log_segment_bytes, options.log_bytes_max / 8);
 }
 
-result<std::unique_ptr<core>> load_one(env& doors, log_index at, const replica_options& options,
+result<std::unique_ptr<core>> load_one(env& environment, log_index at,
+                                       const replica_options& options,
                                        std::optional<log_index> rules_since, replica_id slow_clock,
                                        std::uint64_t seed, version_vector& floor) {
     state_image image;
-    auto header = read_snapshot(doors.files, at, options.cluster, [&](image_part&& part) {
+    auto header = read_snapshot(environment.files, at, options.cluster, [&](image_part&& part) {
         image.objects.load(part.path, part.type, std::move(part.fragment));
         return result<void>{};
     });
@@ -27,8 +28,8 @@ result<std::unique_ptr<core>> load_one(env& doors, log_index at, const replica_o
     auto out = std::make_unique<core>(options, seed);
     out->data.arbiter.had_rules_since(rules_since);
     out->basics.clocks.had_slow_clock(slow_clock);
-    if (auto good = out->data.history.load(std::move(image), doors.time.wall_ms()); !good) {
-        return fail(good.error().code, doors.files.place() + "/" + snapshot_name(at) +
+    if (auto good = out->data.history.load(std::move(image), environment.time.wall_ms()); !good) {
+        return fail(good.error().code, environment.files.place() + "/" + snapshot_name(at) +
                                            ": damaged at byte 0: " + good.error().detail);
     }
     return out;
@@ -36,10 +37,10 @@ result<std::unique_ptr<core>> load_one(env& doors, log_index at, const replica_o
 
 // Reads only the headers of older snapshots; the running replica verifies the rest bit by bit. A snapshot of
 // another cluster is no disk fault, so it stops the start.
-result<void> look_at_older(env& doors, std::span<const snapshot_info> older,
+result<void> look_at_older(env& environment, std::span<const snapshot_info> older,
                            const replica_options& options, starting_state& out) {
     for (const snapshot_info& one : older) {
-        auto header = read_snapshot_header(doors.files, one.at, options.cluster);
+        auto header = read_snapshot_header(environment.files, one.at, options.cluster);
         if (header) continue;
         if (header.error().code != errc::log_damaged) return fail(header.error());
         out.damaged.push_back({one.at, header.error()});
@@ -68,19 +69,19 @@ error with_causes(const std::string& place, const std::vector<std::string>& miss
 
 } // namespace
 
-result<starting_state> load_newest(env& doors, std::span<const snapshot_info> kept,
+result<starting_state> load_newest(env& environment, std::span<const snapshot_info> kept,
                                    const replica_options& options, std::optional<log_index> base,
                                    std::optional<log_index> rules_since, replica_id slow_clock) {
     starting_state out;
-    std::uint64_t seed = doors.random.draw();
+    std::uint64_t seed = environment.random.draw();
     for (std::size_t i = kept.size(); i-- > 0;) {
         if (base && kept[i].at < *base) break;
         auto loaded =
-            load_one(doors, kept[i].at, options, rules_since, slow_clock, seed, out.floor);
+            load_one(environment, kept[i].at, options, rules_since, slow_clock, seed, out.floor);
         if (loaded) {
             out.state = std::move(*loaded);
             out.at = kept[i].at;
-            if (auto told = look_at_older(doors, kept.first(i), options, out); !told)
+            if (auto told = look_at_older(environment, kept.first(i), options, out); !told)
                 return fail(told.error());
             return out;
         }
@@ -88,9 +89,10 @@ result<starting_state> load_newest(env& doors, std::span<const snapshot_info> ke
         out.damaged.push_back({kept[i].at, loaded.error()});
     }
     if (base) {
-        std::string what = out.damaged.empty() ? doors.files.place() + "/" + snapshot_name(*base) +
-                                                     " is missing, and so is every later snapshot"
-                                               : out.damaged.front().why.detail;
+        std::string what = out.damaged.empty()
+                               ? environment.files.place() + "/" + snapshot_name(*base) +
+                                     " is missing, and so is every later snapshot"
+                               : out.damaged.front().why.detail;
         return fail(errc::log_damaged,
                     what + "; a peer's state is in it, which the log does not have" +
                         std::string(damage_remedy));
@@ -108,23 +110,23 @@ std::optional<log_index> rules_since(const std::optional<identity>& known,
     return known->rules_since;
 }
 
-result<replayed_state> replay_directory(env& doors, std::span<const snapshot_info> kept,
+result<replayed_state> replay_directory(env& environment, std::span<const snapshot_info> kept,
                                         const replica_options& options,
                                         const std::optional<identity>& known) {
     std::optional<log_index> base = known ? known->base : std::nullopt;
     std::vector<damaged_snapshot> forked;
     std::vector<std::string> missing;
     if (known) {
-        auto found = missing_files(doors.files, *known);
+        auto found = missing_files(environment.files, *known);
         if (!found) return fail(found.error());
         missing = std::move(*found);
     }
     for (;;) {
-        auto start = load_newest(doors, kept, options, base, rules_since(known, options),
+        auto start = load_newest(environment, kept, options, base, rules_since(known, options),
                                  known && known->clock_behind ? known->id : replica_id{});
-        if (!start) return fail(with_causes(doors.files.place(), missing, {}, start.error()));
-        std::uint64_t wall_ms = doors.time.wall_ms();
-        auto log = open_wal(doors.files, doors.run, doors.events,
+        if (!start) return fail(with_causes(environment.files.place(), missing, {}, start.error()));
+        std::uint64_t wall_ms = environment.time.wall_ms();
+        auto log = open_wal(environment.files, environment.run, environment.events,
                             {.cluster = options.cluster,
                              .segment_bytes_target = segment_bytes(options),
                              .from = start->at,
@@ -135,7 +137,7 @@ result<replayed_state> replay_directory(env& doors, std::span<const snapshot_inf
         if (log) {
             start->damaged.insert(start->damaged.end(), forked.begin(), forked.end());
             for (std::string& name : missing)
-                name = what_is_missing(doors.files.place() + "/" + name, start->at, **log);
+                name = what_is_missing(environment.files.place() + "/" + name, start->at, **log);
             return replayed_state{std::move(*start), std::move(*log), std::move(missing)};
         }
         // The snapshot may hold a peer's state that the log does not continue. If it was joined just before
@@ -145,7 +147,8 @@ result<replayed_state> replay_directory(env& doors, std::span<const snapshot_inf
         bool goes = log.error().code == errc::dot_reused && used != kept.end() &&
                     (!base || *base < start->at);
         if (!goes) {
-            return fail(with_causes(doors.files.place(), missing, start->damaged, log.error()));
+            return fail(
+                with_causes(environment.files.place(), missing, start->damaged, log.error()));
         }
         forked.push_back({start->at, log.error()});
         kept = kept.first(static_cast<std::size_t>(used - kept.begin()));

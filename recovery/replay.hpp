@@ -29,11 +29,10 @@ struct starting_state {
 //   rules_since   as in arbiter::had_rules_since
 //   slow_clock    as in clocks::had_slow_clock; 0 if the clock was right
 //   log_damaged   every snapshot from `base` on is damaged or missing, and the log cannot stand in for them
-[[nodiscard]] result<starting_state> load_newest(env& doors, std::span<const snapshot_info> kept,
-                                                 const replica_options& options,
-                                                 std::optional<log_index> base,
-                                                 std::optional<log_index> rules_since,
-                                                 replica_id slow_clock = {});
+[[nodiscard]] result<starting_state>
+load_newest(env& environment, std::span<const snapshot_info> kept, const replica_options& options,
+            std::optional<log_index> base, std::optional<log_index> rules_since,
+            replica_id slow_clock = {});
 // The log index since which the conflict rules of `options` apply; nothing if the directory had other rules.
 [[nodiscard]] std::optional<log_index> rules_since(const std::optional<identity>& known,
                                                    const replica_options& options);
@@ -48,7 +47,7 @@ struct replayed_state {
     std::unique_ptr<wal> log;
     std::vector<std::string> missing; // each: file, and what its loss means
 };
-[[nodiscard]] result<replayed_state> replay_directory(env& doors,
+[[nodiscard]] result<replayed_state> replay_directory(env& environment,
                                                       std::span<const snapshot_info> kept,
                                                       const replica_options& options,
                                                       const std::optional<identity>& known);

@@ -13,7 +13,8 @@ namespace {
 
 class watch {
 public:
-    explicit watch(env& doors) : time_(doors.time), run_(doors.run), events_(doors.events) {}
+    explicit watch(env& environment)
+        : time_(environment.time), run_(environment.run), events_(environment.events) {}
 
     [[nodiscard]] instant now() const { return time_.now(); }
     // `of` is what it was asked about.
@@ -57,8 +58,8 @@ auto timed(watch& by, const std::string& name, const std::function<std::string()
 
 } // namespace
 
-rules watched(const rules& all, env& doors) {
-    auto by = std::make_shared<watch>(doors);
+rules watched(const rules& all, env& environment) {
+    auto by = std::make_shared<watch>(environment);
     auto strategy_of = [&](const strategy& inner) {
         auto resolve = [by, inner](const conflict& what) {
             auto of = [&what] {

@@ -11,6 +11,6 @@ namespace weft {
 //
 //   threads  any; what is to be said is posted to the loop
 //   doors    outlive what it gives, and its copies
-[[nodiscard]] rules watched(const rules& all, env& doors);
+[[nodiscard]] rules watched(const rules& all, env& environment);
 
 } // namespace weft

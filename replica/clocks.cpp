@@ -15,34 +15,35 @@ constexpr std::int64_t held_up_ms_max = limits::silence_ms_max + limits::heartbe
 
 } // namespace
 
-clocks::clocks(const replica_options& options, turn& turn) : options_(options), turn_(turn) {}
+clocks::clocks(const replica_options& options, step_context& step)
+    : options_(options), step_(step) {}
 
 void clocks::load(hlc newest, const version_vector& holds) {
-    if (slow_clock_of_ != replica_id{}) members_.is_at_least(newest.ms(), turn_.wall_ms);
+    if (slow_clock_of_ != replica_id{}) members_.is_at_least(newest.ms(), step_.wall_ms);
     // A snapshot does not say which of its stamps were ahead: any may have been.
     if (!observe(newest)) stamped_ahead_ = holds;
 }
 
 void clocks::replay(dot last, hlc newest) {
-    if (last.replica == slow_clock_of_) members_.is_at_least(newest.ms(), turn_.wall_ms);
+    if (last.replica == slow_clock_of_) members_.is_at_least(newest.ms(), step_.wall_ms);
     if (!observe(newest)) stamped_ahead_.advance(last.replica, last.counter);
 }
 
 void clocks::start(bool behind) {
     behind_ = behind;
-    fault_.since = turn_.now;
+    fault_.since = step_.now;
 }
 
 clock_report clocks::report() {
-    return members_.report(options_.name, own_.last(), turn_.wall_ms, turn_.now);
+    return members_.report(options_.name, own_.last(), step_.wall_ms, step_.now);
 }
 
 // Reports once that this replica's own clock is wrong, or may be. While links open, the first peer that
 // speaks may be the one whose clock is wrong. So a fault is reported only after the others had time to speak.
 void clocks::hear(const std::string& member, const clock_report& said) {
-    members_.hear(member, said, turn_.wall_ms, turn_.now);
+    members_.hear(member, said, step_.wall_ms, step_.now);
     follow_median();
-    auto all = members_.ahead(options_.name, own_.last(), turn_.wall_ms, turn_.now);
+    auto all = members_.ahead(options_.name, own_.last(), step_.wall_ms, step_.now);
     auto here = std::find_if(all.begin(), all.end(), [this](const clock_ahead& one) {
         return one.member == options_.name;
     });
@@ -64,17 +65,17 @@ void clocks::hear(const std::string& member, const clock_report& said) {
                " differ by " + seconds(std::abs(differing.front().later_ms)) +
                "; check which one is right, and set the other";
     }
-    if (fault != fault_.event) fault_ = {fault, turn_.now, false};
-    bool stands = turn_.now.ms_since(fault_.since) >= clock_fault_ms_min;
+    if (fault != fault_.event) fault_ = {fault, step_.now, false};
+    bool stands = step_.now.ms_since(fault_.since) >= clock_fault_ms_min;
     bool behind = fault == "clock.behind_here";
     bool in_doubt = fault == "clock.differs"; // does not tell whose clock is wrong
     if (behind != behind_ && !in_doubt && (behind || stands)) {
         behind_ = behind;
-        turn_.store_identity();
+        step_.store_identity();
     }
     if (fault.empty() || fault_.told || !stands) return;
     fault_.told = true;
-    turn_.report(severity::warning, fault, text);
+    step_.report(severity::warning, fault, text);
 }
 
 void clocks::forget(const std::string& member) {
@@ -92,14 +93,14 @@ void clocks::follow_median() {
     if (earlier_ms < offset_ms_min || earlier_ms > 2 * held_up_ms_max)
         earlier_since_ = instant::never();
     if (earlier_ms >= offset_ms_min && earlier_ms <= 2 * held_up_ms_max) {
-        earlier_since_ = std::min(earlier_since_, turn_.now);
-        if (turn_.now.ms_since(earlier_since_) <= held_up_ms_max) return;
+        earlier_since_ = std::min(earlier_since_, step_.now);
+        if (step_.now.ms_since(earlier_since_) <= held_up_ms_max) return;
     }
     if (median_ms == 0 || std::abs(earlier_ms) >= offset_ms_min) offset_ms_ = median_ms;
 }
 
 void clocks::describe(replica_status& out, instant now) const {
-    out.clocks_ahead = members_.ahead(options_.name, own_.last(), turn_.wall_ms, now);
+    out.clocks_ahead = members_.ahead(options_.name, own_.last(), step_.wall_ms, now);
     for (const auto& one : out.clocks_ahead)
         out.clock_ahead = out.clock_ahead || one.member == options_.name;
     out.clock_behind_ms = members_.behind_ms();

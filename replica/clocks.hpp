@@ -3,7 +3,7 @@
 #include "clock/member_clocks.hpp"
 #include "replica/api/options.hpp"
 #include "replica/api/status.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -15,7 +15,7 @@ namespace weft {
 // whether the clock of this machine is wrong.
 class clocks {
 public:
-    clocks(const replica_options& options, turn& turn);
+    clocks(const replica_options& options, step_context& step);
 
     // Called before the replay if this machine's clock was behind most others in the replica's last run.
     // `own` is the id of that run. Its stamps followed the other clocks, so the replay takes the time from
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] hlc stamp(std::uint64_t wall_ms) { return own_.stamp(members_.time_ms(wall_ms)); }
     [[nodiscard]] hlc last() const { return own_.last(); }
     // Advances the clock past a stamp of another member. False if the stamp is too far ahead for that.
-    bool observe(hlc seen) { return own_.observe(seen, members_.time_ms(turn_.wall_ms)); }
+    bool observe(hlc seen) { return own_.observe(seen, members_.time_ms(step_.wall_ms)); }
 
     // What heartbeats say of clocks.
     [[nodiscard]] clock_report report();
@@ -70,7 +70,7 @@ private:
     void follow_median();
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
 
     hybrid_clock own_;
     member_clocks members_;

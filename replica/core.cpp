@@ -12,16 +12,16 @@ core::core(replica_options options, std::uint64_t seed)
       links(basics, data) {}
 
 void core::start(const replica_identity& who, disk_contents there, instant now) {
-    basics.turn.now = basics.turn.started = now;
+    basics.step.now = basics.step.started = now;
     basics.clocks.start(who.clock_behind);
     data.history.start(who, there.log_floor);
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
     bool may_lack = !links.peers.empty() && !basics.options.new_cluster;
-    data.first_state.start(is_area() ? who.awaits_state
-                                     : (who.awaits_state || applied().empty()) && may_lack);
+    data.initial_sync.start(is_area() ? who.awaits_state
+                                      : (who.awaits_state || applied().empty()) && may_lack);
     if (!is_area() && who.awaits_state && links.peers.empty() && !basics.options.new_cluster)
-        data.first_state.put_off();
+        data.initial_sync.put_off();
     data.snapshots.start(there.log_first, std::move(there.snapshots));
     data.transfer.start(there.staged);
     links.peers.start(who.met);
@@ -32,7 +32,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
 }
 
 bool core::knows_levels() const {
-    return !data.first_state.awaits() && links.membership.knows_members() &&
+    return !data.initial_sync.awaits() && links.membership.knows_members() &&
            links.peers.unmet().empty();
 }
 
@@ -49,7 +49,7 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, link_up>) links.handshake.on_link_up(what);
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);
     if constexpr (same_as<What, received>) links.inbox.on_received(what);
-    if constexpr (same_as<What, link_down>) links.hangups.forget(what.session, what.why);
+    if constexpr (same_as<What, link_down>) links.session_teardown.forget(what.session, what.why);
     if constexpr (same_as<What, peer_command>) links.neighbours.on_peer_command(what);
     if constexpr (same_as<What, given_peer>) links.neighbours.on_given_peer(what);
     if constexpr (same_as<What, brought_runs>) links.receiver.on_brought(what);
@@ -75,74 +75,74 @@ void core::dispatch(const What& what) {
 
 std::vector<effect> core::step(const event& happened, std::vector<effect> spare) {
     WEFT_CHECK(!data.history.own().is_open() && spare.empty());
-    basics.turn.now = happened.now;
-    basics.turn.wall_ms = happened.wall_ms;
+    basics.step.now = happened.now;
+    basics.step.wall_ms = happened.wall_ms;
     links.sender.trim_tail(happened.logged);
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
     data.arbiter.begin_step(data.history.tail().end());
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
-    links.receiver.tend();
+    links.receiver.tick();
     data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
 
     // The parts that write changes of their own come before the run is sealed.
     if (is_area()) {
-        links.area_holders.tend();
+        links.area_holders.tick();
     } else {
-        links.enlisting.tend();
+        links.member_registration.tick();
         links.neighbours.follow_list();
     }
     links.claims.answer_sent_rights();
-    links.expiry.tend();
-    links.leftovers.tend();
+    links.expiry.tick();
+    links.tombstone_collection.tick();
     data.history.seal();
     data.arbiter.hand_out_audits(); // before a snapshot that holds their runs
 
     if (!is_area()) {
-        links.old_members.tend();
-        links.neighbours.tend();
-        links.lags.tend();
-        links.peers.look_for_first_state();
+        links.old_members.tick();
+        links.neighbours.tick();
+        links.lags.tick();
+        links.peers.check_initial_sync();
     }
-    links.watchdog.tend();
+    links.watchdog.tick();
     links.acks.relay();
     links.exchange.want_state();
     data.snapshots.drop_old(fetchers());
-    links.acks.tend();
-    links.claims.tend();
-    links.exchange.tend();
-    if (is_area()) links.area_holders.look_for_first_state();
-    links.digests.tend();
-    data.indexes.tend();
-    basics.subscribers.following().tend(basics.turn);
-    basics.subscribers.tell_states(basics.turn, view());
-    links.presence_channel.tend(); // its frames go before runs
+    links.acks.tick();
+    links.claims.tick();
+    links.exchange.tick();
+    if (is_area()) links.area_holders.check_initial_sync();
+    links.digests.tick();
+    data.indexes.tick();
+    basics.subscribers.following().tick(basics.step);
+    basics.subscribers.tell_states(basics.step, view());
+    links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
         links.exchange.serve(s);
     }
 
     // Any part above may have asked for a sync.
-    data.snapshots.tend();
+    data.snapshots.tick();
     data.snapshots.want_log_cut(links.digests.log_needed(),
                                 [this] { return links.holders.seen_by_all(); });
-    data.marks.tend();
+    data.marks.tick();
     data.durability.want_sync();
     data.durability.answer_callers(links.membership.knows_members());
-    links.progress.look(basics.turn, links.sessions.all(), links.peers, applied());
+    links.progress.look(basics.step, links.sessions.all(), links.peers, applied());
     return end_turn(std::move(spare));
 }
 
 instant core::deadline() const {
-    instant of_members =
-        is_area()
-            ? links.area_holders.due()
-            : std::min({links.old_members.due(), links.enlisting.due(), links.neighbours.due()});
+    instant of_members = is_area()
+                             ? links.area_holders.due()
+                             : std::min({links.old_members.due(), links.member_registration.due(),
+                                         links.neighbours.due()});
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.watchdog.due(), links.claims.due(),
-                     links.expiry.due(), links.leftovers.due(), links.presence_channel.due(),
-                     links.progress.deadline(), data.indexes.due(),
+                     links.expiry.due(), links.tombstone_collection.due(),
+                     links.presence_channel.due(), links.progress.deadline(), data.indexes.due(),
                      basics.subscribers.following().due(), of_members});
 }
 
@@ -153,14 +153,14 @@ std::vector<effect> core::close() {
     data.durability.cancel({closed.code, closed.detail + "; unknown, not rolled back"});
     data.snapshots.cancel(closed);
     links.digests.cancel(closed);
-    links.progress.cancel(basics.turn, closed);
+    links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
     links.presence_channel.leave();
     for (auto& [id, s] : links.sessions) {
         // An earlier release would warn of it.
         if (!is_area() && s.open && (s.greeting.features & feature_forks) != 0)
             links.sessions.send(s, notice_message{errc::closed, std::string(stop_notice), false});
-        basics.turn.ask(close_link{id});
+        basics.step.ask(close_link{id});
     }
     links.sessions.clear();
     return end_turn({});
@@ -175,10 +175,10 @@ std::vector<effect> core::end_turn(std::vector<effect> spare) {
     if (links.membership.remembers_removal() &&
         std::ranges::any_of(links.sessions, [](const auto& e) { return e.second.open; })) {
         links.membership.remember_removal(false); // a member has let this one in
-        basics.turn.store_identity();
+        basics.step.store_identity();
     }
-    if (basics.turn.wants_identity()) basics.turn.give_identity(identity());
-    return basics.turn.end(std::move(spare));
+    if (basics.step.wants_identity()) basics.step.give_identity(identity());
+    return basics.step.end(std::move(spare));
 }
 
 void core::on_log_read(const log_read& read) {
@@ -207,8 +207,8 @@ result<void> core::check(ack_level level) const {
 }
 
 void core::wait(const committed& change, ack_level level, instant until,
-                acknowledgements::callback whom) {
-    data.durability.wait(change, level, links.membership.knows_members(), until, std::move(whom));
+                acknowledgements::callback done) {
+    data.durability.wait(change, level, links.membership.knows_members(), until, std::move(done));
 }
 
 std::optional<durability::sync_needed> core::needed_for(const committed& change) const {
@@ -216,19 +216,19 @@ std::optional<durability::sync_needed> core::needed_for(const committed& change)
     return data.durability.needed_for(sealed, data.history.tail().end());
 }
 
-result<subscription_id> core::subscribe(subscription_filter filter, change_callback whom,
-                                        told_first first) {
-    if (first == told_first::state) basics.turn.again();
-    return basics.subscribers.add(std::move(filter), std::move(whom), first);
+result<subscription_id> core::subscribe(subscription_filter filter, change_callback callback,
+                                        start_with first) {
+    if (first == start_with::state) basics.step.again();
+    return basics.subscribers.add(std::move(filter), std::move(callback), first);
 }
 
-result<subscription_id> core::subscribe_conflicts(conflict_callback whom) {
-    return data.arbiter.subscribe(data.history.objects(), std::move(whom));
+result<subscription_id> core::subscribe_conflicts(conflict_callback callback) {
+    return data.arbiter.subscribe(data.history.objects(), std::move(callback));
 }
 
-subscription_id core::subscribe_progress(progress_callback whom) {
-    basics.turn.again();
-    return links.progress.subscribe(std::move(whom));
+subscription_id core::subscribe_progress(progress_callback callback) {
+    basics.step.again();
+    return links.progress.subscribe(std::move(callback));
 }
 
 void core::unsubscribe(subscription_id id) {
@@ -238,16 +238,16 @@ void core::unsubscribe(subscription_id id) {
     links.progress.unsubscribe(id);
 }
 
-void core::wait_for_peer(peer_id whom, peer_wait what, instant now, instant until,
+void core::wait_for_peer(peer_id peer, peer_wait what, instant now, instant until,
                          progress_watch::callback done) {
-    links.progress.wait(whom, what, data.history.seen(), now, until, std::move(done));
-    basics.turn.again();
+    links.progress.wait(peer, what, data.history.seen(), now, until, std::move(done));
+    basics.step.again();
 }
 
 void core::wait_for_linked(instant now, instant until, progress_watch::callback done) {
     links.progress.wait_for_linked(data.history.seen(), now, until, std::move(done));
     data.durability.ask_for_sync();
-    basics.turn.again();
+    basics.step.again();
 }
 
 replica_identity core::identity() const {
@@ -259,7 +259,7 @@ replica_identity core::identity() const {
                          .forked = data.ids.forked(),
                          .earlier = data.ids.rights().earlier(),
                          .formats = basics.formats.stated(),
-                         .awaits_state = data.first_state.is_lacking(),
+                         .awaits_state = data.initial_sync.is_lacking(),
                          .clock_behind = basics.clocks.is_behind(),
                          .unsent = data.ids.unsent(),
                          .newest = data.history.newest_stamps(),

@@ -39,13 +39,13 @@ public:
     [[nodiscard]] instant deadline() const;
     // Asked after a call from outside of a step: whether a step has something to do.
     [[nodiscard]] bool wants_step() const {
-        return basics.turn.asks() ||
+        return basics.step.asks() ||
                (!data.history.own().is_sealed() && !data.durability.gathers());
     }
     // The bytes of changes that are not handed to the log yet, and of events that subscribers were not told
     // yet.
     [[nodiscard]] std::size_t unlogged_bytes() const {
-        return data.history.own().run_bytes() + basics.turn.waiting_bytes();
+        return data.history.own().run_bytes() + basics.step.waiting_bytes();
     }
     // Ends every wait: the replica closes.
     [[nodiscard]] std::vector<effect> close();
@@ -64,17 +64,17 @@ public:
     // As in durability.
     [[nodiscard]] result<void> check(ack_level level) const;
     void wait(const committed& change, ack_level level, instant until,
-              acknowledgements::callback whom);
+              acknowledgements::callback done);
     [[nodiscard]] std::optional<durability::sync_needed> needed_for(const committed& change) const;
 
     // As in subscribers and progress_watch.
     [[nodiscard]] result<subscription_id> subscribe(subscription_filter filter,
-                                                    change_callback whom,
-                                                    told_first first = told_first::changes);
-    [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback whom);
-    [[nodiscard]] subscription_id subscribe_progress(progress_callback whom);
+                                                    change_callback callback,
+                                                    start_with first = start_with::changes);
+    [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback callback);
+    [[nodiscard]] subscription_id subscribe_progress(progress_callback callback);
     void unsubscribe(subscription_id id);
-    void wait_for_peer(peer_id whom, peer_wait what, instant now, instant until,
+    void wait_for_peer(peer_id peer, peer_wait what, instant now, instant until,
                        progress_watch::callback done);
     void wait_for_linked(instant now, instant until, progress_watch::callback done);
 
@@ -90,7 +90,7 @@ public:
     [[nodiscard]] const version_vector& applied() const { return data.history.applied(); }
     [[nodiscard]] const conflict_index& conflicts() const { return data.arbiter.conflicts(); }
     [[nodiscard]] state_view view() {
-        bool awaits = data.first_state.awaits();
+        bool awaits = data.initial_sync.awaits();
         return {state(),
                 data.ids.id(),
                 conflicts(),

@@ -94,18 +94,18 @@ struct close_link { // sends what is queued; no more events for this session
     std::optional<notice_message> instead = {}; // sent in place of what is queued
 };
 struct notify {
-    std::shared_ptr<const subscriber> whom;
+    std::shared_ptr<const subscriber> callback;
     change_event what;
 };
 struct notify_conflict {
-    std::shared_ptr<const conflict_callback> whom;
+    std::shared_ptr<const conflict_callback> callback;
     conflict_event what;
 };
 struct record_audit { // written before a snapshot holds their runs
     std::vector<audit_entry> entries;
 };
 struct answer { // calls back somebody who waits
-    std::function<void(result<void>)> whom;
+    std::function<void(result<void>)> callback;
     result<void> outcome;
 };
 // All causes of a run are here, and it waits for the other parts of its change: part_gate.

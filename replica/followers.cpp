@@ -72,7 +72,7 @@ void followers::note_all() {
 
 bool followers::has_news() const { return std::ranges::any_of(all_, &follower::has_news); }
 
-void followers::tend(turn& step) {
+void followers::tick(step_context& step) {
     std::erase_if(all_, std::mem_fn(&follower::is_left));
     if (step.now < due()) return;
     next_wake_ = step.now.after_ms(limits::follower_pause_ms);

@@ -1,7 +1,7 @@
 #pragma once
 #include "replica/api/subscription.hpp"
 #include "replica/state/change.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <memory>
@@ -47,7 +47,7 @@ public:
     void note_all();
     [[nodiscard]] bool has_news() const;
 
-    void tend(turn& step);
+    void tick(step_context& step);
     [[nodiscard]] instant due() const { return has_news() ? next_wake_ : instant::never(); }
 
 private:

@@ -1,16 +1,16 @@
 #pragma once
-#include "replica/afresh/second_writing.hpp"
+#include "replica/afresh/rejoin_replay.hpp"
 #include "replica/cluster/area_holders.hpp"
 #include "replica/cluster/neighbours.hpp"
 #include "replica/history/expiry.hpp"
 #include "replica/history/indexes.hpp"
-#include "replica/history/leftovers.hpp"
 #include "replica/history/resolutions.hpp"
+#include "replica/history/tombstone_collection.hpp"
 #include "replica/links/holders.hpp"
 #include "replica/links/inbox.hpp"
 #include "replica/links/progress_watch.hpp"
 #include "replica/links/watchdog.hpp"
-#include "replica/primary/electoral_roll.hpp"
+#include "replica/primary/election_state.hpp"
 
 #include <functional>
 #include <string>
@@ -27,7 +27,7 @@ struct basic_parts {
     replica_options options;
     random_generator random;
     read_gate readers;
-    weft::turn turn;
+    weft::step_context step;
     member_formats formats;
     weft::subscribers subscribers;
     weft::clocks clocks;
@@ -44,7 +44,7 @@ struct history_parts {
     weft::durability durability;
     weft::arbiter arbiter;
     weft::history history;
-    weft::first_state first_state;
+    weft::initial_sync initial_sync;
     weft::snapshots snapshots;
     weft::marks marks;
     local_changes changes;
@@ -61,12 +61,12 @@ struct link_parts {
     weft::peers peers;
     weft::sessions sessions;
     weft::expiry expiry;
-    weft::leftovers leftovers;
+    weft::tombstone_collection tombstone_collection;
     weft::holders holders;
     weft::interests interests;
     weft::addresses addresses;
     weft::digests digests;
-    weft::hangups hangups;
+    weft::session_teardown session_teardown;
     weft::presence_channel presence_channel;
     weft::lags lags;
     weft::acks acks;
@@ -77,15 +77,15 @@ struct link_parts {
     weft::receiver receiver;
     state_exchange exchange;
     weft::watchdog watchdog;
-    weft::enlisting enlisting;
+    weft::member_registration member_registration;
     rights_claims claims;
     weft::removals removals;
-    weft::second_writing second_writing;
+    weft::rejoin_replay rejoin_replay;
     weft::neighbours neighbours;
     weft::area_holders area_holders;
     weft::handshake handshake;
     weft::inbox inbox;
-    weft::electoral_roll electoral_roll;
+    weft::election_state election_state;
     progress_watch progress;
 };
 

@@ -171,7 +171,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         links.digests.compared().ns < 0 ? -1 : now.ms_since(links.digests.compared());
     for (const peer_entry& p : links.peers)
         out.digest_mismatch = out.digest_mismatch || p.digest.mismatch;
-    out.awaits_state = data.first_state.awaits();
+    out.awaits_state = data.initial_sync.awaits();
     out.disk_full = data.durability.disk_full();
     out.conflicts = data.arbiter.conflicts().all().size();
     out.conflicts_waiting = data.arbiter.conflicts().waiting();

@@ -19,19 +19,21 @@ result<subscription_id> subscribers::new_id() {
                                       " subscriptions already; end one of them first");
 }
 
-result<subscription_id> subscribers::add(subscription_filter filter, change_callback whom,
-                                         told_first first) {
+result<subscription_id> subscribers::add(subscription_filter filter, change_callback callback,
+                                         start_with first) {
     auto fresh = new_id();
     if (!fresh) return fresh;
-    auto who = std::make_shared<const subscriber>(subscriber{std::move(filter), std::move(whom)});
+    auto who =
+        std::make_shared<const subscriber>(subscriber{std::move(filter), std::move(callback)});
     of_changes_[*fresh] = who;
-    if (first == told_first::state) beginnings_.push_back({std::move(who), {}});
+    if (first == start_with::state) beginnings_.push_back({std::move(who), {}});
     return fresh;
 }
 
-result<subscription_id> subscribers::add(conflict_callback whom) {
+result<subscription_id> subscribers::add(conflict_callback callback) {
     auto fresh = new_id();
-    if (fresh) of_conflicts_[*fresh] = std::make_shared<const conflict_callback>(std::move(whom));
+    if (fresh)
+        of_conflicts_[*fresh] = std::make_shared<const conflict_callback>(std::move(callback));
     return fresh;
 }
 
@@ -51,15 +53,16 @@ void subscribers::remove(subscription_id id) {
     following_.remove(id);
     auto who = of_changes_.find(id);
     if (who != of_changes_.end()) {
-        std::erase_if(beginnings_, [&](const beginning& one) { return one.whom == who->second; });
+        std::erase_if(beginnings_,
+                      [&](const beginning& one) { return one.callback == who->second; });
         of_changes_.erase(who);
     }
     of_conflicts_.erase(id);
 }
 
-void subscribers::tell(turn& step, const change_event& what) {
+void subscribers::tell(step_context& step, const change_event& what) {
     if (late_ || waiting_bytes_ > waiting_most_) return note_late_keys(step, what.objects);
-    step.untold_bytes += what.objects.memory_bytes();
+    step.unnotified_bytes += what.objects.memory_bytes();
     bool wanted = false;
     for (const auto& [id, who] : of_changes_) {
         if (!who->wants(what.objects)) continue;
@@ -76,23 +79,23 @@ void subscribers::read_now(const state_view& state) {
     events_without_now_.clear();
 }
 
-void subscribers::tell(turn& step, const conflict_event& what) {
+void subscribers::tell(step_context& step, const conflict_event& what) {
     if (of_conflicts_.empty()) return;
     if (late_ || waiting_bytes_ > waiting_most_) {
         late_ = true;
         late_conflicts_.insert_or_assign(what.now.what.path, what);
         if (late_conflicts_.size() > limits::late_conflicts_max) {
             late_conflicts_.erase(late_conflicts_.begin());
-            step.report_seldom(severity::warning, "callbacks.lost", "conflicts",
-                               "callbacks take so long that not all conflicts can be told");
+            step.report_rate_limited(severity::warning, "callbacks.lost", "conflicts",
+                                     "callbacks take so long that not all conflicts can be told");
         }
         return;
     }
-    for (const auto& [id, whom] : of_conflicts_) step.ask(notify_conflict{whom, what});
+    for (const auto& [id, callback] : of_conflicts_) step.ask(notify_conflict{callback, what});
 }
 
-object_changes subscribers::tell(turn& step, const change_view& change, const run_header& run,
-                                 const std::string& member) {
+object_changes subscribers::tell(step_context& step, const change_view& change,
+                                 const run_header& run, const std::string& member) {
     std::vector<object_change> objects;
     objects.reserve(change.operations.size());
     for (const operation& op : change.operations) describe(op, objects);
@@ -110,7 +113,7 @@ void subscribers::add_state(std::string member, std::optional<std::vector<std::s
     changed_states_.push_back({std::move(member), std::move(keys), 0, {}});
 }
 
-void subscribers::add_expired(turn& step, std::vector<std::string> keys) {
+void subscribers::add_expired(step_context& step, std::vector<std::string> keys) {
     if (keys.size() > limits::state_keys_told_max || !changed_states_.empty() || !is_calm())
         return changed_states_.push_back({{}, std::move(keys), 0, {}, true});
     std::vector<object_change> gone(keys.size());
@@ -160,15 +163,15 @@ bool subscribers::add_next(const state_view& state, const subscription_filter& w
     return more;
 }
 
-void subscribers::tell_beginning(turn& step, const state_view& state) {
+void subscribers::tell_beginning(step_context& step, const state_view& state) {
     beginning& one = beginnings_.front();
     std::vector<object_change> keys;
-    bool more = add_next(state, one.whom->filter, one.after, keys);
+    bool more = add_next(state, one.callback->filter, one.after, keys);
     change_event what;
     what.objects = object_changes(std::move(keys));
     if (!what.objects.empty()) {
-        step.untold_bytes += what.objects.memory_bytes();
-        step.ask(notify{one.whom, what});
+        step.unnotified_bytes += what.objects.memory_bytes();
+        step.ask(notify{one.callback, what});
         events_without_now_.push_back(what.objects);
     }
     if (!more) beginnings_.pop_front();
@@ -187,11 +190,12 @@ std::optional<std::size_t> subscribers::waits_for_calm() const {
     return waiting_most_ / calm_part;
 }
 
-void subscribers::note_late_keys(turn& step, const object_changes& objects) {
+void subscribers::note_late_keys(step_context& step, const object_changes& objects) {
     if (!std::exchange(late_, true)) {
-        step.report_seldom(severity::warning, "callbacks.slow", "subscriptions",
-                           "callbacks take longer than changes come, and too many events wait for "
-                           "them. Subscribers are told later which keys changed meanwhile");
+        step.report_rate_limited(
+            severity::warning, "callbacks.slow", "subscriptions",
+            "callbacks take longer than changes come, and too many events wait for "
+            "them. Subscribers are told later which keys changed meanwhile");
     }
     for (const object_change& o : objects) {
         bool wanted = std::any_of(of_changes_.begin(), of_changes_.end(), [&](const auto& one) {
@@ -202,7 +206,7 @@ void subscribers::note_late_keys(turn& step, const object_changes& objects) {
 }
 
 // Too many keys are late. All live keys will be told, so only the removed keys are still kept by name.
-void subscribers::keep_only_removed_keys(turn& step, const state_view& state) {
+void subscribers::keep_only_removed_keys(step_context& step, const state_view& state) {
     late_all_ = true;
     late_key_bytes_ = 0;
     std::erase_if(late_keys_, [&](const std::string& key) {
@@ -214,13 +218,13 @@ void subscribers::keep_only_removed_keys(turn& step, const state_view& state) {
     if (late_key_bytes_ <= limits::late_keys_bytes_max / 2) return;
     late_keys_.clear();
     late_key_bytes_ = 0;
-    step.report_seldom(
+    step.report_rate_limited(
         severity::warning, "callbacks.lost", "subscriptions",
         "callbacks take so long that not all removed keys can be told: read anew what "
         "is there");
 }
 
-void subscribers::tell_late_keys(turn& step) {
+void subscribers::tell_late_keys(step_context& step) {
     late_ = false;
     if (!late_keys_.empty()) add_state({}, std::vector(late_keys_.begin(), late_keys_.end()));
     if (std::exchange(late_all_, false)) add_state({}, std::nullopt);
@@ -229,7 +233,7 @@ void subscribers::tell_late_keys(turn& step) {
     for (const auto& [path, what] : std::exchange(late_conflicts_, {})) tell(step, what);
 }
 
-void subscribers::tell_states(turn& step, const state_view& state) {
+void subscribers::tell_states(step_context& step, const state_view& state) {
     if (late_key_bytes_ > limits::late_keys_bytes_max) keep_only_removed_keys(step, state);
     if (late_ && is_calm()) tell_late_keys(step);
     if (of_changes_.empty()) changed_states_.clear();

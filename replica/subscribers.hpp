@@ -3,7 +3,7 @@
 #include "replica/followers.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <deque>
 #include <map>
@@ -27,9 +27,9 @@ namespace weft {
 class subscribers {
 public:
     // over_limit if there are too many.
-    [[nodiscard]] result<subscription_id> add(subscription_filter filter, change_callback whom,
-                                              told_first first = told_first::changes);
-    [[nodiscard]] result<subscription_id> add(conflict_callback whom);
+    [[nodiscard]] result<subscription_id> add(subscription_filter filter, change_callback callback,
+                                              start_with first = start_with::changes);
+    [[nodiscard]] result<subscription_id> add(conflict_callback callback);
     // Both as in followers.
     [[nodiscard]] result<subscription_id> add(std::string prefix, std::function<void()> wake);
     [[nodiscard]] result<std::shared_ptr<touched_keys>> collect(std::string prefix,
@@ -41,10 +41,10 @@ public:
     [[nodiscard]] bool of_changes() const { return !of_changes_.empty(); }
     [[nodiscard]] bool of_conflicts() const { return !of_conflicts_.empty(); }
 
-    void tell(turn& step, const change_event& what);
-    void tell(turn& step, const conflict_event& what);
+    void tell(step_context& step, const change_event& what);
+    void tell(step_context& step, const conflict_event& what);
     // Tells a change of another replica. Gives the part of the event that describes its operations.
-    object_changes tell(turn& step, const change_view& change, const run_header& run,
+    object_changes tell(step_context& step, const change_view& change, const run_header& run,
                         const std::string& member);
     // Fills in object_change::now in the events of this step. Call at the end of the step, when everything is
     // applied.
@@ -53,8 +53,8 @@ public:
     // These keys changed when the state of that member was joined with ours; without a list, all did.
     void add_state(std::string member, std::optional<std::vector<std::string>> keys);
     // A few are told at once, and so before the next write to them.
-    void add_expired(turn& step, std::vector<std::string> keys);
-    void tell_states(turn& step, const state_view& state);
+    void add_expired(step_context& step, std::vector<std::string> keys);
+    void tell_states(step_context& step, const state_view& state);
     // When the next slice of them is due.
     [[nodiscard]] instant due() const;
 
@@ -74,7 +74,7 @@ private:
         bool expired = false;
     };
     struct beginning { // of a subscription that begins with the state
-        std::shared_ptr<const subscriber> whom;
+        std::shared_ptr<const subscriber> callback;
         std::string after; // the newest key that was told
     };
     static void add_types(const state_view& state, std::string_view key,
@@ -83,11 +83,11 @@ private:
     // there are more.
     static bool add_next(const state_view& state, const subscription_filter& wanted,
                          std::string& after, std::vector<object_change>& to);
-    void tell_beginning(turn& step, const state_view& state);
+    void tell_beginning(step_context& step, const state_view& state);
     [[nodiscard]] bool is_calm() const { return waiting_bytes_ <= waiting_most_ / calm_part; }
-    void note_late_keys(turn& step, const object_changes& objects);
-    void tell_late_keys(turn& step);
-    void keep_only_removed_keys(turn& step, const state_view& state);
+    void note_late_keys(step_context& step, const object_changes& objects);
+    void tell_late_keys(step_context& step);
+    void keep_only_removed_keys(step_context& step, const state_view& state);
 
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
     std::map<subscription_id, std::shared_ptr<const conflict_callback>> of_conflicts_;

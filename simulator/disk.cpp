@@ -169,7 +169,7 @@ void sim_directory::overwrite(const std::string& name, bytes contents) {
 }
 
 void sim_directory::alter(const std::string& name, bytes contents) {
-    file_facts facts = names_.at(name)->facts;
+    file_stat facts = names_.at(name)->facts;
     overwrite(name, std::move(contents));
     names_[name]->facts = facts;
 }
@@ -264,7 +264,7 @@ public:
         return what_->written.size();
     }
 
-    result<file_facts> facts() override {
+    result<file_stat> facts() override {
         if (auto good = disk_.begin(sim_operations::all, "facts", name_); !good)
             return weft::fail(good.error());
         return what_->facts;

@@ -93,7 +93,7 @@ private:
         bool lost = false;
     };
     struct inode {
-        file_facts facts{0, 1};
+        file_stat facts{0, 1};
         bytes written; // what a reader sees
         bytes durable;
         std::vector<write> unsynced;

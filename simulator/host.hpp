@@ -70,7 +70,7 @@ public:
     [[nodiscard]] replica_options& options() { return options_; } // for the next start
     [[nodiscard]] const replica_options& options() const { return options_; }
     // Sets how the replica reaches an archive, from the next start on.
-    void set_archive(archive_doors doors) { archive_ = std::move(doors); }
+    void set_archive(archive_environment environment) { archive_ = std::move(environment); }
     [[nodiscard]] sim_directory& directory() { return *directory_; }
     // Puts another disk into the machine. No process may be up.
     void replace_directory(std::unique_ptr<sim_directory> other);
@@ -114,7 +114,7 @@ private:
     replica_options options_;
     random_generator random_;
     std::unique_ptr<sim_directory> directory_;
-    archive_doors archive_;
+    archive_environment archive_;
     std::unique_ptr<process> process_;
     std::vector<log_event> events_;
     std::vector<seen_change> seen_;

@@ -127,7 +127,7 @@ std::unique_ptr<worker> make_late_worker(sim_timeline& all, loop& run,
 
 std::unique_ptr<object_store> store_contents::open() { return std::make_unique<store_view>(*this); }
 
-archive_doors store_contents::doors() {
+archive_environment store_contents::environment() {
     return {
         [this](const std::string&, const store_options&) -> result<std::unique_ptr<object_store>> {
             return open();

@@ -29,7 +29,7 @@ LAYERS = {
     "resolve": ["crdt"],
     "topology": ["clock"],
     "election": ["clock"],
-    "transport": ["clock", "election/ballot.hpp"],
+    "transport": ["clock", "election/hard_state.hpp"],
     "replica": ["resolve", "crdt", "topology", "election", *LINKS],
     "recovery": ["replica"],
     "simulator": ["recovery", "transport"],
@@ -249,7 +249,7 @@ def check_doors(tree):
         for number, line in enumerate(without_comments_and_strings(tree.text[path]).split("\n"), 1):
             match = DOORS.search(line)
             if match:
-                tree.report(path, number, f"{match.group(0).strip('( ')} goes past the doors of base/env.hpp")
+                tree.report(path, number, f"{match.group(0).strip('( ')} bypasses the environment of base/env.hpp")
 
 
 def check_linux(tree):

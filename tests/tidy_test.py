@@ -115,7 +115,7 @@ class TidyTest(unittest.TestCase):
             "std::this_thread::sleep_for(ms);",
             "std::shuffle(a, b, c);",
         ):
-            self.finds("crdt/set.cpp", 2, "past the doors", self.set_with(text + "\n"))
+            self.finds("crdt/set.cpp", 2, "bypasses the environment", self.set_with(text + "\n"))
 
     def test_words_in_comments_and_strings_are_free(self):
         text = '// rand() is not used\nauto s = "steady_clock";\nint x = stamp.time(); int y = operand(1);\n'

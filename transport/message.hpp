@@ -6,7 +6,7 @@
 #include "clock/hlc.hpp"
 #include "clock/member_clocks.hpp"
 #include "clock/version_vector.hpp"
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 
 #include <array>
 #include <cstdint>

@@ -437,7 +437,7 @@ struct Raft {
   ping @11 :UInt64;
   # Of an append: the sender's clock.  Its answer gives it back.
   entry @12 :Data;
-  # Of an append: the newest entry, if the reader may lack it (election/ballot.hpp).
+  # Of an append: the newest entry, if the reader may lack it (election/hard_state.hpp).
   successors @13 :List(UInt64);
   # Of an append: voter ids, in the order in which they are to follow.  At most voters_max.
 

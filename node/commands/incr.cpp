@@ -10,7 +10,7 @@ namespace {
 
 // A node that has just started empty refuses with `outdated` until it knows whether its peers have data. That
 // takes only a moment.
-constexpr std::chrono::milliseconds first_state_wait{1'000};
+constexpr std::chrono::milliseconds initial_sync_wait{1'000};
 constexpr std::chrono::milliseconds between_tries{50};
 
 } // namespace
@@ -22,7 +22,7 @@ int run(const incr_command& given) {
     if (!given.at_least.empty()) operation["at_least"] = std::stoll(given.at_least);
     if (!given.at_most.empty()) operation["at_most"] = std::stoll(given.at_most);
     auto value = commit_operation(given.to, "incr", operation);
-    auto end = std::chrono::steady_clock::now() + first_state_wait;
+    auto end = std::chrono::steady_clock::now() + initial_sync_wait;
     while (!value && value.error().code == errc::outdated &&
            std::chrono::steady_clock::now() < end) {
         std::this_thread::sleep_for(between_tries);

@@ -207,7 +207,7 @@ int run(const serve_command& given) {
     std::vector<std::string> places = node.listening();
     std::string listening = comma_list(places);
     std::string http = (*server)->tcp_url();
-    if (!http.empty()) node.state_http(http);
+    if (!http.empty()) node.advertise_http(http);
     places.push_back(http);
     if (std::string probe = (*server)->probe_url(); !probe.empty()) {
         http += (http.empty() ? "" : ", ") + ("probes on " + probe);

@@ -494,7 +494,7 @@ http_response api::object_at(const http_request& request) const {
     if (out) return ok(*out);
     std::string what(request.parameter("type"));
     if (request.area) {
-        if (auto here = request.area->check_whole(); !here) return refusal(here.error());
+        if (auto here = request.area->check_synced(); !here) return refusal(here.error());
     }
     auto status = area_of(request).status();
     return refusal({errc::not_found,

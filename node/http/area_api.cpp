@@ -34,7 +34,7 @@ result<void> api::enter_area(http_request& request, bool whole) const {
     auto opened = node_.open_area(name);
     if (!opened) return fail(opened.error());
     request.area = std::move(*opened);
-    return whole ? request.area->check_whole() : result<void>();
+    return whole ? request.area->check_synced() : result<void>();
 }
 
 result<subscription_id> api::on_end_of(std::string area, std::function<void(error why)> tell) {
@@ -73,7 +73,7 @@ void api::area_at(const http_request& request, const reply_function& reply) cons
     auto wait_ms = wait_given(request, "wait_ms", 0);
     if (!wait_ms) return reply(refusal(wait_ms.error()));
     if (*wait_ms == 0) return reply(one_area(node_, name));
-    node_.when_here(name, *wait_ms, [&node = node_, name, reply](const result<void>& here) {
+    node_.when_synced(name, *wait_ms, [&node = node_, name, reply](const result<void>& here) {
         reply(here ? one_area(node, name) : refusal(here.error()));
     });
 }

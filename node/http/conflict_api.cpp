@@ -81,7 +81,7 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
     });
     if (!read) return refusal(read.error());
     if (out.empty() && request.area) {
-        if (auto here = request.area->check_whole(); !here) return refusal(here.error());
+        if (auto here = request.area->check_synced(); !here) return refusal(here.error());
     }
     if (out.empty() && request.path.size() > 2 && !after)
         return refusal({errc::not_found, "no conflict under the key '" + request.path[2] +

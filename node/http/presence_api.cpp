@@ -98,7 +98,7 @@ result<scoped_subscription> watch_messages(replica& area, const http_request& re
                                            line_callback tell) {
     std::string topic(request.given("topic").value_or("*"));
     return area.on_message(std::move(topic), [tell = std::move(tell)](const message_event& one) {
-        if (one.topic == redis_door_topic) return;
+        if (one.topic == redis_server_topic) return;
         tell(to_text(json::object{{"member", one.member},
                                   {"topic", one.topic},
                                   {"text", one.text},

@@ -47,12 +47,12 @@ redis_channels::redis_channels(replica& node, redis_post post, redis_post later)
 
 void redis_channels::leave() {
     for (const std::string& note : elsewhere_.tell({}, true))
-        (void)node_.publish(redis_door_topic, note);
+        (void)node_.publish(redis_server_topic, note);
 }
 
 // ---- subscribers
 
-void redis_channels::tend() {
+void redis_channels::tick() {
     elsewhere_.forget_silent(subscriber_counts::clock::now());
     if (!channels_.empty() && unsent_.empty()) send_notes({elsewhere_.repeat()});
 }
@@ -124,7 +124,7 @@ result<void> redis_channels::publish(std::string_view channel, std::string_view 
             return sent;
     } else {
         for (std::string& part : message_parts::split(channel, text)) {
-            auto sent = send({std::string(redis_door_topic), std::move(part)}, written);
+            auto sent = send({std::string(redis_server_topic), std::move(part)}, written);
             if (!sent) return sent;
         }
     }
@@ -147,7 +147,7 @@ result<void> redis_channels::send_now(const outgoing& what,
                                       std::span<const replica* const> written) {
     std::lock_guard hold(own_mutex_);
     auto sent = node_.publish(what.topic, what.text, written);
-    if (sent && what.topic != redis_door_topic)
+    if (sent && what.topic != redis_server_topic)
         own_messages_.insert(hash_of_message(what.topic, what.text));
     return sent;
 }
@@ -167,14 +167,14 @@ void redis_channels::send_unsent() {
 }
 
 void redis_channels::send_notes(std::vector<std::string> all) {
-    for (std::string& one : all) (void)send({std::string(redis_door_topic), std::move(one)});
+    for (std::string& one : all) (void)send({std::string(redis_server_topic), std::move(one)});
 }
 
 // ---- receiving
 
 void redis_channels::take(const message_event& message) {
     if (message.missed > 0) close_subscribers_soon({});
-    if (message.topic == redis_door_topic) {
+    if (message.topic == redis_server_topic) {
         if (message.local) return;
         return post_counted(
             message.text.size(),

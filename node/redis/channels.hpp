@@ -29,7 +29,7 @@ public:
     // Tells the other doors that this one has no subscribers any more.
     void leave();
     // Every redis_bounds::token_check_s seconds.
-    void tend();
+    void tick();
 
     void subscribe(redis_client& who, std::string_view name, bool is_pattern);
     void unsubscribe(redis_client& who, const std::string& name, bool is_pattern);

@@ -12,7 +12,7 @@
 // docs/protocol.md, "Between Redis doors". Nothing here knows a replica or a client.
 namespace weft {
 
-inline constexpr std::string_view redis_door_topic = "\x7Fweft-redis";
+inline constexpr std::string_view redis_server_topic = "\x7Fweft-redis";
 
 // Messages of Redis that are too large for one of weft's.
 class message_parts {

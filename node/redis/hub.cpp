@@ -3,7 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "node/redis/key_events.hpp"
 #include "node/redis/words.hpp"
-#include "replica/history/first_state.hpp"
+#include "replica/history/initial_sync.hpp"
 
 namespace weft {
 
@@ -30,7 +30,7 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
         one.area = std::move(*opened);
         if (tells_events_) follow(database);
     }
-    if (auto whole = one.area->check_whole(); !whole) return fail(whole.error());
+    if (auto whole = one.area->check_synced(); !whole) return fail(whole.error());
     if (!one.was_whole && one.area->area_name().empty()) { // nearly every write reads first
         if (auto now = node.status(); now && now->awaits_state)
             return fail(errc::not_here_yet, why_awaited({}));

@@ -346,7 +346,7 @@ net::awaitable<void> redis_server::state::look_at_clients() {
         pause.expires_after(std::chrono::seconds(redis_bounds::token_check_s));
         co_await pause.async_wait(no_throw);
         for (const auto& [unused, one] : std::map(connections)) one->check_token();
-        hub.channels.tend();
+        hub.channels.tick();
     }
 }
 

@@ -33,7 +33,7 @@ bool is_catching_up(driver& engine) {
     return engine.with_core([](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open && !s.caught_up &&
-                s.flow.last_run_at.after_ms(second_look_ms) > c.basics.turn.now)
+                s.flow.last_run_at.after_ms(second_look_ms) > c.basics.step.now)
                 return true;
         }
         return c.data.transfer.incoming().has_value();
@@ -79,7 +79,7 @@ bool peers_may_bring(driver& member, driver& area, instant lacks_since) {
     std::vector<std::string> others = other_full_members(member);
     auto linked = std::ranges::count_if(
         others, [&](const std::string& name) { return is_linked_with(member, name); });
-    bool awaits = area.with_core([](core& c) { return c.data.first_state.awaits(); });
+    bool awaits = area.with_core([](core& c) { return c.data.initial_sync.awaits(); });
     if (awaits && linked > 0) return true;
     return (awaits || linked < std::ssize(others)) &&
            member.now().ms_since(lacks_since) < absent_peer_ms;
@@ -97,7 +97,7 @@ void archive_check::look_at(const std::string& area) {
     there.backed_up = false;
 }
 
-void archive_check::tend(driver& member) {
+void archive_check::tick(driver& member) {
     if (busy_ || member.finishing()) return;
     busy_ = true;
     if (member.now() >= next_common_) {
@@ -218,9 +218,9 @@ void archive_check::judge_holes(driver& member, driver& area, const archive_surv
         back_up(member, area);
     }
     if (was_whole && has_hole) {
-        member.doors().events.on({severity::warning, "archive.hole",
-                                  archive_.place() + " lacks " + told.missing.front() +
-                                      ", and no member that archives has them in its log"});
+        member.environment().events.on({severity::warning, "archive.hole",
+                                        archive_.place() + " lacks " + told.missing.front() +
+                                            ", and no member that archives has them in its log"});
     }
     bool has_all = area.with_core([&](core& c) { return c.applied().covers(found.newest); });
     if (needs_state && has_all) back_up(member, area);
@@ -253,7 +253,7 @@ bool archive_check::begin_fetching(driver& member, driver& area, const archive_s
         });
         if (was_removed) {
             if (!told_removed_.insert(e.replica).second) continue;
-            member.doors().events.on(
+            member.environment().events.on(
                 {severity::warning, "archive.has_more",
                  archive_.place() + " has " + std::to_string(e.counter - order.have.at(e.replica)) +
                      " operations of " + area_text(area_) + " that this member lacks, by '" +
@@ -306,7 +306,7 @@ void archive_check::take_runs(driver& member, const result<std::vector<shared_by
 }
 
 void archive_check::end_fetching(driver& member, const std::string& why_not_all) {
-    event_sink& events = member.doors().events;
+    event_sink& events = member.environment().events;
     if (fetched_changes_ > 0) {
         events.on({severity::info, "archive.fetched",
                    std::to_string(fetched_changes_) + " changes of " + area_text(area_) +

@@ -31,7 +31,7 @@ public:
     // The empty name is the common area.
     void look_at(const std::string& area);
     // After each round that succeeded.
-    void tend(driver& member);
+    void tick(driver& member);
     // Fills in `missing`, `gaps` and `only_there`.
     void describe(archive_status& out) const;
 

@@ -24,7 +24,7 @@ instant archive_merger::after(driver& member, std::int64_t intervals) const {
 }
 
 // Nothing is planned while needless objects are there: they would be merged again.
-void archive_merger::tend(driver& member, bool merges) {
+void archive_merger::tick(driver& member, bool merges) {
     if (busy_ || member.now() < next_look_) return;
     busy_ = true;
     if (!needless_.empty()) {
@@ -97,7 +97,7 @@ void archive_merger::take_removal(driver& member, const result<void>& removed) {
 // Other areas still get their turn.
 void archive_merger::give_up(driver& member, const error& why) {
     if (!std::exchange(failure_reported_, true)) {
-        member.doors().events.on(
+        member.environment().events.on(
             {severity::warning, "archive.not_merged",
              "small objects stay as they are, so the archive gets slower to read: " +
                  to_string(why)});

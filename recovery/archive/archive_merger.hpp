@@ -18,7 +18,7 @@ public:
 
     // After each round that succeeded. While a member of an older release may read the archive, `merges` is
     // false, and parcels are only unpacked.
-    void tend(driver& member, bool merges);
+    void tick(driver& member, bool merges);
 
 private:
     using steps = std::vector<merge_step>;

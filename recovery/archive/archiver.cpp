@@ -32,7 +32,7 @@ constexpr std::uint64_t roll_call_rounds = 6;  // between two looks at which mem
 // A member that archives writes a mark at least once a minute.
 constexpr std::uint64_t unarchived_ms = 3 * idle_mark_ms;
 constexpr std::uint64_t near_limit_percent = 80;
-constexpr std::int64_t first_state_ms =
+constexpr std::int64_t initial_sync_ms =
     10'000; // so long a new member waits for what its peers have
 
 class archiver : public std::enable_shared_from_this<archiver> {
@@ -218,7 +218,7 @@ private:
         repository_user who = user_of(engine, archived_.status.place);
         // An empty replica waits for its peers' state, which shows whether the archive is its cluster's.
         if (!first_open_at_) first_open_at_ = engine.now();
-        if (who.awaits_state && engine.now() < first_open_at_->after_ms(first_state_ms))
+        if (who.awaits_state && engine.now() < first_open_at_->after_ms(initial_sync_ms))
             return timer_->set(engine.now().after_ms(round_look_ms));
         auto kept = engine.marks().read(log_index{}, 1);
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
@@ -279,13 +279,13 @@ private:
         areas_->confirm();
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        check_->tend(*engine);
+        check_->tick(*engine);
         // Of the members that archive, the first one by name merges.
         std::vector<std::string> others = other_full_members(*engine);
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
             return name > engine->options().name || silent_.contains(name);
         });
-        if (is_first && !engine->finishing()) merger_->tend(*engine, all_read_parcels(*engine));
+        if (is_first && !engine->finishing()) merger_->tick(*engine, all_read_parcels(*engine));
         end_round({});
     }
 
@@ -324,7 +324,7 @@ private:
         }
         if (!outcome) runs_->look_anew();
         if (!outcome && outcome.error().code == errc::dot_reused)
-            check_->tend(*engine); // it may mend that
+            check_->tick(*engine); // it may mend that
         if (was_failing != !outcome) {
             report(*engine, outcome ? severity::info : severity::warning,
                    outcome ? "archive.works_again" : "archive.failed",
@@ -416,7 +416,7 @@ private:
         if (engine) engine->with_core([this](core& c) { c.data.marks.is_archived(archived_); });
     }
     static void report(driver& engine, severity level, std::string what, std::string text) {
-        engine.doors().events.on({level, std::move(what), std::move(text)});
+        engine.environment().events.on({level, std::move(what), std::move(text)});
     }
 
     std::weak_ptr<driver> engine_;
@@ -462,8 +462,8 @@ private:
 repository_user user_of(driver& any_area, const std::string& place) {
     driver& engine = *any_area.member();
     repository_user out;
-    out.expected = known_archive(engine.doors().files, place);
-    out.fresh_id = engine.doors().random.draw() | 1U;
+    out.expected = known_archive(engine.environment().files, place);
+    out.fresh_id = engine.environment().random.draw() | 1U;
     out.now_ms = engine.wall_ms();
     out.cluster = engine.options().cluster;
     out.member = engine.options().name;
@@ -489,13 +489,13 @@ repository_user user_of(driver& any_area, const std::string& place) {
 void keep_place(driver& engine, repository& used) {
     auto kept = keep_known_archive(engine.member()->files(), used.whole_place(), used.id());
     if (kept) return;
-    engine.doors().events.on(
+    engine.environment().events.on(
         {severity::warning, "archive.not_noted",
          "this node would not miss the archive " + used.whole_place() +
              " if it were gone at the next start: " + to_string(kept.error())});
 }
 
-archive_doors archive_doors::real() { return {open_store, make_thread_worker}; }
+archive_environment archive_environment::real() { return {open_store, make_thread_worker}; }
 
 result<void> archive_continuously(const std::shared_ptr<driver>& engine) {
     const archive_options& options = engine->options().archive;

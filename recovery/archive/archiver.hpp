@@ -13,7 +13,7 @@ class area_rounds;
 class driver;
 
 // How a replica opens object stores and makes workers for them. Tests and simulators pass their own.
-struct archive_doors {
+struct archive_environment {
     std::function<result<std::unique_ptr<object_store>>(const std::string& url,
                                                         const store_options&)>
         open;
@@ -21,8 +21,10 @@ struct archive_doors {
     // Connects the areas of a member with its archiver. open_replica sets it if the member archives.
     std::shared_ptr<area_rounds> areas = {};
 
-    [[nodiscard]] static archive_doors real();
+    [[nodiscard]] static archive_environment real();
 };
+// The name that archive_environment had in 0.2.0.
+using archive_doors = archive_environment;
 
 // Copies a replica's runs and marks to the archive of its cluster, every `archive.interval_ms`, for as long
 // as the replica runs. A mark says what the replica had at some time, and is copied after all runs that it

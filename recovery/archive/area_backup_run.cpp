@@ -95,7 +95,7 @@ void area_backup_run::take_end(driver& member) {
         ends_[engine.area()].moment = {now_ms, doubted, kept.tail().end(), kept.heads(),
                                        kept.objects().digest()};
         c.data.durability.ask_for_sync(); // only what is durable is copied
-        c.basics.turn.again();
+        c.basics.step.again();
     });
     areas_.clear();
     for (auto& [name, end] : ends_) {

@@ -40,12 +40,12 @@ void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
                   bool replaces_archive) {
     if (auto good = check_backup(*engine, options, replaces_archive); !good)
         return done(fail(good.error()));
-    const archive_doors& doors = engine->archive();
-    auto store = doors.open(url, options.store);
+    const archive_environment& environment = engine->archive();
+    auto store = environment.open(url, options.store);
     if (!store) return done(fail(store.error()));
     run_backup(engine,
                {with_parcels(std::move(*store), damaged_parcels::skipped),
-                doors.make_worker(engine->run()), doors.make_worker(engine->run())},
+                environment.make_worker(engine->run()), environment.make_worker(engine->run())},
                options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
                [done = std::move(done)](const result<made_backup>& made) {
                    done(made ? result<backup_status>(made->status) : fail(made.error()));

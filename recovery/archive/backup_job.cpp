@@ -235,7 +235,7 @@ private:
     void take_state() {
         publish_status("taking a snapshot");
         auto engine = engine_.lock();
-        auto interrupted = read_backup_marker(engine->doors().files);
+        auto interrupted = read_backup_marker(engine->environment().files);
         const auto& kept = engine->snapshots().kept();
         bool goes_on = interrupted && interrupted->place == status_.place &&
                        interrupted->begun_ms <= engine->wall_ms() && // else a clock was wrong
@@ -275,11 +275,11 @@ private:
         hold_ = *held;
         if (from.size_bytes == 0) return back_up_empty_state(*engine);
         std::string name = snapshot_name(from.at);
-        auto opened = engine->doors().files.open(name);
+        auto opened = engine->environment().files.open(name);
         if (!opened) return finish(fail(opened.error()));
         snapshot_ = std::move(*opened);
         source_ = std::make_unique<snapshot_source>(
-            *snapshot_, engine->doors().files.place() + "/" + name, from.at);
+            *snapshot_, engine->environment().files.place() + "/" + name, from.at);
         auto header = source_->header(engine->options().cluster);
         if (!header) return finish(fail(header.error()));
         status_.all_bytes = from.size_bytes;
@@ -287,7 +287,7 @@ private:
         manifest_.state = std::move(*header);
         manifest_.packed = options_.packed;
         choose_name();
-        write_backup_marker(engine->doors().files,
+        write_backup_marker(engine->environment().files,
                             {status_.place, options_.name, from, status_.begun_ms});
         publish_status("copying the state");
         read_some();
@@ -507,7 +507,7 @@ private:
         status_.error = outcome ? "" : to_string(outcome.error());
         publish_status(outcome ? "done" : "failed");
         if (role_ != role::part) {
-            engine->doors().events.on(
+            engine->environment().events.on(
                 {outcome ? severity::info : severity::warning,
                  outcome ? "backup.done" : "backup.failed",
                  status_.place + ": " + (outcome ? options_.name : status_.error)});

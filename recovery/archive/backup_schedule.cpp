@@ -206,7 +206,7 @@ private:
     }
 
     static void warn(driver& engine, const char* what, std::string text) {
-        engine.doors().events.on({severity::warning, what, std::move(text)});
+        engine.environment().events.on({severity::warning, what, std::move(text)});
     }
 
     std::weak_ptr<driver> engine_;

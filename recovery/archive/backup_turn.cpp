@@ -18,7 +18,7 @@ std::string turn_name(std::uint64_t number) { return std::string(turns_prefix) +
 
 backup_turn::backup_turn(const std::shared_ptr<driver>& from, std::string url, store_options how)
     : engine_(from), archive_(from, std::move(url), std::move(how)),
-      self_(from->options().name + " " + to_hex(from->doors().random.draw())) {}
+      self_(from->options().name + " " + to_hex(from->environment().random.draw())) {}
 
 // ---- the objects
 

@@ -142,8 +142,8 @@ needed needed_by(const std::vector<listed_backup>& all) {
     return out;
 }
 
-result<void> check_whole(const object_store& store, const archive_reader& archive,
-                         const std::vector<listed_backup>& all) {
+result<void> check_synced(const object_store& store, const archive_reader& archive,
+                          const std::vector<listed_backup>& all) {
     for (const listed_backup& one : all) {
         std::vector<std::string> missing;
         (void)archive.objects_for(one.what, &missing);
@@ -275,7 +275,7 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
     std::vector<listed_backup> all = archive.backups();
     std::vector<listed_backup> gone =
         take_expired(all, rule.keep_from_ms, rule.keep_full, std::move(kept));
-    if (auto whole = check_whole(store, archive, all); !whole) return fail(whole.error());
+    if (auto whole = check_synced(store, archive, all); !whole) return fail(whole.error());
     needed stays = needed_by(all);
     for (auto one = all.rbegin(); one != all.rend() && stays.all_runs; ++one) { // the newest first
         auto begins = begins_window(*one, archive, all, rule.keep_from_ms);

@@ -29,10 +29,10 @@ result<void> local_past::choose_start(driver& engine) {
     const auto& kept = engine.snapshots().kept();
     for (auto one = kept.rbegin(); one != kept.rend(); ++one) {
         std::string name = snapshot_name(one->at);
-        auto opened = engine.doors().files.open(name);
+        auto opened = engine.environment().files.open(name);
         if (!opened) return fail(opened.error());
         auto source = std::make_unique<snapshot_source>(
-            **opened, engine.doors().files.place() + "/" + name, one->at);
+            **opened, engine.environment().files.place() + "/" + name, one->at);
         auto header = source->header(engine.options().cluster);
         if (!header) return fail(header.error());
         if (!upto_.covers(header->vector())) continue;

@@ -155,8 +155,8 @@ struct restored { // what the files of one area, or of the common one, are made 
 };
 
 // The files of one area, or of the common one.
-result<void> write_history(env doors, restored& what) {
-    disk& files = doors.files;
+result<void> write_history(env environment, restored& what) {
+    disk& files = environment.files;
     identity& who = what.who;
 
     if (auto written = write_snapshot_now(files, std::move(what.image)); !written) return written;
@@ -164,7 +164,7 @@ result<void> write_history(env doors, restored& what) {
         auto facts = files.facts();
         if (!facts) return fail(facts.error());
         who.where = *facts;
-        auto log = open_wal(files, doors.run, doors.events, {.cluster = who.cluster},
+        auto log = open_wal(files, environment.run, environment.events, {.cluster = who.cluster},
                             [](log_index, const shared_bytes&) -> result<void> { return {}; });
         if (!log) return fail(log.error());
         if (auto started = (*log)->start(); !started) return started;
@@ -230,17 +230,17 @@ public:
     }
 
     // The file that marks the directory as half restored is removed last.
-    result<restore_report> write(env doors) {
-        disk& files = doors.files;
+    result<restore_report> write(env environment) {
+        disk& files = environment.files;
         auto lock = files.lock();
         if (!lock) return fail(lock.error());
         if (auto empty = check_empty(files); !empty) return fail(empty.error());
         if (progress_) progress_("writing the directory", 0, 0);
         auto written = begin_writing(files);
-        if (written) written = write_areas(doors);
+        if (written) written = write_areas(environment);
         if (written && common_.replaces) // it goes on with that archive
             written = keep_known_archive(files, store_.place(), about_.id);
-        if (written) written = write_history(doors, common_);
+        if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
         if (!written) return fail(written.error());
@@ -460,21 +460,23 @@ private:
         return known;
     }
 
-    result<void> write_areas(env& doors) {
+    result<void> write_areas(env& environment) {
         if (areas_.empty()) return {};
-        auto volume = open_volume(doors, {.cluster = report_.cluster});
+        auto volume = open_volume(environment, {.cluster = report_.cluster});
         if (!volume) return fail(volume.error());
         auto written = each_area([&](const std::string& area, restored& what) {
             auto files = (*volume)->directory(area);
-            auto done =
-                write_history({doors.time, doors.random, *files, doors.run, doors.events}, what);
+            auto done = write_history(
+                {environment.time, environment.random, *files, environment.run, environment.events},
+                what);
             return done ? (*volume)->sync_now() : done; // else all areas would wait in memory
         });
         if (written) return (*volume)->close();
         (*volume)->abandon();
         volume->reset();
         // A moment that cannot be reached leaves nothing behind.
-        if (unreachable_ && begin_writing(doors.files)) (void)doors.files.remove(half_restored);
+        if (unreachable_ && begin_writing(environment.files))
+            (void)environment.files.remove(half_restored);
         return written;
     }
 
@@ -509,13 +511,13 @@ result<void> check_restored(disk& files) {
                     "again, which begins anew");
 }
 
-result<restore_report> restore(object_store& from, env doors, const restore_options& options,
+result<restore_report> restore(object_store& from, env environment, const restore_options& options,
                                const progress_function& progress) {
     if (auto good = check_options(options); !good) return fail(good.error());
-    if (auto empty = check_empty(doors.files); !empty) return fail(empty.error());
-    restoration work(from, doors.time, doors.random, options, progress);
+    if (auto empty = check_empty(environment.files); !empty) return fail(empty.error());
+    restoration work(from, environment.time, environment.random, options, progress);
     if (auto ready = work.prepare(); !ready) return fail(ready.error());
-    return options.dry_run ? work.only_read() : work.write(doors);
+    return options.dry_run ? work.only_read() : work.write(environment);
 }
 
 result<restore_report> restore(const std::string& url, const std::string& directory,

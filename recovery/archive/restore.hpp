@@ -71,7 +71,7 @@ struct restore_report {
                                              const progress_function& progress = {});
 
 // The same on other doors; `doors.files` is the directory.
-[[nodiscard]] result<restore_report> restore(object_store& from, env doors,
+[[nodiscard]] result<restore_report> restore(object_store& from, env environment,
                                              const restore_options& options,
                                              const progress_function& progress = {});
 

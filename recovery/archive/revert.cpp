@@ -13,7 +13,7 @@
 #include "recovery/archive/waited_answer.hpp"
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 #include "replica/state/state_release.hpp"
 
 #include <algorithm>
@@ -266,7 +266,7 @@ private:
         child_ref first{key, before_all_types};
         auto in_then = then.lower_bound(first);
         auto in_begun = begun.lower_bound(first);
-        way_back out;
+        undo_plan out;
         bool last = false;
         for (std::size_t i = 0; i < looked_at_once; ++i) {
             last = in_then == then.end() && in_begun == begun.end();
@@ -359,7 +359,7 @@ private:
         write_some();
     }
 
-    void plan_key(const std::string& key, const keyspace& now, way_back& out) const {
+    void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
         if (undoes() && history_.is_undone(key)) return;
         // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
         bool is_anew = record_.deleted && is_there(begun_, key);
@@ -381,8 +381,8 @@ private:
             bool survived = begun != nullptr && begun->live() && !history_.is_deleted(key, type);
             if (record_.deleted && survived) continue;
             if (undoes() && history_.came_back(key, type)) continue;
-            find_way_back({key}, type, {find(then_), begun, find(now)}, begun_at(), rules_, out,
-                          record_.deleted);
+            make_undo_plan({key}, type, {find(then_), begun, find(now)}, begun_at(), rules_, out,
+                           record_.deleted);
         }
         bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
         if (!is_anew && (moved || out.steps.size() > first))
@@ -635,7 +635,7 @@ private:
 
     bool resumes_ = false;
     revert_record record_;         // `member` is empty before the first change
-    way_back steps_;               // for the key that was planned last
+    undo_plan steps_;              // for the key that was planned last
     std::size_t counts_from_ = 0;  // the first step that must not run twice
     std::uint64_t keys_begun_ = 0; // keys that are done, or begun
     std::size_t step_at_ = 0;      // how many of `steps_` are written
@@ -677,7 +677,7 @@ void resume_revert(const std::shared_ptr<driver>& engine) {
             [&](core& c) { return forget_revert_record(c, engine->wall_ms()); });
         return;
     }
-    auto tell = [events = &engine->doors().events](const result<revert_report>& done) {
+    auto tell = [events = &engine->environment().events](const result<revert_report>& done) {
         events->on(
             {done ? severity::info : severity::warning, done ? "revert.done" : "revert.failed",
              done ? "the revert that was interrupted has ended: " + std::to_string(done->keys) +

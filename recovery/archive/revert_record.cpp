@@ -3,7 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/revert.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <array>

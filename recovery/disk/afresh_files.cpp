@@ -86,10 +86,11 @@ result<void> finish_afresh(disk& files, const std::vector<std::string>& names, l
 
 class afresh_files final : public afresh_store {
 public:
-    afresh_files(const env& doors, std::string cluster, wal& log, snapshot_store& snapshots,
+    afresh_files(const env& environment, std::string cluster, wal& log, snapshot_store& snapshots,
                  identity_store& identities)
-        : files_(doors.files), run_(doors.run), pending_(files_, std::string(afresh_prefix)),
-          cluster_(std::move(cluster)), log_(log), snapshots_(snapshots), identities_(identities) {}
+        : files_(environment.files), run_(environment.run),
+          pending_(files_, std::string(afresh_prefix)), cluster_(std::move(cluster)), log_(log),
+          snapshots_(snapshots), identities_(identities) {}
 
     void write_later(state_image given, std::function<void(result<snapshot_info>)> done) override {
         auto opened = open_snapshots(pending_, run_);
@@ -209,10 +210,11 @@ result<void> settle_afresh(disk& files, std::optional<log_index> base) {
     return {};
 }
 
-std::unique_ptr<afresh_store> open_afresh_files(const env& doors, std::string cluster, wal& log,
-                                                snapshot_store& snapshots,
+std::unique_ptr<afresh_store> open_afresh_files(const env& environment, std::string cluster,
+                                                wal& log, snapshot_store& snapshots,
                                                 identity_store& identities) {
-    return std::make_unique<afresh_files>(doors, std::move(cluster), log, snapshots, identities);
+    return std::make_unique<afresh_files>(environment, std::move(cluster), log, snapshots,
+                                          identities);
 }
 
 std::unique_ptr<disk> files_with_prefix(disk& all, std::string prefix) {

@@ -20,8 +20,9 @@ namespace weft {
 [[nodiscard]] result<void> settle_afresh(disk& files, std::optional<log_index> base);
 
 // All that is given outlives the store.
-[[nodiscard]] std::unique_ptr<afresh_store> open_afresh_files(const env& doors, std::string cluster,
-                                                              wal& log, snapshot_store& snapshots,
+[[nodiscard]] std::unique_ptr<afresh_store> open_afresh_files(const env& environment,
+                                                              std::string cluster, wal& log,
+                                                              snapshot_store& snapshots,
                                                               identity_store& identities);
 
 // The files of `all` whose names begin with `prefix`, by the rest of their names. `all` outlives it.

@@ -144,22 +144,24 @@ std::optional<std::uint64_t> parse_audit_name(std::string_view name) {
     return number_in_name("audit", name);
 }
 
-audit_log::audit_log(env& doors, audit_log_options options) : doors_(doors), options_(options) {
-    retention_timer_ = doors_.run.make_timer([this, alive = std::weak_ptr<const bool>(alive_)] {
-        if (!alive.lock()) return;
-        retention_scheduled_ = false;
-        retain();
-    });
+audit_log::audit_log(env& environment, audit_log_options options)
+    : environment_(environment), options_(options) {
+    retention_timer_ =
+        environment_.run.make_timer([this, alive = std::weak_ptr<const bool>(alive_)] {
+            if (!alive.lock()) return;
+            retention_scheduled_ = false;
+            retain();
+        });
 }
 
-result<std::unique_ptr<audit_log>> audit_log::open(env& doors, audit_log_options options) {
-    std::unique_ptr<audit_log> out(new audit_log(doors, options));
+result<std::unique_ptr<audit_log>> audit_log::open(env& environment, audit_log_options options) {
+    std::unique_ptr<audit_log> out(new audit_log(environment, options));
     if (auto read = out->read_segments(); !read) return fail(read.error());
     return out;
 }
 
 result<void> audit_log::read_segments() {
-    auto names = doors_.files.list();
+    auto names = environment_.files.list();
     if (!names) return fail(names.error());
     std::vector<std::uint64_t> starts; // in order, as the names are
     for (const std::string& name : *names) {
@@ -175,21 +177,21 @@ result<void> audit_log::read_segments() {
 
 result<void> audit_log::read_segment(std::uint64_t start, bool last) {
     std::string name = audit_name(start);
-    std::string where = doors_.files.place() + "/" + name;
-    auto content = read_file(doors_.files, name);
+    std::string where = environment_.files.place() + "/" + name;
+    auto content = read_file(environment_.files, name);
     if (!content) return fail(content.error());
     segment here{start, content->size()};
     auto warn = [&](std::size_t at, const std::string& why) {
-        doors_.events.on({severity::warning, "audit.damaged",
-                          where + ": damaged at byte " + std::to_string(at) + ": " + why});
+        environment_.events.on({severity::warning, "audit.damaged",
+                                where + ": damaged at byte " + std::to_string(at) + ": " + why});
     };
     auto header = check_header(start, *content);
     if (!header) {
         // A power cut came before its header was durable: nothing was in it.
         if (last && content->size() < segment_header_bytes + entry_header_bytes) {
-            doors_.events.on({severity::warning, "audit.torn_tail",
-                              where + ": its header was never whole; removed"});
-            return doors_.files.remove(name);
+            environment_.events.on({severity::warning, "audit.torn_tail",
+                                    where + ": its header was never whole; removed"});
+            return environment_.files.remove(name);
         }
         bool unknown = header.error().code == errc::incompatible;
         warn(0, header.error().detail + (unknown ? "; its entries are not served"
@@ -208,13 +210,13 @@ result<void> audit_log::read_segment(std::uint64_t start, bool last) {
         });
     bool torn = header && last && !found.gaps.empty() && found.gaps.back().end == content->size();
     if (torn) {
-        auto cut = doors_.files.open(name);
+        auto cut = environment_.files.open(name);
         if (!cut) return fail(cut.error());
         if (auto done = (*cut)->truncate(found.end); !done) return done;
-        doors_.events.on({severity::warning, "audit.torn_tail",
-                          where + ": cut at byte " + std::to_string(found.end) + ", " +
-                              std::to_string(here.size - found.end) +
-                              " bytes of it were no entry"});
+        environment_.events.on({severity::warning, "audit.torn_tail",
+                                where + ": cut at byte " + std::to_string(found.end) + ", " +
+                                    std::to_string(here.size - found.end) +
+                                    " bytes of it were no entry"});
         here.size = found.end;
         found.gaps.pop_back();
     }
@@ -224,7 +226,7 @@ result<void> audit_log::read_segment(std::uint64_t start, bool last) {
     }
     segments_.push_back(here);
     if (header && last && found.gaps.empty()) {
-        auto again = doors_.files.open(name);
+        auto again = environment_.files.open(name);
         if (!again) return fail(again.error());
         open_ = std::move(*again);
         if (torn) unsynced_.push_back(open_);
@@ -247,7 +249,7 @@ void audit_log::remember(const audit_entry& entry) {
 
 result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
                                       std::span<audit_entry> open, bool anew) {
-    std::uint64_t now_ms = doors_.time.wall_ms();
+    std::uint64_t now_ms = environment_.time.wall_ms();
     std::uint64_t since_ms = kept_since_ms();
     bool some_went = !segments_.empty() && segments_.front().start > 0;
     first_entry oldest = some_went ? oldest_.value_or(first_entry{}) : first_entry{};
@@ -304,10 +306,10 @@ result<void> audit_log::begin_segment() {
     byte_writer body;
     body.u64(start);
     bytes header = wrap(audit_magic, audit_version, body.view());
-    auto made = doors_.files.create(audit_name(start));
+    auto made = environment_.files.create(audit_name(start));
     if (!made) return fail(made.error());
     if (auto written = (*made)->append(header); !written) {
-        (void)doors_.files.remove(audit_name(start)); // the next attempt needs the name
+        (void)environment_.files.remove(audit_name(start)); // the next attempt needs the name
         return written;
     }
     open_ = std::move(*made);
@@ -371,7 +373,7 @@ result<void> audit_log::append_some(std::span<const audit_entry> entries, std::s
 bool audit_log::newest_takes_more() const {
     const segment& newest = segments_.back();
     std::uint64_t span_ms = options_.age_ms_max / limits::audit_segments_an_age;
-    bool spans = newest.readable() && newest.oldest.ms() + span_ms < doors_.time.wall_ms();
+    bool spans = newest.readable() && newest.oldest.ms() + span_ms < environment_.time.wall_ms();
     return newest.size < options_.segment_bytes && !spans;
 }
 
@@ -380,7 +382,7 @@ std::uint64_t audit_log::kept_since_ms() const {
     for (const segment& one : segments_) {
         if (one.readable()) times.push_back(one.newest.ms());
     }
-    return kept_since(std::move(times), doors_.time.wall_ms(), options_.age_ms_max);
+    return kept_since(std::move(times), environment_.time.wall_ms(), options_.age_ms_max);
 }
 
 bool audit_log::too_old(const segment& one) const {
@@ -392,7 +394,8 @@ void audit_log::retain() {
     // goes on.
     if (!segments_.empty() && too_old(segments_.back())) {
         if (auto begun = begin_segment(); !begun) {
-            doors_.events.on({severity::warning, "audit.not_removed", to_string(begun.error())});
+            environment_.events.on(
+                {severity::warning, "audit.not_removed", to_string(begun.error())});
         } else {
             unsynced_.push_back(open_);
         }
@@ -403,9 +406,10 @@ void audit_log::retain() {
                                  [](const segment& one) { return one.readable(); });
         bool expired = aged != segments_.end() && too_old(*aged) && &*aged != &segments_.back();
         if (!expired && size_bytes() <= options_.bytes_max) break;
-        auto gone = doors_.files.remove(audit_name(segments_.front().start));
+        auto gone = environment_.files.remove(audit_name(segments_.front().start));
         if (!gone) {
-            doors_.events.on({severity::warning, "audit.not_removed", to_string(gone.error())});
+            environment_.events.on(
+                {severity::warning, "audit.not_removed", to_string(gone.error())});
             break;
         }
         segments_.erase(segments_.begin());
@@ -419,7 +423,7 @@ void audit_log::schedule_retention() {
     retention_scheduled_ = std::any_of(segments_.begin(), segments_.end(),
                                        [](const segment& one) { return one.readable(); });
     if (retention_scheduled_)
-        retention_timer_->set(doors_.time.now().after_ms(limits::audit_look_ms));
+        retention_timer_->set(environment_.time.now().after_ms(limits::audit_look_ms));
 }
 
 void audit_log::count_bytes() {
@@ -443,7 +447,7 @@ void audit_log::sync_next(std::vector<std::shared_ptr<file>> left) {
     std::weak_ptr<const bool> alive = alive_;
     if (left.empty()) {
         if (!std::exchange(directory_unsynced_, false)) return synced({});
-        return doors_.files.sync_directory_later([this, alive](const result<void>& done) {
+        return environment_.files.sync_directory_later([this, alive](const result<void>& done) {
             if (!alive.lock()) return;
             if (!done) directory_unsynced_ = true;
             synced(done);
@@ -478,8 +482,8 @@ result<audit_page> audit_log::find(const audit_query& asked) {
             return out;
         }
         std::string name = audit_name(here.start);
-        std::string where = doors_.files.place() + "/" + name;
-        auto content = read_file(doors_.files, name);
+        std::string where = environment_.files.place() + "/" + name;
+        auto content = read_file(environment_.files, name);
         if (!content) return fail(content.error());
         std::size_t at = segment_header_bytes;
         if (auto header = check_header(here.start, *content); !header) {

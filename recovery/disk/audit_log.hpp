@@ -36,7 +36,7 @@ struct audit_log_options {
 class audit_log final : public audit_trail {
 public:
     // Makes no file before the first entry is appended.
-    [[nodiscard]] static result<std::unique_ptr<audit_log>> open(env& doors,
+    [[nodiscard]] static result<std::unique_ptr<audit_log>> open(env& environment,
                                                                  audit_log_options options);
 
     // Call it once, before any append. It adds the decisions of a replay that the trail never had. It also
@@ -61,7 +61,7 @@ private:
 
         [[nodiscard]] bool readable() const { return newest != hlc{}; } // has an intact entry
     };
-    audit_log(env& doors, audit_log_options options);
+    audit_log(env& environment, audit_log_options options);
     [[nodiscard]] result<void> read_segments();
     [[nodiscard]] result<void> read_segment(std::uint64_t start, bool last);
     void remember(const audit_entry& entry);
@@ -80,7 +80,7 @@ private:
     void sync_next(std::vector<std::shared_ptr<file>> left);
     void synced(const result<void>& outcome);
 
-    env doors_; // they outlive the trail
+    env environment_; // they outlive the trail
     audit_log_options options_;
     std::vector<segment> segments_; // oldest first
     std::atomic<std::uint64_t> size_bytes_{0};

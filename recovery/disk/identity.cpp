@@ -22,7 +22,7 @@ static_assert(static_cast<int>(sync_policy::commit) == 0 &&
               static_cast<int>(sync_policy::interval) == 1 &&
               static_cast<int>(sync_policy::none) == 2);
 
-bytes encode(const identity& who, const file_facts& self) {
+bytes encode(const identity& who, const file_stat& self) {
     byte_writer out;
     out.u64(self.inode);
     out.u64(static_cast<std::uint64_t>(self.birth_ns));
@@ -74,9 +74,9 @@ bytes encode(const identity& who, const file_facts& self) {
     return wrap(identity_magic, identity_version, out.view());
 }
 
-result<identity> decode(std::uint32_t version, byte_view body, const file_facts& self) {
+result<identity> decode(std::uint32_t version, byte_view body, const file_stat& self) {
     byte_reader in(body);
-    file_facts written = self;
+    file_stat written = self;
     written.inode = in.u64();
     written.birth_ns = static_cast<std::int64_t>(in.u64());
     identity out;

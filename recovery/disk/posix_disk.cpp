@@ -183,12 +183,12 @@ private:
 };
 
 // Of an open file or directory; nothing, with errno set, if the system refuses.
-std::optional<file_facts> facts_of(int number, std::uint64_t* device = nullptr) {
+std::optional<file_stat> facts_of(int number, std::uint64_t* device = nullptr) {
     struct statx found{};
     constexpr unsigned wanted = STATX_INO | STATX_BTIME | STATX_MTIME | STATX_CTIME;
     if (::statx(number, "", AT_EMPTY_PATH, wanted, &found) != 0) return std::nullopt;
     auto ns = [](const statx_timestamp& at) { return at.tv_sec * second_ns + at.tv_nsec; };
-    file_facts out;
+    file_stat out;
     out.inode = found.stx_ino;
     if ((found.stx_mask & STATX_BTIME) != 0) out.birth_ns = ns(found.stx_btime);
     out.written_ns = ns(found.stx_mtime);
@@ -266,7 +266,7 @@ public:
         return static_cast<std::uint64_t>(facts.st_size);
     }
 
-    result<file_facts> facts() override {
+    result<file_stat> facts() override {
         auto found = facts_of(open_->number);
         if (!found) return refused("statx", path_);
         return *found;

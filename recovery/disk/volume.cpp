@@ -19,18 +19,18 @@ constexpr std::int64_t volume_retry_ms = 1000;
 // open.
 class disk_volume final : public area_store {
 public:
-    disk_volume(env& doors, const volume_options& options)
-        : time_(doors.time), run_(doors.run),
+    disk_volume(env& environment, const volume_options& options)
+        : time_(environment.time), run_(environment.run),
           files_(
-              doors.files, options, [this] { work_soon(); }, [this] { work(); }),
-          log_(files_.log()),
-          link_(new volume_link{doors.files, doors.run, doors.files.place(), *this, &files_}) {}
+              environment.files, options, [this] { work_soon(); }, [this] { work(); }),
+          log_(files_.log()), link_(new volume_link{environment.files, environment.run,
+                                                    environment.files.place(), *this, &files_}) {}
     ~disk_volume() override { link_->open = false; }
     disk_volume(const disk_volume&) = delete;
     disk_volume& operator=(const disk_volume&) = delete;
 
-    result<void> open(env& doors, const volume_options& options) {
-        auto opened = files_.open(doors, options);
+    result<void> open(env& environment, const volume_options& options) {
+        auto opened = files_.open(environment, options);
         if (opened && !log_.segments().empty()) work_soon();
         return opened;
     }
@@ -226,10 +226,10 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<area_store>> open_volume(env& doors, volume_options options) {
+result<std::unique_ptr<area_store>> open_volume(env& environment, volume_options options) {
     WEFT_CHECK(options.cluster.size() <= cluster_bytes_max);
-    auto out = std::make_unique<disk_volume>(doors, options);
-    if (auto opened = out->open(doors, options); !opened) return fail(opened.error());
+    auto out = std::make_unique<disk_volume>(environment, options);
+    if (auto opened = out->open(environment, options); !opened) return fail(opened.error());
     return out;
 }
 

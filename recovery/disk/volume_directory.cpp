@@ -68,9 +68,9 @@ public:
     }
 
     // The files of a volume have no times. The volume itself knows whether it was copied.
-    result<file_facts> facts() override {
+    result<file_stat> facts() override {
         if (auto good = volume_readable(*link_); !good) return fail(good.error());
-        return file_facts{.inode = what_.number};
+        return file_stat{.inode = what_.number};
     }
 
     result<void> truncate(std::uint64_t size) override {

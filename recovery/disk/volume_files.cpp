@@ -38,8 +38,8 @@ volume_files::volume_files(disk& real, const volume_options& options, std::funct
     : log_(real, options.cluster, std::move(synced)), segment_bytes_(options.segment_bytes),
       on_change_(std::move(changed)) {}
 
-result<void> volume_files::open(env& doors, const volume_options& options) {
-    auto found = replay_volume(doors, options, index_);
+result<void> volume_files::open(env& environment, const volume_options& options) {
+    auto found = replay_volume(environment, options, index_);
     if (!found) return fail(found.error());
     for (const auto& each : found->segments) {
         if (each.number < found->oldest_needed) cleaned_.push_back(0);

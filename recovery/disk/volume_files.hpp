@@ -19,7 +19,7 @@ public:
     // `changed` is called inside each change; `synced` as volume_log says.
     volume_files(disk& real, const volume_options& options, std::function<void()> changed,
                  std::function<void()> synced);
-    [[nodiscard]] result<void> open(env& doors, const volume_options& options);
+    [[nodiscard]] result<void> open(env& environment, const volume_options& options);
 
     [[nodiscard]] volume_file& create(std::string_view directory, std::string_view name);
     void rename(const volume_file& file, std::string_view name);

@@ -15,11 +15,11 @@ namespace {
 // segment can be torn.
 class volume_replayer {
 public:
-    volume_replayer(env& doors, const volume_options& options, volume_index& index)
-        : doors_(doors), options_(options), index_(index) {}
+    volume_replayer(env& environment, const volume_options& options, volume_index& index)
+        : environment_(environment), options_(options), index_(index) {}
 
     result<replayed_volume> run() {
-        auto names = doors_.files.list();
+        auto names = environment_.files.list();
         if (!names) return fail(names.error());
         for (const std::string& name : *names) {
             if (auto number = parse_volume_segment_name(name)) numbers_.push_back(*number);
@@ -67,7 +67,7 @@ private:
     }
 
     result<void> load(std::uint64_t number) {
-        auto opened = doors_.files.open(volume_segment_name(number));
+        auto opened = environment_.files.open(volume_segment_name(number));
         if (!opened) return fail(opened.error());
         auto size = (*opened)->size();
         if (!size) return fail(size.error());
@@ -155,9 +155,9 @@ private:
         if (*marks_ahead_ <= out_.end) {
             cut(why);
         } else if (first) {
-            doors_.events.on({severity::warning, "areas.dependency_lost",
-                              path(at_.segment) + ": byte " + std::to_string(at_.offset) + ": " +
-                                  why + "; the record was durable, and stays"});
+            environment_.events.on({severity::warning, "areas.dependency_lost",
+                                    path(at_.segment) + ": byte " + std::to_string(at_.offset) +
+                                        ": " + why + "; the record was durable, and stays"});
         }
         return {};
     }
@@ -181,7 +181,7 @@ private:
         std::uint64_t highest = highest_volume_mark(out_.end, at_, content_);
         for (std::uint64_t number : numbers_) {
             if (number <= at_.segment) continue;
-            auto later = read_file(doors_.files, volume_segment_name(number));
+            auto later = read_file(environment_.files, volume_segment_name(number));
             if (!later) return fail(later.error());
             highest = highest_volume_mark(highest, {number, 0}, *later);
         }
@@ -205,16 +205,17 @@ private:
     // segment, and that is a cut, too.
     result<void> settle() {
         for (; numbers_.back() > at_.segment; numbers_.pop_back()) {
-            if (auto removed = doors_.files.remove(volume_segment_name(numbers_.back())); !removed)
+            if (auto removed = environment_.files.remove(volume_segment_name(numbers_.back()));
+                !removed)
                 return removed;
-            if (auto synced = doors_.files.sync_directory(); !synced) return synced;
+            if (auto synced = environment_.files.sync_directory(); !synced) return synced;
         }
         if (out_.cut) {
             if (auto shortened = out_.newest->truncate(at_.offset + 1); !shortened)
                 return shortened;
-            doors_.events.on({severity::warning, "areas.tail_cut",
-                              path(at_.segment) + ": cut at byte " + std::to_string(at_.offset) +
-                                  ": " + cut_why_});
+            environment_.events.on({severity::warning, "areas.tail_cut",
+                                    path(at_.segment) + ": cut at byte " +
+                                        std::to_string(at_.offset) + ": " + cut_why_});
         }
         // After a failed sync of an earlier process, the system writes only bytes that are written again.
         std::uint64_t start = out_.segments.back().start;
@@ -227,11 +228,11 @@ private:
             if (!written && written.error().code != errc::disk_full) return written;
         }
         if (auto synced = out_.newest->sync(); !synced) return synced;
-        return doors_.files.sync_directory();
+        return environment_.files.sync_directory();
     }
 
     [[nodiscard]] std::string path(std::uint64_t number) const {
-        return doors_.files.place() + "/" + volume_segment_name(number);
+        return environment_.files.place() + "/" + volume_segment_name(number);
     }
     [[nodiscard]] tl::unexpected<error> damaged(const std::string& why) const {
         return refuse(path(at_.segment) + ": damaged at byte " + std::to_string(at_.offset) + ": " +
@@ -245,7 +246,7 @@ private:
         return fail(errc::log_damaged, what + std::string(damage_remedy));
     }
 
-    env& doors_;
+    env& environment_;
     const volume_options& options_;
     volume_index& index_;
     replayed_volume out_;
@@ -261,9 +262,9 @@ private:
 
 } // namespace
 
-result<replayed_volume> replay_volume(env& doors, const volume_options& options,
+result<replayed_volume> replay_volume(env& environment, const volume_options& options,
                                       volume_index& index) {
-    return volume_replayer(doors, options, index).run();
+    return volume_replayer(environment, options, index).run();
 }
 
 } // namespace weft

@@ -29,7 +29,7 @@ struct replayed_volume {
 
 // Reads all segments into `index`, cuts a torn tail, and makes the rest durable. Needs no free space. Changes
 // nothing if it answers log_damaged, wrong_cluster or incompatible.
-[[nodiscard]] result<replayed_volume> replay_volume(env& doors, const volume_options& options,
+[[nodiscard]] result<replayed_volume> replay_volume(env& environment, const volume_options& options,
                                                     volume_index& index);
 
 } // namespace weft

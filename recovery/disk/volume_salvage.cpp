@@ -23,7 +23,7 @@ public:
         return bytes(rest.begin(), rest.end());
     }
     result<std::uint64_t> size() override { return real_ ? real_->size() : content_.size(); }
-    result<file_facts> facts() override { return real_ ? real_->facts() : file_facts{}; }
+    result<file_stat> facts() override { return real_ ? real_->facts() : file_stat{}; }
     result<void> append(byte_view) override { return {}; }
     result<void> overwrite(std::uint64_t, byte_view) override { return {}; }
     result<void> truncate(std::uint64_t) override { return {}; }
@@ -141,10 +141,10 @@ private:
 
 } // namespace
 
-result<void> check_volume(env& doors, const std::string& cluster) {
+result<void> check_volume(env& environment, const std::string& cluster) {
     silent_events nobody;
-    unchanged_disk files(doors.files);
-    env reading{doors.time, doors.random, files, doors.run, nobody};
+    unchanged_disk files(environment.files);
+    env reading{environment.time, environment.random, files, environment.run, nobody};
     volume_index index;
     auto replayed = replay_volume(reading, {.cluster = cluster}, index);
     return replayed ? result<void>{} : fail(replayed.error());

@@ -10,7 +10,7 @@
 namespace weft {
 
 // Whether open_volume would open the volume, with its errors.
-[[nodiscard]] result<void> check_volume(env& doors, const std::string& cluster);
+[[nodiscard]] result<void> check_volume(env& environment, const std::string& cluster);
 
 using salvaged_files = std::map<std::string, bytes>;           // by name
 using salvaged_volume = std::map<std::string, salvaged_files>; // by directory

@@ -17,28 +17,28 @@ constexpr std::uint64_t slot_bytes = 32U << 10U;
 constexpr std::uint64_t slots = 4; // two ballots, each twice
 static_assert(limits::raft_entry_bytes_max + 1024 < slot_bytes);
 
-struct numbered_ballot {
+struct numbered_hard_state {
     std::uint64_t number = 0;
     std::uint64_t inode = 0; // of the file that it was written to
-    ballot what;
+    hard_state what;
 };
 
-bytes encode(const numbered_ballot& from) {
+bytes encode(const numbered_hard_state& from) {
     byte_writer out;
     out.u64(from.number);
     out.u64(from.inode);
-    out.raw(encode_ballot(from.what));
+    out.raw(encode_hard_state(from.what));
     return wrap(votes_magic, votes_version, out.view());
 }
 
-std::optional<numbered_ballot> read_slot(byte_view slot) {
+std::optional<numbered_hard_state> read_slot(byte_view slot) {
     auto opened = unwrap(votes_magic, slot);
     if (!opened || opened->version != votes_version) return std::nullopt;
     byte_reader in(opened->body);
-    numbered_ballot out;
+    numbered_hard_state out;
     out.number = in.u64();
     out.inode = in.u64();
-    auto what = decode_ballot(in.raw(in.left()));
+    auto what = decode_hard_state(in.raw(in.left()));
     if (!in.good() || !what) return std::nullopt;
     out.what = std::move(*what);
     return out;
@@ -48,7 +48,7 @@ class vote_file final : public vote_store {
 public:
     explicit vote_file(disk& files) : files_(files) {}
 
-    result<std::optional<ballot>> load() {
+    result<std::optional<hard_state>> load() {
         auto opened = files_.open(votes_name);
         if (!opened && opened.error().code == errc::not_found) return std::nullopt;
         if (!opened) return fail(opened.error());
@@ -56,7 +56,7 @@ public:
         if (!whole) return fail(whole.error());
         auto facts = (*opened)->facts();
         if (!facts) return fail(facts.error());
-        std::optional<numbered_ballot> newest;
+        std::optional<numbered_hard_state> newest;
         for (std::uint64_t at = 0; at + slot_bytes <= whole->size(); at += slot_bytes) {
             auto one = read_slot(byte_view(*whole).subspan(at, slot_bytes));
             if (one && (!newest || one->number > newest->number)) newest = std::move(one);
@@ -66,7 +66,7 @@ public:
         return std::move(newest->what);
     }
 
-    void store_later(const ballot& what, std::function<void(result<void>)> done) override {
+    void store_later(const hard_state& what, std::function<void(result<void>)> done) override {
         if (auto there = open(); !there) return done(there);
         bytes content = encode({number_ + 1, inode_, what});
         std::uint64_t first = (number_ + 1) % 2 * 2;

@@ -12,7 +12,7 @@ namespace weft {
 // byte that rots later spoils only one of two copies.
 struct kept_votes {
     std::unique_ptr<vote_store> store;
-    ballot on_disk; // with a fresh voter id if there is none, or it is not this directory's own
+    hard_state on_disk; // with a fresh voter id if there is none, or it is not this directory's own
 };
 
 //   fresh   a number never drawn before

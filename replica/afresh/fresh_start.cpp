@@ -54,10 +54,10 @@ std::optional<result<reset_summary>> fresh_start::go_on() {
     waits_ = engine_.with_core([this](core& c) {
         if (!c.data.transfer.end_replacing()) return true;
         if (hold_) c.data.snapshots.release(*hold_);
-        if (given_) c.basics.turn.ask(release_state{std::move(given_->objects)});
+        if (given_) c.basics.step.ask(release_state{std::move(given_->objects)});
         c.data.durability.hold_syncs(false);
         c.links.forks.set_mends(false);
-        c.basics.turn.again();
+        c.basics.step.again();
         return false;
     });
     if (waits_) return std::nullopt;
@@ -344,7 +344,7 @@ replica_identity fresh_start::next_identity(core& c) {
 void fresh_start::replace(core& c, const replica_identity& who) {
     replaced_ = true;
     c.basics.readers.keep_closed(true); // nobody sees the state without its own writes
-    c.links.hangups.drop_all({errc::closed, "this replica starts afresh"});
+    c.links.session_teardown.drop_all({errc::closed, "this replica starts afresh"});
     for (peer_entry& p : c.links.peers) {
         p.has = p.durable = {};
         p.blocked.reset();
@@ -354,7 +354,7 @@ void fresh_start::replace(core& c, const replica_identity& who) {
     c.data.snapshots.start_afresh(**written_);
     if (c.basics.subscribers.of_changes())
         c.basics.subscribers.add_state(order_.asked.from, keys_that_differ(before, c.state()));
-    c.basics.turn.ask(release_state{std::move(before)});
+    c.basics.step.ask(release_state{std::move(before)});
     pass_(c, static_cast<std::uint64_t>(given_->header.at), std::move(sorter_->sorted()), summary_);
     c.data.ids.report_unclaimed(c.state(), "this replica started afresh");
     c.basics.readers.keep_closed(false);

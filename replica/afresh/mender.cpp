@@ -64,7 +64,7 @@ void mender::soon(std::int64_t ms) {
     if (engine_.closed()) return;
     if (!timer_) {
         timer_ = engine_.run().make_timer([this, owner = engine_.weak_from_this()] {
-            if (auto alive = owner.lock(); alive && !alive->closed()) tend();
+            if (auto alive = owner.lock(); alive && !alive->closed()) tick();
         });
     }
     timer_->set(engine_.now().after_ms(ms));
@@ -76,7 +76,7 @@ void mender::hear(const mend& news) {
     soon(0);
 }
 
-void mender::tend() {
+void mender::tick() {
     if (!attempt_ && engine_.now() >= not_before_) {
         if (auto work = engine_.with_core([this](core& c) { return find_work(c); }))
             begin_attempt(std::move(*work));
@@ -125,7 +125,7 @@ void mender::leave_to_operator(core& c, session& s, const std::string& why, bool
                        "' here, or 'weft reset --from " + c.name() + area_option_of(engine_) +
                        "' there if this history is to stay";
     c.links.sessions.block(s, {errc::dot_reused, text});
-    c.basics.turn.report(severity::error, "reset.needed", std::move(text));
+    c.basics.step.report(severity::error, "reset.needed", std::move(text));
 }
 
 void mender::reset(const reset_options& asked, reset_callback done) {
@@ -171,7 +171,7 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
     engine_.with_core([&](core& c) {
         if (over->has_replaced()) {
             failures_ = 0;
-            return c.basics.turn.report(
+            return c.basics.step.report(
                 severity::warning, "reset.done",
                 "this replica took the state of '" + what.asked.from + "', and goes on as " +
                     to_string(c.data.ids.id()) + ". Of the changes that were only here, " +
@@ -191,8 +191,8 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
         not_before_ = engine_.now().after_ms(mender_retry_ms << std::min(failures_++, 6U));
         if (failures_ == 3) leave_to_operator(c, *s, outcome.error().detail, false);
         s->fork.judged = false;
-        c.basics.turn.report_seldom(severity::warning, "reset.failed", what.asked.from,
-                                    outcome.error().detail + "; it is tried again");
+        c.basics.step.report_rate_limited(severity::warning, "reset.failed", what.asked.from,
+                                          outcome.error().detail + "; it is tried again");
     });
     if (done_) std::exchange(done_, {})(outcome);
 }
@@ -212,9 +212,9 @@ void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& s
                 forks_key, write_of_verdict({one.origin, one.proved_last, one.hash}, one.verdict));
         });
     }
-    second_writing::outcome done = c.links.second_writing.write_own(all, wall_ms);
+    rejoin_replay::outcome done = c.links.rejoin_replay.write_own(all, wall_ms);
     summary.written_again = done.written + done.waiting;
-    summary.listed = c.links.second_writing.listed(all).size() - done.waiting;
+    summary.listed = c.links.rejoin_replay.listed(all).size() - done.waiting;
     c.data.history.seal();
     std::optional<dot> instead;
     if (!done.left_own) instead = c.data.history.last_operation();
@@ -244,14 +244,14 @@ void mender::tidy() {
                 apply_valid(c, all);
                 std::size_t refused = all.refused.size();
                 if (!engine_.takes_writes()) continue;
-                auto done = c.links.second_writing.write_own(all, engine_.wall_ms());
+                auto done = c.links.rejoin_replay.write_own(all, engine_.wall_ms());
                 if (done.waiting > 0) next_count_ = engine_.now().after_ms(mender_retry_ms);
                 if (all.refused.size() > refused) all.passed = false; // so that they are stored
             }
             c.data.history.seal();
             tidies_at_ = c.data.history.tail().end();
             c.data.durability.ask_for_sync();
-            c.basics.turn.again();
+            c.basics.step.again();
         }
         return c.data.durability.durable_end() >= *tidies_at_;
     });
@@ -260,7 +260,7 @@ void mender::tidy() {
     for (auto at = aside_.begin(); at != aside_.end();) {
         set_aside& all = at->second;
         bool is_needed = engine_.with_core([&](core& c) {
-            return !c.links.second_writing.listed(all).empty() || !all.valid.empty();
+            return !c.links.rejoin_replay.listed(all).empty() || !all.valid.empty();
         });
         bool has_passed = std::exchange(all.passed, true);
         if (is_needed && !has_passed)
@@ -274,7 +274,7 @@ void mender::count_listed() {
     std::uint64_t count = listed().size();
     engine_.with_core([&](core& c) {
         if (count > c.links.forks.void_changes()) {
-            c.basics.turn.report(severity::error, "changes.void",
+            c.basics.step.report(severity::error, "changes.void",
                                  std::to_string(count) +
                                      " void changes were not written again, and no reader sees "
                                      "them. 'weft void" +
@@ -289,7 +289,7 @@ std::vector<void_change> mender::listed() {
     return engine_.with_core([this](core& c) {
         std::vector<void_change> out;
         for (const auto& [number, all] : aside_)
-            std::ranges::move(c.links.second_writing.listed(all), std::back_inserter(out));
+            std::ranges::move(c.links.rejoin_replay.listed(all), std::back_inserter(out));
         return out;
     });
 }
@@ -313,7 +313,7 @@ result<std::uint64_t> mender::retry(const std::vector<dot>& which) {
         if (auto may = engine_.takes_writes(); !may) return fail(may.error());
         std::uint64_t out = 0;
         for (auto& [number, all] : aside_) {
-            out += c.links.second_writing.retry(all, wanted, engine_.wall_ms()).written;
+            out += c.links.rejoin_replay.retry(all, wanted, engine_.wall_ms()).written;
             all.passed = false; // so that the reasons are stored
         }
         c.data.history.seal();

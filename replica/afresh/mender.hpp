@@ -35,7 +35,7 @@ public:
 
 private:
     void soon(std::int64_t ms);
-    void tend();
+    void tick();
     [[nodiscard]] std::optional<fresh_start::order> find_work(core& c);
     void begin_attempt(fresh_start::order what);
     void end_attempt(const result<reset_summary>& outcome);

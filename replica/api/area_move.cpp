@@ -1,7 +1,7 @@
 #include "replica/api/area_move.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 
 #include <algorithm>
 
@@ -120,8 +120,8 @@ private:
                         "a register in it holds several values, and a copy would hold one: write "
                         "one value there first");
         }
-        way_back way;
-        find_way_back(old_path_, type, {.then = &there}, {}, from_.conflicts, way);
+        undo_plan way;
+        make_undo_plan(old_path_, type, {.then = &there}, {}, from_.conflicts, way);
         std::vector<std::string_view> path = path_views(new_path_);
         for (const back_step& step : way.steps) {
             ++parts;
@@ -307,7 +307,7 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
     auto target = from.open_area(what.to);
     if (!target) return fail(target.error());
     for (const replica* area : {&from, target->get()}) {
-        if (auto here = area->check_whole(); !here) return fail(here.error());
+        if (auto here = area->check_synced(); !here) return fail(here.error());
     }
     auto of_old = from.holders_without_link();
     auto of_new = (*target)->holders_without_link();

@@ -246,7 +246,7 @@ result<void> check_known_runs(driver& here, const bundle_content& brought) {
 } // namespace
 
 void bundle_shelf::start() {
-    disk& files = driver_.doors().files;
+    disk& files = driver_.environment().files;
     auto names = files.list();
     for (const std::string& name : names ? *names : std::vector<std::string>()) {
         if (!name.ends_with(held_ending)) continue;
@@ -296,7 +296,7 @@ result<void> bundle_shelf::keep(const shared_bytes& data, dot missing) {
                     "more than " + std::to_string(limits::held_bundles_bytes_max >> 20U) +
                         " MiB of bundles wait for others already: bring those first");
     }
-    disk& files = driver_.doors().files;
+    disk& files = driver_.environment().files;
     auto made = files.create(name);
     if (!made) return fail(made.error());
     auto written = (*made)->append(data.view);
@@ -315,15 +315,15 @@ result<void> bundle_shelf::keep(const shared_bytes& data, dot missing) {
 void bundle_shelf::look_later() {
     if (waiting_.empty() || driver_.closed()) return;
     if (!next_look_) {
-        next_look_ = driver_.doors().run.make_timer([weak = driver_.weak_from_this()] {
+        next_look_ = driver_.environment().run.make_timer([weak = driver_.weak_from_this()] {
             if (auto here = weak.lock(); here && !here->closed()) here->bundles().take_those_kept();
         });
     }
-    next_look_->set(driver_.doors().time.now().after_ms(kept_look_ms));
+    next_look_->set(driver_.environment().time.now().after_ms(kept_look_ms));
 }
 
 void bundle_shelf::take_those_kept() {
-    disk& files = driver_.doors().files;
+    disk& files = driver_.environment().files;
     for (bool more = true; more && !driver_.closed();) {
         more = false;
         for (auto at = waiting_.begin(); at != waiting_.end();) {
@@ -345,7 +345,7 @@ void bundle_shelf::take_those_kept() {
                 continue;
             }
             if (!done) {
-                driver_.doors().events.on(
+                driver_.environment().events.on(
                     {severity::warning, "bundle.dropped",
                      name + ", which waited for others: " + to_string(done.error())});
             }

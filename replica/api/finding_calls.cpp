@@ -26,13 +26,14 @@ result<commit> replica::remove_index(std::string_view prefix, std::string_view f
         [&](transaction&) { return driver_->unlocked_core().data.indexes.remove(prefix, field); });
 }
 
-result<scoped_subscription> replica::on_touch(std::string prefix, std::function<void()> whom) {
+result<scoped_subscription> replica::on_touch(std::string prefix,
+                                              std::function<void()> on_touched) {
     using callback = std::function<void(const bool&)>;
-    callback told = [whom = std::move(whom)](bool) { whom(); };
+    callback told = [on_touched = std::move(on_touched)](bool) { on_touched(); };
     auto made = subscribe(std::move(told), [&](core& c, callback pass) {
         auto once = newest_only<bool>(
             *driver_, std::move(pass), [](bool) { return std::string(); }, [](bool&, bool) {});
-        c.basics.turn.again();
+        c.basics.step.again();
         return c.basics.subscribers.add(std::move(prefix), [once] { once(true); });
     });
     if (!made) return fail(made.error());

@@ -137,7 +137,7 @@ std::size_t frozen_state::size() const {
 const version_vector& frozen_state::applied() const& { return content_->applied; }
 
 result<frozen_state> replica::freeze() const {
-    if (auto whole = check_whole(); !whole) return fail(whole.error());
+    if (auto whole = check_synced(); !whole) return fail(whole.error());
     if (auto alone = check_alone(); !alone) return fail(alone.error());
     return driver_->with_open_core([](core& c) -> result<frozen_state> { return frozen(c); });
 }
@@ -152,7 +152,7 @@ result<std::vector<frozen_state>>
 replica::freeze_together(std::span<const std::shared_ptr<replica>> areas) {
     WEFT_CHECK(std::ranges::is_sorted(areas, {}, &replica::area_name)); // as transactions lock them
     for (const auto& one : areas) {
-        if (auto whole = one->check_whole(); !whole) return fail(whole.error());
+        if (auto whole = one->check_synced(); !whole) return fail(whole.error());
         if (auto alone = one->check_alone(); !alone) return fail(alone.error());
     }
     std::vector<frozen_state> out;

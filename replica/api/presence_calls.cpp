@@ -12,8 +12,8 @@ namespace {
 // The messages that one subscriber was not told yet. When they are too many, the oldest are dropped.
 class message_backlog : public std::enable_shared_from_this<message_backlog> {
 public:
-    message_backlog(std::string topic, message_callback whom, std::weak_ptr<callbacks> calls)
-        : topic_(std::move(topic)), whom_(std::move(whom)), calls_(std::move(calls)) {}
+    message_backlog(std::string topic, message_callback callback, std::weak_ptr<callbacks> calls)
+        : topic_(std::move(topic)), callback_(std::move(callback)), calls_(std::move(calls)) {}
 
     // On the loop.
     void add(const std::vector<messages::arrival>& fresh) {
@@ -66,12 +66,12 @@ private:
         message_event event{what->member, what->topic, what->text, local,
                             std::exchange(missed_, 0)};
         hold.unlock();
-        whom_(event);
+        callback_(event);
         return true;
     }
 
     const std::string topic_;
-    const message_callback whom_;
+    const message_callback callback_;
     const std::weak_ptr<callbacks> calls_;
     std::mutex mutex_; // of the rest
     std::deque<messages::arrival> waiting_;
@@ -128,8 +128,8 @@ result<void> replica::publish(std::string_view topic, std::string_view text,
     });
 }
 
-result<scoped_subscription> replica::on_presence(presence_callback whom) {
-    auto made = subscribe(std::move(whom), [&](core& c, presence_callback pass) {
+result<scoped_subscription> replica::on_presence(presence_callback callback) {
+    auto made = subscribe(std::move(callback), [&](core& c, presence_callback pass) {
         auto newest = newest_only<presence_event>(
             *driver_, std::move(pass), [](const presence_event& one) { return one.member; },
             [](presence_event& waiting, const presence_event& fresh) { waiting = fresh; });
@@ -139,9 +139,9 @@ result<scoped_subscription> replica::on_presence(presence_callback whom) {
     return scoped_subscription(*this, *made);
 }
 
-result<scoped_subscription> replica::on_message(std::string topic, message_callback whom) {
+result<scoped_subscription> replica::on_message(std::string topic, message_callback callback) {
     if (auto good = check_topic(topic); !good) return fail(good.error());
-    auto made = subscribe(std::move(whom), [&](core& c, message_callback pass) {
+    auto made = subscribe(std::move(callback), [&](core& c, message_callback pass) {
         auto backlog = std::make_shared<message_backlog>(std::move(topic), std::move(pass),
                                                          driver_->calls().weak_from_this());
         return c.basics.messages.subscribe([backlog](const auto& fresh) { backlog->add(fresh); });

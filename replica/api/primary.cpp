@@ -235,23 +235,23 @@ void replica::enable_primary(const primary_settings& how, bool again,
 }
 
 void replica::change_primary(const primary_settings& how, std::function<void(result<void>)> done) {
-    primary_wish wish;
+    primary_request wish;
     wish.settings = how;
-    wish_primary(std::move(wish), std::move(done));
+    request_primary(std::move(wish), std::move(done));
 }
 
 void replica::disable_primary(std::function<void(result<void>)> done) {
-    primary_wish wish;
+    primary_request wish;
     wish.off = true;
-    wish_primary(std::move(wish), std::move(done));
+    request_primary(std::move(wish), std::move(done));
 }
 
 void replica::transfer_primary(std::string to, std::int64_t drain_ms,
                                std::function<void(result<void>)> done) {
-    primary_wish wish;
+    primary_request wish;
     wish.to = std::move(to);
     wish.drain_ms = drain_ms;
-    wish_primary(std::move(wish), std::move(done));
+    request_primary(std::move(wish), std::move(done));
 }
 
 void replica::run_runbook(std::string text, std::function<void(result<void>)> done) {
@@ -263,9 +263,9 @@ void replica::run_runbook(std::string text, std::function<void(result<void>)> do
                                                std::to_string(limits::runbook_bytes_max / 2) +
                                                " bytes"));
     }
-    primary_wish wish;
+    primary_request wish;
     wish.runbook = std::move(text);
-    wish_primary(std::move(wish), std::move(done));
+    request_primary(std::move(wish), std::move(done));
 }
 
 void replica::note_runbook(std::string text, bool runs, std::function<void(result<void>)> done) {
@@ -286,7 +286,7 @@ void replica::leave_primary(std::function<void(result<void>)> done) {
                 std::move(done));
 }
 
-void replica::wish_primary(primary_wish what, std::function<void(result<void>)> done) {
+void replica::request_primary(primary_request what, std::function<void(result<void>)> done) {
     constexpr std::int64_t patience_ms = 15'000;
     ask_primary(
         [=](elector& all, elector::answer to) {
@@ -377,7 +377,8 @@ result<commit> note_named_job(replica& at, const std::string& name, const named_
                                                 std::to_string(limits::field_bytes_max) + " bytes");
     return at.transact([&](transaction&) -> result<void> {
         core& open = at.engine().unlocked_core();
-        if (auto good = open.links.enlisting.check_catalogue_readable(); !good) return good;
+        if (auto good = open.links.member_registration.check_catalogue_readable(); !good)
+            return good;
         for (const std::string& old : outdated_jobs(open.state(), at.wall_ms())) {
             if (old == name) continue;
             auto done =

@@ -43,16 +43,16 @@ void ask(driver& engine, const core::committed& change, ack_level level, std::in
 
 // How long a change that may read waits for the first state. A program that opens a replica beside a running
 // peer, and creates a bounded counter at once, is then not refused.
-std::int64_t wait_for_first_state_ms(driver& engine, const core& c) {
+std::int64_t initial_sync_wait_ms(driver& engine, const core& c) {
     constexpr std::int64_t after_start_ms = 2'000;
     if (c.is_area() || engine.run().in_loop_thread() || !c.links.peers.state_comes()) return 0;
-    return after_start_ms - engine.now().ms_since(c.basics.turn.started);
+    return after_start_ms - engine.now().ms_since(c.basics.step.started);
 }
 
-void wait_for_first_state(driver& engine, std::int64_t most_ms) {
+void wait_for_initial_sync(driver& engine, std::int64_t most_ms) {
     (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
         engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
-            self->ties().all->when_here("", most_ms, answer);
+            self->ties().all->when_synced("", most_ms, answer);
         });
     });
 }
@@ -155,7 +155,7 @@ result<void> replica::may_write() {
     if (area_set& all = *driver_->ties().all; all.is_removed()) [[unlikely]] {
         auto member = check_member();
         if (!member && all.may_warn_of_removal(driver_->now()))
-            driver_->doors().events.on(
+            driver_->environment().events.on(
                 {severity::warning, "member.removed_writes", member.error().detail});
     }
     return driver_->wait_for_room();
@@ -180,8 +180,8 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
     std::int64_t wait_ms = 0;
     auto outcome = driver_->with_core_behind([&](core& c) -> result<commit> {
         if (auto takes = driver_->takes_writes(); !takes) return fail(takes.error());
-        if (c.data.first_state.awaits() && waited_for) [[unlikely]] {
-            wait_ms = wait_for_first_state_ms(*driver_, c);
+        if (c.data.initial_sync.awaits() && waited_for) [[unlikely]] {
+            wait_ms = initial_sync_wait_ms(*driver_, c);
             if (wait_ms > 0) return commit();
         }
         driver::entering inside(*driver_);
@@ -205,7 +205,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         return commit_of(made.first, made.end, made.stamp, waited_for);
     });
     if (wait_ms > 0) [[unlikely]] {
-        wait_for_first_state(*driver_, wait_ms);
+        wait_for_initial_sync(*driver_, wait_ms);
         outcome = transact_erased(change, waited_for);
     }
     return outcome;
@@ -295,12 +295,12 @@ result<void> replica::read_object(std::string_view key,
 }
 
 result<void> replica::read(const std::function<void(const keyspace&)>& look) const {
-    if (auto whole = check_whole(); !whole) return whole;
+    if (auto whole = check_synced(); !whole) return whole;
     return read([&](const state_view& now) { look(now.objects); });
 }
 
 result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
-    if (auto whole = check_whole(); !whole) return fail(whole.error());
+    if (auto whole = check_synced(); !whole) return fail(whole.error());
     std::vector<std::string> out;
     auto done = read([&](const state_view& now) {
         const auto& children = now.objects.root().children();
@@ -315,16 +315,16 @@ result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
     return out;
 }
 
-result<subscription_id> replica::subscribe_key(std::string key, change_callback whom,
-                                               told_first first) {
-    return subscribe(std::move(whom), [&](core& c, change_callback pass) {
+result<subscription_id> replica::subscribe_key(std::string key, change_callback callback,
+                                               start_with first) {
+    return subscribe(std::move(callback), [&](core& c, change_callback pass) {
         return c.subscribe({std::move(key), false}, std::move(pass), first);
     });
 }
 
-result<subscription_id> replica::subscribe_prefix(std::string prefix, change_callback whom,
-                                                  told_first first) {
-    return subscribe(std::move(whom), [&](core& c, change_callback pass) {
+result<subscription_id> replica::subscribe_prefix(std::string prefix, change_callback callback,
+                                                  start_with first) {
+    return subscribe(std::move(callback), [&](core& c, change_callback pass) {
         return c.subscribe({std::move(prefix), true}, std::move(pass), first);
     });
 }
@@ -342,26 +342,28 @@ void replica::changes_since(change_position since, std::string prefix,
             const auto& self, const auto& answer) { answer(read_missed(*self, since, wanted)); });
 }
 
-result<subscription_id> replica::subscribe_conflicts(conflict_callback whom) {
-    return subscribe(std::move(whom), [](core& c, conflict_callback pass) {
+result<subscription_id> replica::subscribe_conflicts(conflict_callback callback) {
+    return subscribe(std::move(callback), [](core& c, conflict_callback pass) {
         return c.subscribe_conflicts(std::move(pass));
     });
 }
 
-result<subscription_id> replica::on_area(area_callback whom) {
+result<subscription_id> replica::on_area(area_callback callback) {
     if (!driver_->area().empty()) return fail(refusal_at_area());
-    return subscribe(std::move(whom), [&](core&, area_callback pass) -> result<subscription_id> {
-        return driver_->ties().all->subscribe(std::move(pass));
-    });
+    return subscribe(std::move(callback),
+                     [&](core&, area_callback pass) -> result<subscription_id> {
+                         return driver_->ties().all->subscribe(std::move(pass));
+                     });
 }
 
-result<subscription_id> replica::on_primary_change(primary_callback whom) {
+result<subscription_id> replica::on_primary_change(primary_callback callback) {
     if (!driver_->area().empty()) return fail(refusal_at_area());
-    return subscribe(std::move(whom), [&](core&, primary_callback pass) -> result<subscription_id> {
-        return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
-            *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
-            [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }))};
-    });
+    return subscribe(
+        std::move(callback), [&](core&, primary_callback pass) -> result<subscription_id> {
+            return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
+                *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
+                [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }))};
+        });
 }
 
 result<std::vector<open_conflict>> replica::conflicts(std::string_view prefix, bool all) const {
@@ -436,14 +438,14 @@ void replica::verify(std::string_view peer,
 void replica::verify_now(std::string_view peer,
                          std::function<void(result<std::vector<peer_verification>>)> done) {
     auto asked = driver_->with_open_core([&](core& c) -> result<void> {
-        std::optional<peer_id> whom;
+        std::optional<peer_id> callback;
         if (!peer.empty()) {
             auto found = c.links.peers.find(peer);
             if (!found) return fail(found.error());
-            whom = *found;
+            callback = *found;
         }
         c.links.digests.verify(
-            whom, driver_->now().after_ms(limits::check_ms_max),
+            callback, driver_->now().after_ms(limits::check_ms_max),
             [done](std::vector<peer_verification> all) { done(std::move(all)); });
         return {};
     });
@@ -561,14 +563,14 @@ result<void> replica::wait_for_peer(std::string_view peer, peer_wait what,
         [&](auto answer) { when_peer(peer, what, timeout_ms, std::move(answer)); });
 }
 
-result<subscription_id> replica::on_peer_progress(progress_callback whom) {
+result<subscription_id> replica::on_peer_progress(progress_callback callback) {
     // A peer that had everything for a moment is reported so, even if it lacks something again.
     auto add = [](peer_progress& waiting, const peer_progress& fresh) {
         waiting.has_all = waiting.has_all || fresh.has_all;
         waiting.gave_all = waiting.gave_all || fresh.gave_all;
     };
     return subscribe(
-        std::move(whom), [&](core& c, progress_callback pass) -> result<subscription_id> {
+        std::move(callback), [&](core& c, progress_callback pass) -> result<subscription_id> {
             return c.subscribe_progress(newest_only<peer_progress>(
                 *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add));
         });

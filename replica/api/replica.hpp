@@ -30,7 +30,7 @@ class core;
 class driver;
 class elector;
 struct catalogue_write;
-struct primary_wish;
+struct primary_request;
 template <has_fields Struct>
 class collection_handle; // find/collection.hpp
 struct sql_answer;       // find/sql.hpp
@@ -160,7 +160,9 @@ public:
     // Empty for the common area.
     [[nodiscard]] const std::string& area_name() const;
     // not_here_yet while this is an area whose state has not come. Call it before reading all objects.
-    [[nodiscard]] result<void> check_whole() const;
+    [[nodiscard]] result<void> check_synced() const;
+    // The name that check_synced had in 0.2.0.
+    [[nodiscard]] result<void> check_whole() const { return check_synced(); }
     // wrong_cluster, with the remedy, if this member knows that it was removed from its cluster. Its writes
     // still succeed, and no other member gets them.
     [[nodiscard]] result<void> check_member() const;
@@ -174,8 +176,14 @@ public:
     // already.
     result<void> hold(std::string_view area);
     // Calls `done` once, on the loop, when the state of the area is here. timed_out says what it waits for.
+    void when_synced(std::string_view area, std::int64_t timeout_ms,
+                     std::function<void(result<void>)> done);
+    // The name that when_synced had in 0.2.0.
     void when_here(std::string_view area, std::int64_t timeout_ms,
-                   std::function<void(result<void>)> done);
+                   std::function<void(result<void>)> done) {
+        when_synced(area, timeout_ms, std::move(done));
+    }
+    // Blocks until the state of the area is here; otherwise like when_synced.
     [[nodiscard]] result<void> wait_until_here(std::string_view area,
                                                std::int64_t timeout_ms = 30'000);
     // A partial member gives an area up. It stops writing there, and gives its rights on bounded counters to
@@ -194,7 +202,7 @@ public:
     //   not_found   there is no such area         not_held; not_here_yet
     result<commit> remove_area(std::string_view name);
     // Calls back when an area's state has come, when it is released, and when it stops.
-    [[nodiscard]] result<subscription_id> on_area(area_callback whom);
+    [[nodiscard]] result<subscription_id> on_area(area_callback callback);
 
     // From now on, an increment of a new name that states no type creates a register instead of a counter.
     // This holds for this area, at all members. It is the default in areas whose names begin with "redis:".
@@ -258,23 +266,24 @@ public:
     [[nodiscard]] result<audit_page> audit(audit_query asked);
 
     // Calls back for every change, local and remote, of that key or prefix, in log order.
-    // With told_first::state it begins with all that is there.
-    [[nodiscard]] result<subscription_id> subscribe_key(std::string key, change_callback whom,
-                                                        told_first first = told_first::changes);
-    [[nodiscard]] result<subscription_id> subscribe_prefix(std::string prefix, change_callback whom,
-                                                           told_first first = told_first::changes);
+    // With start_with::state it begins with all that is there.
+    [[nodiscard]] result<subscription_id> subscribe_key(std::string key, change_callback callback,
+                                                        start_with first = start_with::changes);
+    [[nodiscard]] result<subscription_id> subscribe_prefix(std::string prefix,
+                                                           change_callback callback,
+                                                           start_with first = start_with::changes);
     // These overloads refuse a braced list of texts at compile time, and say why: each call takes one text.
     template <std::size_t N>
         requires(N > 1)
-    auto subscribe_key(const char* const (&several)[N], const change_callback& whom,
-                       told_first first = told_first::changes) {
-        return subscribe_key(std::string(one_text(several)), whom, first);
+    auto subscribe_key(const char* const (&several)[N], const change_callback& callback,
+                       start_with first = start_with::changes) {
+        return subscribe_key(std::string(one_text(several)), callback, first);
     }
     template <std::size_t N>
         requires(N > 1)
-    auto subscribe_prefix(const char* const (&several)[N], const change_callback& whom,
-                          told_first first = told_first::changes) {
-        return subscribe_prefix(std::string(one_text(several)), whom, first);
+    auto subscribe_prefix(const char* const (&several)[N], const change_callback& callback,
+                          start_with first = start_with::changes) {
+        return subscribe_prefix(std::string(one_text(several)), callback, first);
     }
     // For following changes at one's own pace, or for resuming after an interruption. `position` is the
     // position after the newest change. `changes_since` gives some of the changes after a position, and the
@@ -285,9 +294,9 @@ public:
     // Calls back once at first, and then soon after objects with that prefix have changed or expired. One
     // call stands for any number of changes, so this costs writers far less than a subscription.
     [[nodiscard]] result<scoped_subscription> on_touch(std::string prefix,
-                                                       std::function<void()> whom);
+                                                       std::function<void()> callback);
     // Calls back when a conflict opens, changes or closes. Conflicts that a rule resolves are included.
-    [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback whom);
+    [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback callback);
     // Ends a subscription; scoped_subscription does that by itself. From any thread. Once this has returned,
     // the callback is not called any more, and what it uses may be freed.
     // If the callback is running, this waits for it. So the caller must not hold a lock that the callback
@@ -303,7 +312,7 @@ public:
     [[nodiscard]] presence_handle presence() const;
     // Calls back for each member that is present now, and then whenever the entries of a member change. This
     // member counts, too. A slow callback gets only the newest entries of each member.
-    [[nodiscard]] result<scoped_subscription> on_presence(presence_callback whom);
+    [[nodiscard]] result<scoped_subscription> on_presence(presence_callback callback);
     // Sends a text of up to limits::published_bytes_max to the subscribers at all members that links reach
     // now, this one included. It does not wait, and nobody confirms the message. Subscribers get it only
     // after this member's earlier changes in this area.
@@ -316,7 +325,8 @@ public:
                          std::span<const replica* const> also);
     // Calls back once for each message of that topic. "door:*" stands for all topics that begin with "door:".
     // A callback that is limits::messages_waiting_bytes_max behind misses the oldest messages, and is told.
-    [[nodiscard]] result<scoped_subscription> on_message(std::string topic, message_callback whom);
+    [[nodiscard]] result<scoped_subscription> on_message(std::string topic,
+                                                         message_callback callback);
 
     // Writes a snapshot of the state and waits until it is durable; writes go on meanwhile. The replica
     // also takes them by itself (replica_options).
@@ -385,7 +395,9 @@ public:
     // Changes a member's entry in the list. Settings that are not given stay. not_found lists the members.
     result<commit> set_member(const std::string& name, const member_settings& what);
     // Tells all members where programs reach this one by HTTP.
-    void state_http(const std::string& url);
+    void advertise_http(const std::string& url);
+    // The name that advertise_http had in 0.2.0.
+    void state_http(const std::string& url) { advertise_http(url); }
     // Removes a member for good. Its links are closed, no log is kept for it, and it no longer counts for
     // `majority`. Its changes stay. Also takes a name from `older_members`. invalid_argument: the name is
     // this replica's own.
@@ -431,7 +443,7 @@ public:
     // Who is the primary, as it is known here. Costs a lock and a copy.
     [[nodiscard]] primary_status primary() const;
     // Calls back when the primary changes: to another member, to nobody, or to or from this replica.
-    [[nodiscard]] result<subscription_id> on_primary_change(primary_callback whom);
+    [[nodiscard]] result<subscription_id> on_primary_change(primary_callback callback);
     // stale_token if a primary with a higher token is known. The holder of `token` must then do nothing more
     // as the primary. Success proves nothing, because a newer primary may be unknown here. So a guarded
     // resource remembers the highest token that it has accepted.
@@ -464,7 +476,7 @@ public:
     [[nodiscard]] result<void> wait_for_peer(std::string_view name_url_or_id, peer_wait what,
                                              std::int64_t timeout_ms = 30'000);
     // Calls back whenever a peer has received everything that is here, or has sent everything that it has.
-    [[nodiscard]] result<subscription_id> on_peer_progress(progress_callback whom);
+    [[nodiscard]] result<subscription_id> on_peer_progress(progress_callback callback);
 
     // A bundle holds changes as bytes. `make_bundle` gives the changes that a replica at `since` lacks. A
     // large log needs several bundles: ask again with `upto()` of the last one, until a bundle has no runs.
@@ -543,7 +555,7 @@ private:
     result<commit> transact_jointly(std::vector<std::string> areas,
                                     const std::function<result<void>(transaction&)>& change);
     template <class Event, class Begin>
-    result<subscription_id> subscribe(std::function<void(const Event&)> whom, Begin begin);
+    result<subscription_id> subscribe(std::function<void(const Event&)> callback, Begin begin);
     result<commit>
     change_members(const std::function<result<std::vector<catalogue_write>>(const core&)>& how);
     result<commit> change_tokens(const std::vector<catalogue_write>& writes);
@@ -551,13 +563,13 @@ private:
     result<void> command(std::string_view peer, bool pause);
     void ask_primary(const std::function<void(elector&, std::function<void(result<void>)>)>& what,
                      std::function<void(result<void>)> done);
-    void wish_primary(primary_wish what, std::function<void(result<void>)> done);
+    void request_primary(primary_request what, std::function<void(result<void>)> done);
     error refuse_inside(const std::string& what);
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
 
-    life_mark life_;        // of this object
-    life_mark change_life_; // of the transaction that is open
+    lifetime_token life_;        // of this object
+    lifetime_token change_life_; // of the transaction that is open
     std::shared_ptr<driver> driver_;
     std::shared_ptr<replica> kept_;
     bool owns_ = true; // the destructor closes the driver

@@ -2,7 +2,7 @@
 
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/api/object_content.hpp"
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 
 namespace weft {
 namespace {
@@ -61,11 +61,11 @@ public:
         for (const found_object& each :
              *static_cast<const std::vector<found_object>*>(what.get())) {
             std::vector<std::string_view> path = below(each.name);
-            way_back steps;
+            undo_plan steps;
             auto looked = all_.read([&](const state_view& now) {
                 const object* there = now.objects.find_record(path, each.type);
-                find_way_back({path.begin(), path.end()}, each.type,
-                              {&each.content, nullptr, there}, {}, now.conflicts, steps);
+                make_undo_plan({path.begin(), path.end()}, each.type,
+                               {&each.content, nullptr, there}, {}, now.conflicts, steps);
             });
             if (!looked) return looked;
             for (const back_step& step : steps.steps) {

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/life_mark.hpp"
+#include "replica/api/lifetime_token.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/object_path.hpp"
 
@@ -66,11 +66,11 @@ private:
 };
 
 // A handle's reference to its store, which it either borrows or keeps alive. If a borrowed store has a
-// life_mark, a handle that outlives the store gets the error `closed`.
+// lifetime_token, a handle that outlives the store gets the error `closed`.
 class access_ref {
 public:
     access_ref(store_access& borrowed) : to_(&borrowed) {}
-    access_ref(store_access& borrowed, const life_mark& life)
+    access_ref(store_access& borrowed, const lifetime_token& life)
         : to_(&borrowed), life_(&life.now()), borrowed_in_(*life_) {}
     access_ref(store_access& to, std::shared_ptr<void> kept) : to_(&to), kept_(std::move(kept)) {}
 
@@ -84,7 +84,7 @@ private:
 
     store_access* to_;
     std::shared_ptr<void> kept_; // what `to_` lies in, if the handle keeps that
-    const life_mark::counter* life_ = nullptr;
+    const lifetime_token::counter* life_ = nullptr;
     std::uint64_t borrowed_in_ = 0;
 };
 

@@ -17,7 +17,7 @@ namespace weft {
 // new event into the waiting one of its key.
 template <class Event>
 std::function<void(const Event&)>
-newest_only(driver& engine, std::function<void(const Event&)> whom,
+newest_only(driver& engine, std::function<void(const Event&)> callback,
             std::function<std::string(const Event&)> key_of,
             std::function<void(Event& waiting, const Event& fresh)> add) {
     struct untold {
@@ -26,7 +26,7 @@ newest_only(driver& engine, std::function<void(const Event&)> whom,
     };
     auto all = std::make_shared<untold>();
     auto tell = engine.outward<bool>(
-        [all, whom = std::move(whom), weak = engine.calls().weak_from_this()](bool) {
+        [all, callback = std::move(callback), weak = engine.calls().weak_from_this()](bool) {
             auto calls = weak.lock();
             if (!calls || calls->events_ended()) return;
             std::unique_lock hold(all->lock);
@@ -35,7 +35,7 @@ newest_only(driver& engine, std::function<void(const Event&)> whom,
             std::exception_ptr thrown; // the other events are told all the same
             for (const auto& [key, event] : events) {
                 try {
-                    whom(event);
+                    callback(event);
                 } catch (...) {
                     thrown = std::current_exception();
                 }
@@ -54,14 +54,16 @@ newest_only(driver& engine, std::function<void(const Event&)> whom,
 
 // `begin` takes the callback that the core is to call, and gives its subscription.
 template <class Event, class Begin>
-result<subscription_id> replica::subscribe(std::function<void(const Event&)> whom, Begin begin) {
+result<subscription_id> replica::subscribe(std::function<void(const Event&)> callback,
+                                           Begin begin) {
     if (driver_->inside()) {
         return fail(driver_->refuse_inside(
             {errc::nested_transaction, "subscribe outside of the transaction"}));
     }
     auto calls = std::make_shared<call_gate>();
-    std::function<void(const Event&)> pass = [calls, whom = std::move(whom)](const Event& what) {
-        calls->pass([&] { whom(what); });
+    std::function<void(const Event&)> pass = [calls,
+                                              callback = std::move(callback)](const Event& what) {
+        calls->pass([&] { callback(what); });
     };
     return driver_->with_core([&](core& c) -> result<subscription_id> {
         if (driver_->closed()) return fail(driver_->why_closed());

@@ -151,12 +151,12 @@ bool subscriber::wants(const object_changes& some) const {
 
 void subscriber::tell(const change_event& what) const {
     auto asked_for = [this](const object_change& o) { return filter.matches(o.key); };
-    if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return whom(what);
+    if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return callback(what);
     std::vector<object_change> some;
     std::copy_if(what.objects.begin(), what.objects.end(), std::back_inserter(some), asked_for);
     change_event told = what;
     told.objects = object_changes(std::move(some));
-    whom(told);
+    callback(told);
 }
 
 } // namespace weft

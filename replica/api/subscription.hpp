@@ -73,7 +73,7 @@ private:
 // One change, local or remote, with the operations that a subscription asked for.
 // After a state transfer, events name the keys whose content has changed, up to limits::state_keys_told_max
 // keys in each. In such an event `first` has the counter 0, and each `what` is "state".
-// A subscription with told_first::state begins with events of the same form. These also name the type, and
+// A subscription with start_with::state begins with events of the same form. These also name the type, and
 // name no member.
 struct change_event {
     dot first;             // the change's name: its first dot
@@ -97,7 +97,9 @@ using change_callback = std::function<void(const change_event&)>;
 enum class subscription_id : std::uint64_t {};
 
 // What a subscriber is told first: what changes from then on, or what there is.
-enum class told_first : std::uint8_t { changes, state };
+enum class start_with : std::uint8_t { changes, state };
+// The name that start_with had in 0.2.0.
+using told_first = start_with;
 
 // What is subscribed: one key, or all keys with a prefix.
 struct subscription_filter {
@@ -112,7 +114,7 @@ struct subscription_filter {
 
 struct subscriber {
     subscription_filter filter;
-    change_callback whom;
+    change_callback callback;
 
     [[nodiscard]] bool wants(const object_changes& some) const;
     // Calls back with the operations that the filter matches. Usually all match, and then no copy is made.

@@ -6,7 +6,7 @@ namespace weft {
 
 transaction::transaction(core& decisions) : object_scope(*this, {}), core_(decisions) {}
 
-transaction::transaction(core& decisions, life_mark& life, joint_transaction* part_of)
+transaction::transaction(core& decisions, lifetime_token& life, joint_transaction* part_of)
     : object_scope(*this, {}), core_(decisions), life_(&life), part_of_(part_of) {
     access_ = access_ref(*this, life);
 }
@@ -66,7 +66,7 @@ result<void> transaction::read(const std::function<void(const state_view&)>& loo
 }
 
 result<void> transaction::check_known(const object_path& where) const {
-    if (!core_.data.first_state.awaits() || reads_blind_) return {};
+    if (!core_.data.initial_sync.awaits() || reads_blind_) return {};
     object_path::parts path(where);
     // A register that was written here reads the same later. All other types add what the peers have.
     const object* there = core_.state().find(path, {type_kind::lww_register});

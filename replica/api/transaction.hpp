@@ -26,7 +26,7 @@ class transaction final : public object_scope, private store_access {
 public:
     transaction(core& decisions);
     // `life` tells handles when the transaction has ended. It serves one transaction at a time.
-    transaction(core& decisions, life_mark& life, joint_transaction* part_of = nullptr);
+    transaction(core& decisions, lifetime_token& life, joint_transaction* part_of = nullptr);
     ~transaction() override;
     transaction(const transaction&) = delete;
     transaction& operator=(const transaction&) = delete;
@@ -75,7 +75,7 @@ private:
     [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
     core& core_;
-    life_mark* life_ = nullptr;
+    lifetime_token* life_ = nullptr;
     joint_transaction* part_of_ = nullptr;
     bool reads_blind_ = false;
     mutable std::optional<error> failure_;

@@ -91,7 +91,7 @@ result<std::vector<std::string>> replica::holders_without_link() const {
     });
 }
 
-result<void> replica::check_whole() const {
+result<void> replica::check_synced() const {
     if (!driver_->ties().awaits || driver_->closed()) return {};
     return fail(not_here_yet(*driver_));
 }
@@ -157,19 +157,19 @@ result<void> replica::hold(std::string_view area) {
     return on_loop_of<void>(*common, [&](area_set& all) { return all.hold(std::string(area)); });
 }
 
-void replica::when_here(std::string_view area, std::int64_t timeout_ms,
-                        std::function<void(result<void>)> done) {
+void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
+                          std::function<void(result<void>)> done) {
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
         if (auto good = check_area_name(name); !good) return answer(good);
-        self->ties().all->when_here(name, timeout_ms, answer);
+        self->ties().all->when_synced(name, timeout_ms, answer);
     });
 }
 
 result<void> replica::wait_until_here(std::string_view area, std::int64_t timeout_ms) {
     if (auto possible = member()->may_wait(); !possible) return possible;
     return waited_for<result<void>>(
-        [&](auto answer) { when_here(area, timeout_ms, std::move(answer)); });
+        [&](auto answer) { when_synced(area, timeout_ms, std::move(answer)); });
 }
 
 void replica::release(std::string_view area, std::int64_t timeout_ms,
@@ -302,7 +302,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         if (!ended) return fail(ended.error());
         needs_own_record = *ended;
         if (*ended) continue;
-        driver_->doors().events.on(
+        driver_->environment().events.on(
             {severity::warning, "change.not_atomic",
              "a callback made a second change in the common area and another one while the first "
              "was not logged. A crash within the next moments can split the first. Make one change "

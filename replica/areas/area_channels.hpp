@@ -35,7 +35,7 @@ public:
         std::function<void(session_id, const channel_close& ours, const channel_close& theirs)>
             ended;
     };
-    area_channels(loop& run, listener whom) : run_(run), listener_(std::move(whom)) {}
+    area_channels(loop& run, listener callback) : run_(run), listener_(std::move(callback)) {}
 
     void add_link(session_id id, std::string url);
     // Its channels learn that they are closed.

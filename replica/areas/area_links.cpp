@@ -209,7 +209,7 @@ void area_set::on_frame(session_id over, const area_message& said) {
     auto frame = decode_area_frame(said.content.view);
     if (!frame) {
         return member_->with_core([&](core& c) {
-            c.links.hangups.drop(
+            c.links.session_teardown.drop(
                 over, {frame.error().code, from->name + ": " + frame.error().detail}, true);
         });
     }
@@ -230,7 +230,7 @@ void area_set::on_frame(session_id over, const area_message& said) {
         from->holds.erase(gone->area);
         from->told.erase(gone->area);
     }
-    tend_soon();
+    tick_soon();
 }
 
 // ---- offers
@@ -256,7 +256,7 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
     out.last = last && partial_;
     if (!out.last && out.areas.empty()) return;
     channels_->send(to, out);
-    tend_soon();
+    tick_soon();
 }
 
 void area_set::on_offer(session_id from, const area_offer& said) {
@@ -271,7 +271,7 @@ void area_set::on_offer(session_id from, const area_offer& said) {
         bool has_nothing = area == nullptr || (!partial_ && !area->open && area->summary.hash == 0);
         if (has_nothing && hash != 0) {
             auto added = add(name);
-            if (!added) report_seldom("area.refused", added.error().detail);
+            if (!added) report_rate_limited("area.refused", added.error().detail);
             if (!added) continue;
             area = *added;
             set_expected(*area, true);
@@ -319,7 +319,7 @@ void area_set::link(held_area& area, bool urgent) {
     for (auto& [id, peer] : offers_.links()) {
         if (partial_ && !peer.full && !peer.told.contains(area.name)) offer(id, {&area}, false);
         if (!peer.has(area.name) || channels_->has(id, area.name)) continue;
-        if (offers_.want(id, area.name, urgent)) tend_soon();
+        if (offers_.want(id, area.name, urgent)) tick_soon();
     }
     if (area.open) area.open->linked = true;
 }
@@ -332,7 +332,7 @@ void area_set::link_now(const std::string& name) {
 void area_set::open_channels() {
     if (followed_.last.awaits) return;
     for (std::size_t opened = 0; member_ != nullptr; ++opened) {
-        if (opened == channels_at_once) return tend_soon();
+        if (opened == channels_at_once) return tick_soon();
         auto turn = offers_.next(now());
         if (!turn) return;
         held_area* area = find(turn->area);
@@ -355,7 +355,7 @@ void area_set::on_asked(session_id from, const area_standing& theirs) {
     if (followed_.last.awaits) return;
     bool is_new = find(theirs.area) == nullptr;
     auto area = add(theirs.area);
-    if (!area) return report_seldom("area.refused", area.error().detail);
+    if (!area) return report_rate_limited("area.refused", area.error().detail);
     if (is_new) set_expected(**area, theirs.hash != 0);
     if (open_area(**area) && offers_.find(from) != nullptr) open_channel(from, **area);
 }

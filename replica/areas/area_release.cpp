@@ -51,8 +51,8 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
 // member's last change, which names all the rest as its causes.
 std::optional<std::string> release_waits_for(core& c, std::optional<version_vector>& target,
                                              std::uint64_t wall_ms) {
-    c.links.hangups.drop_those([](const session& s) { return s.open && !s.is_full(); },
-                               {errc::closed, "this member gives the area up"}, false);
+    c.links.session_teardown.drop_those([](const session& s) { return s.open && !s.is_full(); },
+                                        {errc::closed, "this member gives the area up"}, false);
     // A snapshot goes on after its core has closed, and would make files in the erased directory.
     const auto& incoming = c.data.transfer.incoming();
     if (c.data.snapshots.under_way() || (incoming && incoming->at != transfer_phase::receiving))
@@ -146,7 +146,7 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
 // A file in the member's own directory says that the store still has bytes of a released area.
 void area_set::scrub(answer done) {
     std::string name =
-        std::string(scrub_prefix) + to_string(replica_id{member_->doors().random.draw()});
+        std::string(scrub_prefix) + to_string(replica_id{member_->environment().random.draw()});
     (void)write_whole(*store_->directory(""), name, {});
     store_->scrub_later([this, name, done = std::move(done)](const result<void>& outcome) {
         if (outcome) (void)store_->directory("")->remove(name);
@@ -183,16 +183,17 @@ void area_set::erase(const std::string& name, answer done) {
 
     const std::vector<std::string>& named = member_->options().hold;
     if (std::find(named.begin(), named.end(), name) != named.end()) {
-        member_->doors().events.on({severity::warning, "area.still_named",
-                                    "area '" + name +
-                                        "' is released, and --hold names it: take it out there, or "
-                                        "the next start takes the area again"});
+        member_->environment().events.on(
+            {severity::warning, "area.still_named",
+             "area '" + name +
+                 "' is released, and --hold names it: take it out there, or "
+                 "the next start takes the area again"});
     }
     // The store drops its callbacks when it closes. So the answer comes from a waiter.
     auto scrubbed = std::make_shared<std::optional<result<void>>>();
     scrub([this, scrubbed](const result<void>& outcome) {
         *scrubbed = outcome;
-        tend_soon();
+        tick_soon();
     });
     wait({[scrubbed] { return scrubbed->has_value(); }, instant::never(),
           [scrubbed, name, done = std::move(done)](bool) {

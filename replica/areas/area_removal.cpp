@@ -80,7 +80,7 @@ result<commit> replica::remove_area(std::string_view name) {
     auto opened = open_area(name);
     if (!opened) return fail(opened.error());
     replica& area = **opened;
-    if (auto whole = area.check_whole(); !whole) return fail(whole.error());
+    if (auto whole = area.check_synced(); !whole) return fail(whole.error());
     if (std::ranges::count(*listed, name, &area_status::name) == 0)
         return fail(errc::not_found, "there is no area '" + std::string(name) + "'");
     for (std::optional<std::string> next = ""; next;) {
@@ -113,7 +113,7 @@ void area_set::release_removed(const std::string& name) {
     constexpr std::int64_t release_ms_max = 30'000;
     release(name, release_ms_max, [this, name](const result<void>& done) {
         if (member_ == nullptr) return;
-        member_->doors().events.on(
+        member_->environment().events.on(
             {done ? severity::info : severity::warning, "area.removed",
              "area '" + name + "' was removed, " +
                  (done ? "and this member has released it"

@@ -109,10 +109,10 @@ area_totals area_set::totals() {
     return out;
 }
 
-subscription_id area_set::subscribe(area_callback whom) {
+subscription_id area_set::subscribe(area_callback callback) {
     std::lock_guard hold(mutex_);
     subscription_id id{subscribers_.next++};
-    subscribers_.all[id] = std::move(whom);
+    subscribers_.all[id] = std::move(callback);
     return id;
 }
 
@@ -129,14 +129,14 @@ void area_set::tell(const held_area& area, area_state state) {
         hold.unlock();
         for (const auto& one : all) {
             if (self->member_ == nullptr) return;
-            self->member_->calls().add([whom = one.second, what] { whom(what); });
+            self->member_->calls().add([callback = one.second, what] { callback(what); });
         }
     });
 }
 
-void area_set::report_seldom(const std::string& what, const std::string& text) {
+void area_set::report_rate_limited(const std::string& what, const std::string& text) {
     member_->with_core([&](core& c) {
-        c.basics.turn.report_seldom(severity::warning, what, text, "see docs/areas.md");
+        c.basics.step.report_rate_limited(severity::warning, what, text, "see docs/areas.md");
     });
 }
 

@@ -41,12 +41,12 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     if (const std::string& url = options.archive.url; !url.empty())
         archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
-    pace_.next = member->run().make_timer([this] { tend(); });
+    pace_.next = member->run().make_timer([this] { tick(); });
     store_->tell({.before_record = [this] { joints_.before_record_ends(); },
                   .disk_full =
                       [this](bool full) {
                           disk_.full = full;
-                          tend_soon();
+                          tick_soon();
                       },
                   .failed = [this](const error& why) { member_->fatal(why); }});
     member->before_close([this](std::function<void()> over) { finish(std::move(over)); });
@@ -75,7 +75,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         if (name.empty() || held_.contains(name)) continue;
         if (auto taken = hold(name); !taken) return taken;
     }
-    tend_soon();
+    tick_soon();
     return {};
 }
 
@@ -184,7 +184,8 @@ result<void> area_set::open_area(held_area& area) {
         area.stopped =
             error{engine.error().code, "area '" + area.name + "': " + engine.error().detail};
         hold.unlock();
-        member_->doors().events.on({severity::error, "area.stopped", to_string(*area.stopped)});
+        member_->environment().events.on(
+            {severity::error, "area.stopped", to_string(*area.stopped)});
         tell(area, area_state::stopped);
         return fail(*area.stopped);
     }
@@ -217,7 +218,7 @@ result<void> area_set::open_area(held_area& area) {
     tell_circle(area);
     if (area.open->last.awaits) link(area, false);
     pace_.next_idle_look = std::min(pace_.next_idle_look, now().after_ms(limits::area_idle_ms_min));
-    tend_soon();
+    tick_soon();
     return {};
 }
 
@@ -273,7 +274,7 @@ result<void> area_set::hold(const std::string& name) {
     return {};
 }
 
-void area_set::when_here(const std::string& name, std::int64_t timeout_ms, answer done) {
+void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, answer done) {
     if (name.empty()) { // the common area: only while a peer may bring its state
         auto is_over = [this] {
             return !member_->with_core([](core& c) { return c.links.peers.state_comes(); });
@@ -307,12 +308,12 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         core_glance before = std::exchange(followed_.last, glance);
         if (std::exchange(before.awaited_writes, glance.awaited_writes) != glance.awaited_writes)
             awaiting_writes_.emplace();
-        if (!awaiting_writes_.empty()) tend_soon();
+        if (!awaiting_writes_.empty()) tick_soon();
         if (before == glance) return;
         is_removed_ = glance.is_removed;
         clock_behind_ms_ = glance.clock_behind_ms;
         followed_.is_stale = true;
-        if (in_use()) tend_soon();
+        if (in_use()) tick_soon();
         return;
     }
     held_area* area = engine.ties().held;
@@ -332,26 +333,26 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (area->expected && !glance.awaits) set_expected(*area, false);
     if (glance.expires && pace_.next_expiry_look == instant::never()) {
         pace_.next_expiry_look = now();
-        tend_soon();
+        tick_soon();
     }
     if (glance.is_to_be_released && partial_ && !glance.awaits) {
         removed_.insert(area->name);
-        tend_soon();
+        tick_soon();
     }
     if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
         for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
-        tend_soon();
+        tick_soon();
     }
-    if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty()) tend_soon();
+    if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty()) tick_soon();
 }
 
 void area_set::on_part_ready(driver& engine, const part_ready& ready) {
     if (member_ == nullptr) return;
     joints_.on_ready(engine.area(), ready, now());
     in_use_ = true;
-    tend_soon();
+    tick_soon();
 }
 
 void area_set::wake_areas() {
@@ -363,27 +364,27 @@ void area_set::wake_areas() {
 
 void area_set::wait(waiter one) {
     waiters_.push_back(std::move(one));
-    tend_soon();
+    tick_soon();
 }
 
-void area_set::tend_soon() {
+void area_set::tick_soon() {
     if (member_ == nullptr || std::exchange(pace_.posted, true)) return;
     member_->run().post([weak = weak_from_this()] {
         auto self = weak.lock();
         if (!self) return;
         self->pace_.posted = false;
-        self->tend();
+        self->tick();
     });
 }
 
 // Whatever is called here may close the member.
-void area_set::tend() {
+void area_set::tick() {
     auto keep = shared_from_this();
     auto member = engine_of("");
     if (!member) return;
     if (followed_.is_stale) follow_member();
     if (std::exchange(disk_.told, disk_.full) != disk_.full) {
-        member->doors().events.on(
+        member->environment().events.on(
             {disk_.full ? severity::error : severity::info, "disk.space",
              disk_.full ? "the disk is full: writes in areas are refused until there is space"
                         : "the disk has space for areas again"});
@@ -393,7 +394,7 @@ void area_set::tend() {
     }
     if (member_ != nullptr && now() >= pace_.next_expiry_look) look_at_expiries();
     if (member_ != nullptr) open_channels();
-    if (member_ != nullptr) joints_.tend(now());
+    if (member_ != nullptr) joints_.tick(now());
     if (member_ != nullptr) look_at_awaited_writes();
     for (const std::string& name : std::exchange(removed_, {})) release_removed(name);
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {

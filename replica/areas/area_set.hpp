@@ -66,7 +66,7 @@ public:
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
     [[nodiscard]] area_totals totals();
-    [[nodiscard]] subscription_id subscribe(area_callback whom);
+    [[nodiscard]] subscription_id subscribe(area_callback callback);
     void unsubscribe(subscription_id id);
     [[nodiscard]] joint_changes& joints() { return joints_; }
 
@@ -77,7 +77,7 @@ public:
     [[nodiscard]] result<void> hold(const std::string& name);
     using answer = std::function<void(result<void>)>;
     void release(const std::string& name, std::int64_t timeout_ms, answer done);
-    void when_here(const std::string& name, std::int64_t timeout_ms, answer done);
+    void when_synced(const std::string& name, std::int64_t timeout_ms, answer done);
     // Calls `then` once the area has a session with each linked member that holds it, or a little later.
     void when_linked(const std::string& name, std::function<void()> then);
     // As replica::when_peer, for all areas that the peer holds.
@@ -119,7 +119,7 @@ public:
     void link_now(const std::string& name);
     // Asks the linked full members which parts of that change this member holds. False if there is none.
     bool ask_for_parts(std::uint64_t number);
-    void report_seldom(const std::string& what, const std::string& text);
+    void report_rate_limited(const std::string& what, const std::string& text);
 
 private:
     struct waiter {
@@ -143,8 +143,8 @@ private:
     void count_closed(held_area& area, std::uint64_t state_bytes);
     void set_expected(held_area& area, bool expected);
     void wait(waiter one);
-    void tend_soon();
-    void tend();
+    void tick_soon();
+    void tick();
     void stop();
     [[nodiscard]] instant now() const;
 

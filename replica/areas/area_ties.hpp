@@ -17,9 +17,9 @@ struct held_area;
 struct area_ties {
     std::shared_ptr<area_set> all; // null in a driver that stands for an area which is not held
     // The rest is for drivers of other areas than the common one.
-    std::weak_ptr<driver> member; // the driver of the common area
-    held_area* held = nullptr;    // while the driver is open; for the loop
-    std::shared_ptr<void> doors;  // owns what the driver's `env` borrows
+    std::weak_ptr<driver> member;      // the driver of the common area
+    held_area* held = nullptr;         // while the driver is open; for the loop
+    std::shared_ptr<void> environment; // owns what the driver's `env` borrows
 
     std::atomic<bool> awaits{false};    // reads of what is missing answer not_here_yet
     std::atomic<bool> releasing{false}; // local writes are refused

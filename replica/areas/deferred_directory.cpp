@@ -38,9 +38,7 @@ public:
     result<std::uint64_t> size() override {
         return what_->real ? what_->real->size() : what_->data.size();
     }
-    result<file_facts> facts() override {
-        return what_->real ? what_->real->facts() : file_facts{};
-    }
+    result<file_stat> facts() override { return what_->real ? what_->real->facts() : file_stat{}; }
     result<void> sync() override { return of_->real_->sync_directory(); }
     void sync_later(std::function<void(result<void>)> done) override {
         of_->real_->sync_directory_later(std::move(done)); // a store syncs everything at once

@@ -21,7 +21,7 @@ bool channels_caught_up(const core& decisions) {
 
 core_glance glance_at(const core& decisions) {
     core_glance out;
-    out.awaits = decisions.data.first_state.awaits();
+    out.awaits = decisions.data.initial_sync.awaits();
     out.awaited_writes = decisions.links.presence_channel.waiting().revision();
     if (!decisions.is_area()) {
         out.format_news = decisions.basics.formats.revision();
@@ -62,7 +62,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     const keyspace& state = decisions.state();
     version_vector seen = decisions.data.history.seen();
     area_summary out;
-    out.awaits_state = decisions.data.first_state.awaits();
+    out.awaits_state = decisions.data.initial_sync.awaits();
     out.hash = area_hash(seen, state.digest());
     out.objects = users_objects(state);
     out.removed = is_removed_area(state);
@@ -102,7 +102,7 @@ bool is_in_use(const core& decisions) {
            data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
            data.history.held().runs() > 0 || links.claims.under_way() ||
            links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
-           links.leftovers.due() != instant::never() || links.expiry.is_removing() ||
+           links.tombstone_collection.due() != instant::never() || links.expiry.is_removing() ||
            links.forks.mends() || links.forks.void_changes() > 0;
 }
 

@@ -140,7 +140,7 @@ void joint_changes::before_record() {
             }
             engine->with_core([](core& c) { // the store waits for this sync
                 c.data.durability.ask_for_sync();
-                c.basics.turn.again();
+                c.basics.step.again();
             });
         }
     }
@@ -203,7 +203,7 @@ void joint_changes::on_ready(const std::string& area, const part_ready& ready, i
 // In a long backlog whose other parts never come, each change would wait for the full time. So the wait
 // counts from when the peer told of the change, or from the last change that was applied whole, if that is
 // later.
-void joint_changes::tend(instant now) {
+void joint_changes::tick(instant now) {
     for (auto at = waiting_.begin(); at != waiting_.end();) {
         auto& [number, change] = *at;
         auto known = known_.find(number);
@@ -219,7 +219,7 @@ void joint_changes::tend(instant now) {
         if (whole) last_whole_ = now;
         if (!whole && !change.ready.empty()) {
             const std::string& area = change.ready.begin()->first;
-            areas_.report_seldom(
+            areas_.report_rate_limited(
                 "change.part_missing",
                 "change " + to_string(change.ready.begin()->second) + " in " +
                     (area.empty() ? "the common area" : "area '" + area + "'") + " has " +
@@ -238,7 +238,7 @@ void joint_changes::tend(instant now) {
 bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, instant now) {
     if (change.ready.size() >= change.parts) return true;
     // Until the common area has its first state, no other area is linked.
-    if (areas_.engine_of("")->with_core([](core& c) { return c.data.first_state.awaits(); }))
+    if (areas_.engine_of("")->with_core([](core& c) { return c.data.initial_sync.awaits(); }))
         return true;
     if (!known_.contains(number)) return false;
     std::vector<part_place> parts = parts_of(number);

@@ -60,7 +60,7 @@ public:
     void on_told(const change_parts& said, instant now);
     void on_ready(const std::string& area, const part_ready& ready, instant now);
     // Applies the changes whose parts are ready, or have waited long enough.
-    void tend(instant now);
+    void tick(instant now);
     [[nodiscard]] bool waits() const { return !waiting_.empty(); }
 
     // Removes that area from all changes that are known here, also in the file.

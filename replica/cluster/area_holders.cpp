@@ -6,12 +6,13 @@
 
 namespace weft {
 
-area_holders::area_holders(const replica_options& options, turn& turn, member_formats& formats,
-                           durability& durability, history& history, first_state& first_state,
-                           local_changes& changes, membership& membership, peers& peers,
-                           sessions& sessions, expiry& expiry, interests& interests)
-    : options_(options), turn_(turn), formats_(formats), durability_(durability), history_(history),
-      first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
+area_holders::area_holders(const replica_options& options, step_context& step,
+                           member_formats& formats, durability& durability, history& history,
+                           initial_sync& initial_sync, local_changes& changes,
+                           membership& membership, peers& peers, sessions& sessions, expiry& expiry,
+                           interests& interests)
+    : options_(options), step_(step), formats_(formats), durability_(durability), history_(history),
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
       sessions_(sessions), expiry_(expiry), interests_(interests) {}
 
 void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expected) {
@@ -21,23 +22,23 @@ void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expect
     changes_.write_moments(circle_->knows_levels && circle_->older.empty());
     read_partial();
     count_holders();
-    look_for_first_state();
+    check_initial_sync();
 }
 
 void area_holders::leave(bool leaves) {
-    if (std::exchange(leaves_, leaves) != leaves) turn_.again();
+    if (std::exchange(leaves_, leaves) != leaves) step_.again();
     name_self();
 }
 
 // If the member takes the area again meanwhile, it names itself again.
 void area_holders::strike(const std::string& member) {
-    if (first_state_.awaits()) return;
-    (void)changes_.make(turn_.wall_ms,
+    if (initial_sync_.awaits()) return;
+    (void)changes_.make(step_.wall_ms,
                         [&] { return changes_.write_reserved(holders_key, {{member}, {}}); });
     read_partial();
 }
 
-void area_holders::tend() {
+void area_holders::tick() {
     if (!circle_) return;
     if (history_.take_reserved_change()) read_partial();
     name_self();
@@ -46,7 +47,7 @@ void area_holders::tend() {
 
 instant area_holders::due() const {
     bool is_stale = history_.reserved_changed() || membership_.is_stale(stale::count);
-    return circle_ && is_stale ? turn_.now : instant::never();
+    return circle_ && is_stale ? step_.now : instant::never();
 }
 
 void area_holders::read_partial() {
@@ -61,12 +62,12 @@ void area_holders::read_partial() {
 
 // Waits for the first state, which may name this member already.
 void area_holders::name_self() {
-    if (first_state_.awaits() || durability_.disk_full()) return;
+    if (initial_sync_.awaits() || durability_.disk_full()) return;
     bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);
     bool holds = options_.is_partial() && !leaves_;
     if (named == holds) return;
     catalogue_write entry{{options_.name}, holds ? std::optional<value>(true) : std::nullopt};
-    (void)changes_.make(turn_.wall_ms, [&] { return changes_.write_reserved(holders_key, entry); });
+    (void)changes_.make(step_.wall_ms, [&] { return changes_.write_reserved(holders_key, entry); });
     read_partial();
 }
 
@@ -105,8 +106,8 @@ void area_holders::count_holders() {
 }
 
 // A partial member takes an area from full members. A full member takes it from whoever has it.
-void area_holders::look_for_first_state() {
-    if (!first_state_.awaits()) return;
+void area_holders::check_initial_sync() {
+    if (!initial_sync_.awaits()) return;
     bool asked = false;
     for (const auto& [id, s] : sessions_) {
         bool gives = !options_.is_partial() || s.is_full();
@@ -115,7 +116,7 @@ void area_holders::look_for_first_state() {
         asked = true;
     }
     if (!asked && expected_) return;
-    first_state_.end_waiting();
+    initial_sync_.end_waiting();
     membership_.mark(stale::count);
 }
 

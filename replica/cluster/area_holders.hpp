@@ -30,15 +30,15 @@ struct member_circle {
     bool operator==(const member_circle&) const = default;
 };
 
-// In the core of an area this part stands in for `enlisting` and `neighbours`. It owns who holds the area,
-// and decides when the area's first state is here.
+// In the core of an area this part stands in for `member_registration` and `neighbours`. It owns who holds
+// the area, and decides when the area's first state is here.
 //
 // The holders are the full members, and the partial members that name themselves under a reserved key of the
 // area. So only holders of an area learn who else holds it.
 class area_holders {
 public:
-    area_holders(const replica_options& options, turn& turn, member_formats& formats,
-                 durability& durability, history& history, first_state& first_state,
+    area_holders(const replica_options& options, step_context& step, member_formats& formats,
+                 durability& durability, history& history, initial_sync& initial_sync,
                  local_changes& changes, membership& membership, peers& peers, sessions& sessions,
                  expiry& expiry, interests& interests);
 
@@ -50,8 +50,8 @@ public:
     // Takes a partial member out of the area's list of holders: the member has lost its disk.
     void strike(const std::string& member);
 
-    void tend();
-    void look_for_first_state();
+    void tick();
+    void check_initial_sync();
     [[nodiscard]] instant due() const;
 
     [[nodiscard]] const std::vector<std::string>& partial() const { return partial_; } // by name
@@ -62,11 +62,11 @@ private:
     void count_holders();
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     member_formats& formats_;
     durability& durability_;
     history& history_;
-    first_state& first_state_;
+    initial_sync& initial_sync_;
     local_changes& changes_;
     membership& membership_;
     peers& peers_;

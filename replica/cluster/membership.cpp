@@ -4,9 +4,9 @@
 
 namespace weft {
 
-membership::membership(const replica_options& options, turn& turn, const own_ids& ids,
-                       const history& history, const first_state& first_state)
-    : options_(options), turn_(turn), ids_(ids), history_(history), first_state_(first_state) {}
+membership::membership(const replica_options& options, step_context& step, const own_ids& ids,
+                       const history& history, const initial_sync& initial_sync)
+    : options_(options), step_(step), ids_(ids), history_(history), initial_sync_(initial_sync) {}
 
 void membership::read_list() {
     catalogue_ = read_catalogue(history_.objects());
@@ -23,7 +23,7 @@ void membership::read_list() {
                      (partial < 2 || partial == catalogue_.members.size());
     for (const removal& one : catalogue_.void_removals) {
         if (!reported_void_.insert(one.by).second) continue;
-        turn_.report(
+        step_.report(
             severity::warning, "member.stays",
             "'" + one.member + "' stays a member: who removed it, '" +
                 history_.name_of(one.by.replica) +
@@ -63,12 +63,12 @@ bool membership::follows_list() const {
 }
 
 bool membership::is_listed() const {
-    return !first_state_.awaits() && catalogue_.find(options_.name) != nullptr;
+    return !initial_sync_.awaits() && catalogue_.find(options_.name) != nullptr;
 }
 
 bool membership::knows_members() const {
-    if (first_state_.is_on_its_way()) return false;
-    if (!options_.area.empty()) return knows_holders_ && !first_state_.awaits();
+    if (initial_sync_.is_on_its_way()) return false;
+    if (!options_.area.empty()) return knows_holders_ && !initial_sync_.awaits();
     return options_.join.empty() || catalogue_.find(options_.name) != nullptr || is_removed();
 }
 
@@ -99,12 +99,12 @@ bool membership::is_removed() const {
 }
 
 void membership::learn_own_removal() {
-    if (!std::exchange(told_removal_, turn_.now)) turn_.store_identity();
-    turn_.report_seldom(severity::error, "member.removed", options_.name,
-                        removal_of_member(options_.name).detail +
-                            (options_.rejoin ? ". It began anew once: first move the files "
-                                               "rejoin-* out of its directory"
-                                             : ""));
+    if (!std::exchange(told_removal_, step_.now)) step_.store_identity();
+    step_.report_rate_limited(severity::error, "member.removed", options_.name,
+                              removal_of_member(options_.name).detail +
+                                  (options_.rejoin ? ". It began anew once: first move the files "
+                                                     "rejoin-* out of its directory"
+                                                   : ""));
 }
 
 error removal_of_member(const std::string& name) {

@@ -1,10 +1,10 @@
 #pragma once
 #include "replica/api/options.hpp"
 #include "replica/cluster/catalogue.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <array>
 #include <optional>
@@ -18,7 +18,7 @@ namespace weft {
 
 // What has to be worked out again, because the list of members or a link changed.
 enum class stale : std::uint8_t {
-    own_entry, // what the list says of this replica: enlisting
+    own_entry, // what the list says of this replica: member_registration
     plan,      // which members this replica should be linked with: neighbours; implies `links`
     count,     // which peers count as members: neighbours, together with `links`
     links,     // whom this replica dials, and what it asks for on each link: neighbours
@@ -28,8 +28,8 @@ enum class stale : std::uint8_t {
 // list are stale. Says who is a member, and who was removed.
 class membership {
 public:
-    membership(const replica_options& options, turn& turn, const own_ids& ids,
-               const history& history, const first_state& first_state);
+    membership(const replica_options& options, step_context& step, const own_ids& ids,
+               const history& history, const initial_sync& initial_sync);
 
     void read_list();
     // An area has no list of its own: its members are its holders. `knows` is what knows_members says.
@@ -83,10 +83,10 @@ public:
 
 private:
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const own_ids& ids_;
     const history& history_;
-    const first_state& first_state_;
+    const initial_sync& initial_sync_;
 
     catalogue catalogue_;
     bool complete_mesh_ = true;

@@ -35,14 +35,14 @@ bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
 
 } // namespace
 
-neighbours::neighbours(const replica_options& options, random_generator& random, turn& turn,
+neighbours::neighbours(const replica_options& options, random_generator& random, step_context& step,
                        durability& durability, history& history, membership& membership,
                        peers& peers, sessions& sessions, interests& interests,
-                       const addresses& addresses, hangups& hangups, const rights_claims& claims,
-                       removals& removals)
-    : options_(options), random_(random), turn_(turn), durability_(durability), history_(history),
+                       const addresses& addresses, session_teardown& session_teardown,
+                       const rights_claims& claims, removals& removals)
+    : options_(options), random_(random), step_(step), durability_(durability), history_(history),
       membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
-      addresses_(addresses), hangups_(hangups), claims_(claims), removals_(removals) {}
+      addresses_(addresses), teardown_(session_teardown), claims_(claims), removals_(removals) {}
 
 void neighbours::follow_list() {
     trust_again();
@@ -52,13 +52,13 @@ void neighbours::follow_list() {
     interests_.refresh();
 }
 
-void neighbours::tend() {
+void neighbours::tick() {
     leave_links();
     dial_what_is_due();
 }
 
 instant neighbours::due() const {
-    if (membership_.is_stale(stale::links)) return turn_.now;
+    if (membership_.is_stale(stale::links)) return step_.now;
     instant out = instant::never();
     for (const peer_entry& p : peers_) {
         if (p.listed && !p.plan.should_link && p.session && sessions_.at(*p.session).dialed)
@@ -105,10 +105,11 @@ void neighbours::follow_plan(std::vector<member> members) {
     for (bool more = true; more;) {
         auto made = plan(members, membership_.listed().shape, 0);
         if (!made) {
-            turn_.report_seldom(severity::warning, "topology.impossible", "",
-                                "the members cannot be linked as a " +
-                                    std::string(to_string(membership_.listed().shape.kind)) + ": " +
-                                    made.error().detail + ". They are linked as a mesh");
+            step_.report_rate_limited(severity::warning, "topology.impossible", "",
+                                      "the members cannot be linked as a " +
+                                          std::string(to_string(membership_.listed().shape.kind)) +
+                                          ": " + made.error().detail +
+                                          ". They are linked as a mesh");
             return with_everybody();
         }
         more = false;
@@ -212,8 +213,8 @@ void neighbours::enter_neighbours() {
     for (const std::string& name : planned_.linked) {
         const listed_member* one = membership_.listed().find(name);
         if (one == nullptr || entry_for(one->what) != nullptr) continue;
-        turn_.report_seldom(severity::warning, "member.not_linked", name,
-                            "too many members to be linked with all that the plan has");
+        step_.report_rate_limited(severity::warning, "member.not_linked", name,
+                                  "too many members to be linked with all that the plan has");
         return;
     }
 }
@@ -248,7 +249,7 @@ void neighbours::count_members() {
         if (!gone) {
             p.plan.calls_until = {};
         } else if (p.plan.calls_until == instant{}) {
-            p.plan.calls_until = turn_.now.after_ms(p.session ? 1 : removal_notice_ms);
+            p.plan.calls_until = step_.now.after_ms(p.session ? 1 : removal_notice_ms);
         }
     }
     durability_.of_members().keep_members(names);
@@ -283,17 +284,17 @@ void neighbours::find_links() {
         p.dialing.dials =
             (p.plan.should_link && (p.plan.dialable || p.given)) || (p.joins && alone);
         if (p.plan.calls_until != instant{})
-            p.dialing.dials = p.plan.dialable && turn_.now < p.plan.calls_until;
+            p.dialing.dials = p.plan.dialable && step_.now < p.plan.calls_until;
         if (!p.plan.should_link) p.plan.away = false;
-        if (p.plan.should_link && !was_wanted) p.plan.should_link_since = turn_.now;
+        if (p.plan.should_link && !was_wanted) p.plan.should_link_since = step_.now;
         if (p.dialing.dials && !did_dial) {
             bool waits = p.listed && planned && !planned_.dialed.contains(p.name);
             auto later = static_cast<std::int64_t>(many > 0 ? random_.below(many * spread_ms) : 0);
             if (waits) later += late_dial_ms + static_cast<std::int64_t>(all) * late_dial_more_ms;
-            p.dialing.next_dial = std::max(p.dialing.next_dial, turn_.now.after_ms(later));
+            p.dialing.next_dial = std::max(p.dialing.next_dial, step_.now.after_ms(later));
         }
         if (was_wanted && !p.plan.should_link)
-            p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
+            p.plan.leave_at = step_.now.after_ms(needless_link_ms);
         bool used = !p.listed || p.plan.should_link || p.given || p.joins || p.paused ||
                     p.dialing.connecting;
         if (!used && !p.session) p = {};
@@ -302,7 +303,7 @@ void neighbours::find_links() {
 
 void neighbours::trust_again() {
     for (peer_entry& p : peers_) {
-        if (!on_probation(p) || turn_.now < p.plan.trusted_at) continue;
+        if (!on_probation(p) || step_.now < p.plan.trusted_at) continue;
         p.plan.away = false;
         if (membership_.follows_list()) membership_.mark(stale::plan);
     }
@@ -315,16 +316,16 @@ void neighbours::leave_links() {
         return one != nullptr && one->what.partial;
     };
     for (peer_entry& p : peers_) {
-        if (!p.listed || p.plan.should_link || !p.session || turn_.now < p.plan.leave_at) continue;
+        if (!p.listed || p.plan.should_link || !p.session || step_.now < p.plan.leave_at) continue;
         const session& s = sessions_.at(*p.session);
         // A member that has become a full one needs a link that lasts, to tell the list.
         bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
                            (!options_.is_partial() && is_listed_partial(options_.name));
-        if (is_promoted) p.plan.leave_at = turn_.now.after_ms(needless_link_ms);
+        if (is_promoted) p.plan.leave_at = step_.now.after_ms(needless_link_ms);
         if (s.dialed && !is_promoted) needless.push_back(*p.session);
     }
     for (session_id id : needless)
-        hangups_.drop(id, {errc::closed, "the plan has no such link"}, false);
+        teardown_.drop(id, {errc::closed, "the plan has no such link"}, false);
 }
 
 void neighbours::dial_what_is_due() {
@@ -334,16 +335,16 @@ void neighbours::dial_what_is_due() {
     });
     for (peer_entry& p : peers_) {
         if (!p.dialing.dials || p.paused || p.dialing.connecting || p.session ||
-            p.dialing.next_dial > turn_.now)
+            p.dialing.next_dial > step_.now)
             continue;
         bool awaited = p.listed && !p.given && !planned_.dialed.contains(p.name) &&
-                       turn_.now.ms_since(p.plan.should_link_since) < await_dial_ms_max;
+                       step_.now.ms_since(p.plan.should_link_since) < await_dial_ms_max;
         if (some_hello_pending && awaited) {
-            p.dialing.next_dial = turn_.now.after_ms(limits::heartbeat_ms);
+            p.dialing.next_dial = step_.now.after_ms(limits::heartbeat_ms);
             continue;
         }
         p.dialing.connecting = true;
-        turn_.ask(dial{peers_.id_of(p), p.url});
+        step_.ask(dial{peers_.id_of(p), p.url});
     }
 }
 
@@ -353,35 +354,35 @@ void neighbours::on_peer_command(const peer_command& command) {
     peer_entry& p = peers_[command.peer];
     if (p.paused == command.pause) return;
     p.paused = command.pause;
-    turn_.report(severity::info, command.pause ? "peer.paused" : "peer.resumed", p.shown_name());
+    step_.report(severity::info, command.pause ? "peer.paused" : "peer.resumed", p.shown_name());
     if (!command.pause) {
         p.blocked.reset();
-        p.dialing.next_dial = turn_.now;
+        p.dialing.next_dial = step_.now;
         return;
     }
-    hangups_.drop_those([&](const session& s) { return s.peer == command.peer; },
-                        {errc::closed, "paused by an operator"}, true);
+    teardown_.drop_those([&](const session& s) { return s.peer == command.peer; },
+                         {errc::closed, "paused by an operator"}, true);
 }
 
 void neighbours::on_given_peer(const given_peer& asked) {
     membership_.mark(stale::count);
     membership_.mark(stale::links);
     if (!asked.ends) { // it is in the list already
-        turn_.report(severity::info, "peer.added", asked.url);
+        step_.report(severity::info, "peer.added", asked.url);
         return;
     }
     peer_entry& p = peers_[*asked.ends];
     std::string who = p.shown_name();
     p.given = false;
     if (p.listed) { // the plan says whether it stays linked
-        turn_.report(severity::info, "peer.removed", who + ": the list of members still has it");
+        step_.report(severity::info, "peer.removed", who + ": the list of members still has it");
         return;
     }
-    hangups_.drop_those([&](const session& s) { return s.peer == asked.ends; },
-                        {errc::closed, "it is no peer any more"}, true);
+    teardown_.drop_those([&](const session& s) { return s.peer == asked.ends; },
+                         {errc::closed, "it is no peer any more"}, true);
     if (p.configured) durability_.of_members().remove_member(p.counted_as);
     p = {};
-    turn_.report(severity::info, "peer.removed", who);
+    step_.report(severity::info, "peer.removed", who);
 }
 
 } // namespace weft

@@ -8,11 +8,11 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/addresses.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/peers.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 #include "topology/plan.hpp"
 
 #include <set>
@@ -37,15 +37,15 @@ namespace weft {
 //   joins         a joining peer counts as a member until the list of members exists, also without a link
 class neighbours {
 public:
-    neighbours(const replica_options& options, random_generator& random, turn& turn,
+    neighbours(const replica_options& options, random_generator& random, step_context& step,
                durability& durability, history& history, membership& membership, peers& peers,
                sessions& sessions, interests& interests, const addresses& addresses,
-               hangups& hangups, const rights_claims& claims, removals& removals);
+               session_teardown& session_teardown, const rights_claims& claims, removals& removals);
 
     // Follows the list of members, if the list or a link changed.
     void follow_list();
     // Closes the links that the plan does not have, and dials the peers whose time has come.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
     // Adds a peer while the replica runs; the event `given_peer` is to follow. over_limit: there are too
     // many.
@@ -73,7 +73,7 @@ private:
 
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
     durability& durability_;
     history& history_;
     membership& membership_;
@@ -81,7 +81,7 @@ private:
     sessions& sessions_;
     interests& interests_;
     const addresses& addresses_;
-    hangups& hangups_;
+    session_teardown& teardown_;
     const rights_claims& claims_;
     removals& removals_;
 

@@ -7,9 +7,9 @@
 namespace weft {
 
 removals::removals(const replica_options& options, const own_ids& ids, membership& membership,
-                   peers& peers, sessions& sessions, hangups& hangups)
+                   peers& peers, sessions& sessions, session_teardown& session_teardown)
     : options_(options), ids_(ids), membership_(membership), peers_(peers), sessions_(sessions),
-      hangups_(hangups) {}
+      teardown_(session_teardown) {}
 
 bool removals::keeps_out(const std::string& name, replica_id id,
                          std::span<const replica_id> before) const {
@@ -19,7 +19,7 @@ bool removals::keeps_out(const std::string& name, replica_id id,
 void removals::leave_removed() {
     if (membership_.was_removed(options_.name, ids_.id(), ids_.past())) {
         membership_.learn_own_removal();
-        hangups_.drop_all(removal_of_member(options_.name));
+        teardown_.drop_all(removal_of_member(options_.name));
         for (peer_entry& p : peers_) p.dialing.dials = p.plan.should_link = false;
         return;
     }
@@ -30,7 +30,7 @@ void removals::leave_removed() {
     for (session_id id : gone) {
         session& s = sessions_.at(id);
         tell(s);
-        hangups_.drop(id, removal_of_member(s.name), true);
+        teardown_.drop(id, removal_of_member(s.name), true);
     }
 }
 
@@ -53,16 +53,16 @@ void removals::on_removals(session& s, const removals_message& theirs) {
     (void)take_void(all);
     if (membership_.is_named(all, options_.name, ids_.id(), ids_.past())) {
         membership_.learn_own_removal();
-        return hangups_.drop(s.id, removal_of_member(options_.name), false);
+        return teardown_.drop(s.id, removal_of_member(options_.name), false);
     }
     if (!s.greeting.held) return;
     const hello_message& who = *s.greeting.held;
     if (membership_.is_named(all, who.name, who.id, who.rights))
-        return hangups_.drop(s.id, removal_of_member(who.name), true);
+        return teardown_.drop(s.id, removal_of_member(who.name), true);
     pardoned_.insert(who.id);
     if (peer_entry* entry = sessions_.entry_of(s)) entry->plan.calls_until = {};
-    hangups_.drop(s.id, {errc::closed, "'" + who.name + "' was removed by who did not know better"},
-                  false);
+    teardown_.drop(
+        s.id, {errc::closed, "'" + who.name + "' was removed by who did not know better"}, false);
 }
 
 } // namespace weft

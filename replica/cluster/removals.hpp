@@ -2,8 +2,8 @@
 #include "replica/api/options.hpp"
 #include "replica/cluster/membership.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/peers.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 
 #include <set>
@@ -17,7 +17,7 @@ namespace weft {
 class removals {
 public:
     removals(const replica_options& options, const own_ids& ids, membership& membership,
-             peers& peers, sessions& sessions, hangups& hangups);
+             peers& peers, sessions& sessions, session_teardown& session_teardown);
 
     // Whether the list has that replica as removed, and the removal is not void by the replica's own list.
     [[nodiscard]] bool keeps_out(const std::string& name, replica_id id,
@@ -34,7 +34,7 @@ private:
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
-    hangups& hangups_;
+    session_teardown& teardown_;
 
     // Replica ids whose removal is void by their own list and ours, while the two lists still differ.
     std::set<replica_id> pardoned_;

@@ -4,26 +4,27 @@
 
 namespace weft {
 
-rights_claims::rights_claims(const replica_options& options, turn& turn, own_ids& ids,
+rights_claims::rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                              const durability& durability, history& history,
-                             const first_state& first_state, local_changes& changes,
+                             const initial_sync& initial_sync, local_changes& changes,
                              membership& membership, const peers& peers, const sessions& sessions,
-                             hangups& hangups)
-    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
-      first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), hangups_(hangups) {}
+                             session_teardown& session_teardown)
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
+      sessions_(sessions), teardown_(session_teardown) {}
 
 void rights_claims::claim(std::vector<std::string> gone, instant deadline,
-                          std::function<void(result<void>)> whom) {
-    turn_.again();
+                          std::function<void(result<void>)> callback) {
+    step_.again();
     if (claim_) {
-        turn_.ask(answer{std::move(whom), fail(errc::over_limit, "another claim is under way")});
+        step_.ask(
+            answer{std::move(callback), fail(errc::over_limit, "another claim is under way")});
         return;
     }
     claim_ = rights_claim{};
     claim_->gone = std::move(gone);
     claim_->deadline = deadline;
-    claim_->whom = std::move(whom);
+    claim_->callback = std::move(callback);
 }
 
 std::vector<replica_id> rights_claims::claimed_ids() const {
@@ -33,19 +34,19 @@ std::vector<replica_id> rights_claims::claimed_ids() const {
 
 void rights_claims::cancel(const error& why) {
     if (!claim_) return;
-    turn_.ask(answer{std::move(claim_->whom), fail(why)});
+    step_.ask(answer{std::move(claim_->callback), fail(why)});
     claim_.reset();
 }
 
-void rights_claims::tend() {
+void rights_claims::tick() {
     if (!claim_) return;
-    bool late = turn_.now >= claim_->deadline;
+    bool late = step_.now >= claim_->deadline;
     result<void> outcome;
     if (!claim_->announced) {
         // A replica that started empty learns from the state of its peers which ids and counters there are.
-        if (first_state_.awaits() && !late) return;
+        if (initial_sync_.awaits() && !late) return;
         outcome =
-            first_state_.awaits()
+            initial_sync_.awaits()
                 ? fail(errc::timed_out, "nothing was claimed: this replica started empty and still "
                                         "awaits the state of its peers. Link it with one of them")
                 : announce_claim();
@@ -66,11 +67,11 @@ void rights_claims::tend() {
     }
     if (outcome) {
         ids_.claim(history_.objects(), claimed_ids());
-        turn_.report(severity::info, "rights.claimed",
+        step_.report(severity::info, "rights.claimed",
                      "the rights on bounded counters of " + std::to_string(claim_->ids.size()) +
                          " earlier replica ids can be spent here");
     }
-    turn_.ask(answer{std::move(claim_->whom), std::move(outcome)});
+    step_.ask(answer{std::move(claim_->callback), std::move(outcome)});
     claim_.reset();
     membership_.mark(stale::plan);
 }
@@ -110,7 +111,7 @@ result<void> rights_claims::announce_claim() {
                      });
     claim_->announced = true;
     membership_.mark(stale::plan); // everybody is to be linked
-    hangups_.drop_all({errc::closed, "this replica claims rights"});
+    teardown_.drop_all({errc::closed, "this replica claims rights"});
     return {};
 }
 
@@ -225,7 +226,7 @@ void rights_claims::answer_sent_rights() {
                          spec = one.spec;
                      });
     if (key.empty()) return;
-    (void)changes_.make(turn_.wall_ms, [&] {
+    (void)changes_.make(step_.wall_ms, [&] {
         std::string_view name = key;
         operation op;
         op.path = {&name, 1};

@@ -2,14 +2,14 @@
 #include "replica/api/options.hpp"
 #include "replica/cluster/membership.hpp"
 #include "replica/history/durability.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/peers.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -32,21 +32,21 @@ namespace weft {
 // member began its own claim.
 class rights_claims {
 public:
-    rights_claims(const replica_options& options, turn& turn, own_ids& ids,
-                  const durability& durability, history& history, const first_state& first_state,
+    rights_claims(const replica_options& options, step_context& step, own_ids& ids,
+                  const durability& durability, history& history, const initial_sync& initial_sync,
                   local_changes& changes, membership& membership, const peers& peers,
-                  const sessions& sessions, hangups& hangups);
+                  const sessions& sessions, session_teardown& session_teardown);
 
     // Claims the rights of all ids that this member had before, and of the members that are `gone` for good;
     // see replica::claim_rights. Calls back, through an effect.
     void claim(std::vector<std::string> gone, instant deadline,
-               std::function<void(result<void>)> whom);
+               std::function<void(result<void>)> callback);
     [[nodiscard]] bool under_way() const { return claim_.has_value(); }
     // The ids whose rights are being claimed.
     [[nodiscard]] std::vector<replica_id> claimed_ids() const;
     // Makes this replica known to all members once it was sent rights.
     void answer_sent_rights();
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const { return claim_ ? claim_->deadline : instant::never(); }
     void cancel(const error& why);
 
@@ -56,7 +56,7 @@ private:
         std::set<replica_id> ids;      // their rights are claimed
         bool announced = false;        // all links were closed, so that new ones tell of the claim
         instant deadline;
-        std::function<void(result<void>)> whom;
+        std::function<void(result<void>)> callback;
 
         [[nodiscard]] bool is_gone(std::string_view member) const {
             return std::find(gone.begin(), gone.end(), member) != gone.end();
@@ -71,16 +71,16 @@ private:
     [[nodiscard]] bool drop_ids_that_never_wrote();
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     own_ids& ids_;
     const durability& durability_;
     history& history_;
-    const first_state& first_state_;
+    const initial_sync& initial_sync_;
     local_changes& changes_;
     membership& membership_;
     const peers& peers_;
     const sessions& sessions_;
-    hangups& hangups_;
+    session_teardown& teardown_;
 
     std::optional<rights_claim> claim_;
 };

@@ -5,8 +5,8 @@
 
 namespace weft {
 
-void acknowledgements::wait(dot last, std::size_t members, instant deadline, callback whom) {
-    waiting_[members].emplace(last, waiter{deadline, std::move(whom)});
+void acknowledgements::wait(dot last, std::size_t members, instant deadline, callback done) {
+    waiting_[members].emplace(last, waiter{deadline, std::move(done)});
     ++size_;
     if (deadline != instant::never()) deadlines_.emplace(deadline, std::pair(members, last));
 }
@@ -26,7 +26,7 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
     for (auto& [members, queue] : waiting_) {
         for (auto at = queue.begin(); at != queue.end();) {
             if (own_durable.covers(at->first) && seen.members_with(at->first) >= needed(members)) {
-                out.push_back({std::move(at->second.whom), {}});
+                out.push_back({std::move(at->second.done), {}});
                 forget_deadline(at->second.deadline, {members, at->first});
                 at = queue.erase(at);
             } else {
@@ -45,7 +45,7 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
                 ++at;
                 continue;
             }
-            out.push_back({std::move(at->second.whom),
+            out.push_back({std::move(at->second.done),
                            fail(errc::timed_out,
                                 "change " + to_string(last) + " is not known to be durable at " +
                                     where(members) + "; unknown, not rolled back")});
@@ -70,9 +70,9 @@ acknowledgements::redirect(const std::function<result<dot>(dot)>& to) {
     for (auto& [members, queue] : std::exchange(waiting_, {})) {
         for (auto& [last, w] : queue) {
             if (auto instead = to(last)) {
-                wait(*instead, members, w.deadline, std::move(w.whom));
+                wait(*instead, members, w.deadline, std::move(w.done));
             } else {
-                out.push_back({std::move(w.whom), fail(instead.error())});
+                out.push_back({std::move(w.done), fail(instead.error())});
             }
         }
     }
@@ -82,7 +82,7 @@ acknowledgements::redirect(const std::function<result<dot>(dot)>& to) {
 std::vector<acknowledgements::due> acknowledgements::cancel(const error& why) {
     std::vector<due> out;
     for (auto& [members, queue] : waiting_) {
-        for (auto& [last, w] : queue) out.push_back({std::move(w.whom), fail(why)});
+        for (auto& [last, w] : queue) out.push_back({std::move(w.done), fail(why)});
     }
     waiting_.clear();
     deadlines_.clear();

@@ -14,7 +14,7 @@ class acknowledgements {
 public:
     using callback = std::function<void(result<void>)>;
     struct due {
-        callback whom;
+        callback done;
         result<void> outcome;
     };
 
@@ -23,7 +23,7 @@ public:
     static constexpr std::size_t majority = SIZE_MAX;
     // Waits until `members` members have `last`, the last dot of a change, on their disks. This replica must
     // be one of them. So every level except `memory` also means that the change survives here.
-    void wait(dot last, std::size_t members, instant deadline, callback whom);
+    void wait(dot last, std::size_t members, instant deadline, callback done);
 
     // Says whether all members are known. Until they are, the size of a majority is unknown, and callers that
     // asked for a majority wait.
@@ -48,7 +48,7 @@ private:
 
     struct waiter {
         instant deadline;
-        callback whom;
+        callback done;
     };
     std::map<std::size_t, std::multimap<dot, waiter>> waiting_; // by number of members
     std::multimap<instant, std::pair<std::size_t, dot>> deadlines_;

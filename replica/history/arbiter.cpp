@@ -22,9 +22,9 @@ std::optional<value> given_by(const keyspace& state, const operation& op, dot at
 
 } // namespace
 
-arbiter::arbiter(const replica_options& options, turn& turn, read_gate& readers,
+arbiter::arbiter(const replica_options& options, step_context& step, read_gate& readers,
                  const clocks& clocks, subscribers& subscribers, const own_ids& ids)
-    : options_(options), turn_(turn), clocks_(clocks), subscribers_(subscribers), ids_(ids),
+    : options_(options), step_(step), clocks_(clocks), subscribers_(subscribers), ids_(ids),
       conflicts_(options_.conflict_rules) {
     // A rule may call a function of the application, which may call the replica again: that needs the lock.
     if (!conflicts_.rules().empty()) readers.shut();
@@ -135,7 +135,7 @@ void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
         entry.at = std::max(clocks_.last(), stamp);
         entry.run = run;
     }
-    for (const conflict_event& event : decided_.events) subscribers_.tell(turn_, event);
+    for (const conflict_event& event : decided_.events) subscribers_.tell(step_, event);
     empty_for_reuse(decided_.events);
 }
 
@@ -151,14 +151,14 @@ void arbiter::hand_out_audits() {
         // Of a crossed bound, the last reason is the bound itself.
         bool bound = entry.kind == conflict_kind::bound;
         if (bound)
-            turn_.report_seldom(severity::warning, "conflict.bound_crossed", what,
-                                entry.failed.back());
+            step_.report_rate_limited(severity::warning, "conflict.bound_crossed", what,
+                                      entry.failed.back());
         if (!bound || entry.failed.size() > 1) {
-            turn_.report_seldom(severity::warning, "conflict.strategy_failed", what,
-                                entry.failed.front());
+            step_.report_rate_limited(severity::warning, "conflict.strategy_failed", what,
+                                      entry.failed.front());
         }
     }
-    turn_.ask(record_audit{std::exchange(decided_.entries, {})});
+    step_.ask(record_audit{std::exchange(decided_.entries, {})});
 }
 
 std::vector<audit_entry> arbiter::open_audits(log_index run) const {
@@ -167,9 +167,9 @@ std::vector<audit_entry> arbiter::open_audits(log_index run) const {
     return out;
 }
 
-result<subscription_id> arbiter::subscribe(const keyspace& state, conflict_callback whom) {
+result<subscription_id> arbiter::subscribe(const keyspace& state, conflict_callback callback) {
     bool first = !subscribers_.of_conflicts();
-    auto added = subscribers_.add(std::move(whom));
+    auto added = subscribers_.add(std::move(callback));
     if (added && first) conflicts_.show(state);
     return added;
 }

@@ -4,8 +4,8 @@
 #include "replica/history/own_ids.hpp"
 #include "replica/read_gate.hpp"
 #include "replica/state/conflicts.hpp"
+#include "replica/step_context.hpp"
 #include "replica/subscribers.hpp"
-#include "replica/turn.hpp"
 
 #include <optional>
 #include <span>
@@ -20,8 +20,8 @@ namespace weft {
 // In all calls `run` is the log index of the run that is being applied, or of the open run.
 class arbiter {
 public:
-    arbiter(const replica_options& options, turn& turn, read_gate& readers, const clocks& clocks,
-            subscribers& subscribers, const own_ids& ids);
+    arbiter(const replica_options& options, step_context& step, read_gate& readers,
+            const clocks& clocks, subscribers& subscribers, const own_ids& ids);
 
     [[nodiscard]] const conflict_index& conflicts() const { return conflicts_; }
     void know(replica_id which, const incarnation& who) { conflicts_.know(which, who); }
@@ -39,7 +39,7 @@ public:
     // Whether the first step decides all open conflicts by new rules.
     [[nodiscard]] bool decides_anew() const { return decides_anew_; }
     void begin_step(log_index run) {
-        if (std::exchange(decides_anew_, false)) decide_anew(run, turn_.wall_ms);
+        if (std::exchange(decides_anew_, false)) decide_anew(run, step_.wall_ms);
     }
 
     // An operation was applied, and left `where` contested.
@@ -71,7 +71,8 @@ public:
     // gives the entries to `date`.
     [[nodiscard]] std::vector<audit_entry> open_audits(log_index run) const;
     void date(std::span<const audit_entry> open) { conflicts_.date(open); }
-    [[nodiscard]] result<subscription_id> subscribe(const keyspace& state, conflict_callback whom);
+    [[nodiscard]] result<subscription_id> subscribe(const keyspace& state,
+                                                    conflict_callback callback);
 
 private:
     void decide_anew(log_index run, std::uint64_t at_ms);
@@ -80,7 +81,7 @@ private:
     void end_decisions(std::size_t before, log_index run, hlc stamp);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const clocks& clocks_;
     subscribers& subscribers_;
     const own_ids& ids_;

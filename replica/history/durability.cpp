@@ -5,8 +5,8 @@
 
 namespace weft {
 
-durability::durability(const replica_options& options, turn& turn)
-    : options_(options), turn_(turn) {
+durability::durability(const replica_options& options, step_context& step)
+    : options_(options), step_(step) {
     of_members_.add_member(self_member);
 }
 
@@ -25,7 +25,7 @@ void durability::start_afresh(log_index log_end, const version_vector& applied) 
 void durability::stand_in(const std::vector<dot>& first_void, std::optional<dot> instead) {
     for (dot first : first_void) void_[first.replica] = {first.counter, instead};
     for (auto& over : waiting_.redirect([this](dot last) { return waited_for(last); }))
-        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+        step_.ask(answer{std::move(over.done), std::move(over.outcome)});
 }
 
 result<dot> durability::waited_for(dot last) const {
@@ -58,7 +58,7 @@ void durability::written(const version_vector& operations) {
 
 void durability::note_disk(bool full) {
     if (std::exchange(disk_full_, full) == full) return;
-    turn_.report(full ? severity::error : severity::info, "disk.space",
+    step_.report(full ? severity::error : severity::info, "disk.space",
                  full ? "the disk is full: local writes and remote changes are refused "
                         "until there is space; reads and sending go on"
                       : "the disk has space again");
@@ -69,15 +69,15 @@ void durability::want_sync() {
         next_sync_ = instant::never();
         return;
     }
-    bool now = options_.sync == sync_policy::commit || turn_.now >= next_sync_ ||
+    bool now = options_.sync == sync_policy::commit || step_.now >= next_sync_ ||
                (options_.sync == sync_policy::none && sync_asked_);
     if (now) {
         syncing_ = true;
         sync_asked_ = false;
         next_sync_ = instant::never();
-        turn_.ask(sync_log{});
+        step_.ask(sync_log{});
     } else if (next_sync_ == instant::never()) {
-        next_sync_ = turn_.now.after_ms(options_.sync == sync_policy::interval
+        next_sync_ = step_.now.after_ms(options_.sync == sync_policy::interval
                                             ? limits::sync_interval_ms
                                             : limits::lazy_sync_interval_ms);
     }
@@ -109,24 +109,24 @@ result<void> durability::check(ack_level level, bool knows_members) const {
 }
 
 void durability::wait(const open_change::made& change, ack_level level, bool knows_members,
-                      instant deadline, acknowledgements::callback whom) {
+                      instant deadline, acknowledgements::callback done) {
     if (waiting_.size() >= limits::waiters_max) {
-        turn_.ask(answer{std::move(whom),
+        step_.ask(answer{std::move(done),
                          fail(errc::over_limit, "too many callers wait already: this one does "
                                                 "not; its change is made, unknown how far")});
         return;
     }
     bool at_once = level.what == ack_level::kind::memory || change.end == change.first.counter;
     if (at_once) {
-        turn_.ask(answer{std::move(whom), {}});
+        step_.ask(answer{std::move(done), {}});
         return;
     }
     if (auto possible = check(level, knows_members); !possible) {
-        turn_.ask(answer{std::move(whom), std::move(possible)});
+        step_.ask(answer{std::move(done), std::move(possible)});
         return;
     }
     auto valid = waited_for({change.first.replica, change.end - 1});
-    if (!valid) return turn_.ask(answer{std::move(whom), fail(valid.error())});
+    if (!valid) return step_.ask(answer{std::move(done), fail(valid.error())});
     dot last = *valid;
     std::size_t members = members_for(level, knows_members);
     bool asks_others = members > 1 && !waiting_.for_others();
@@ -135,23 +135,23 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
     sync_asked_ = true;
     if (options_.sync == sync_policy::none || durable_.covers(last) || asks_others ||
         deadline < waiting_.deadline()) {
-        turn_.again();
+        step_.again();
     }
-    waiting_.wait(last, members, deadline, std::move(whom));
+    waiting_.wait(last, members, deadline, std::move(done));
 }
 
 void durability::answer_callers(bool knows_members) {
     waiting_.knows_members(knows_members);
-    for (auto& over : waiting_.collect(durable_, of_members_, turn_.now)) {
+    for (auto& over : waiting_.collect(durable_, of_members_, step_.now)) {
         if (!over.outcome && disk_full_)
             over.outcome.error().detail += ". The disk is full here: it waits for space";
-        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+        step_.ask(answer{std::move(over.done), std::move(over.outcome)});
     }
 }
 
 void durability::cancel(const error& why) {
     for (auto& over : waiting_.cancel(why))
-        turn_.ask(answer{std::move(over.whom), std::move(over.outcome)});
+        step_.ask(answer{std::move(over.done), std::move(over.outcome)});
 }
 
 void durability::check_invariants(log_index log_end, const version_vector& applied) const {

@@ -3,7 +3,7 @@
 #include "replica/api/options.hpp"
 #include "replica/history/acknowledgement.hpp"
 #include "replica/history/open_change.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -17,7 +17,7 @@ namespace weft {
 // when the log is synced, and how many members a level such as `majority` asks for.
 class durability {
 public:
-    durability(const replica_options& options, turn& turn);
+    durability(const replica_options& options, step_context& step);
 
     // This replica's name in `of_members`. Others are there as peer_entry::counted_as.
     static inline const std::string self_member;
@@ -80,7 +80,7 @@ public:
     [[nodiscard]] result<void> check(ack_level level, bool knows_members) const;
     // Calls back, through an effect, when the change is acknowledged at that level.
     void wait(const open_change::made& change, ack_level level, bool knows_members,
-              instant deadline, acknowledgements::callback whom);
+              instant deadline, acknowledgements::callback done);
     // Answers the callers whose wait is over.
     void answer_callers(bool knows_members);
     [[nodiscard]] bool has_callers() const { return waiting_.size() > 0; }
@@ -95,7 +95,7 @@ private:
     [[nodiscard]] result<dot> waited_for(dot last) const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
 
     log_index durable_end_{0};
     log_index spent_end_{0}; // behind the newest own run that spends rights

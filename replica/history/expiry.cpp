@@ -30,12 +30,12 @@ std::string first_names(const std::vector<std::string>& all) {
 
 } // namespace
 
-expiry::expiry(const replica_options& options, turn& turn, clocks& clocks,
-               const member_formats& formats, history& history, const first_state& first_state,
+expiry::expiry(const replica_options& options, step_context& step, clocks& clocks,
+               const member_formats& formats, history& history, const initial_sync& initial_sync,
                local_changes& changes, const membership& membership, const peers& peers,
                const sessions& sessions)
-    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
-      first_state_(first_state), changes_(changes), membership_(membership), peers_(peers),
+    : options_(options), step_(step), clocks_(clocks), formats_(formats), history_(history),
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
       sessions_(sessions) {
     changes_.when_full([this] { return free_one(); });
 }
@@ -45,7 +45,7 @@ void expiry::start() {
     clocks_.promise(own.upto_ms);
     known_ms_ = own.before_jump_ms > 0 ? own.before_jump_ms
                                        : static_cast<std::int64_t>(clocks_.last().ms());
-    clock_.since = turn_.now;
+    clock_.since = step_.now;
 }
 
 // ---- the clock
@@ -77,7 +77,7 @@ void expiry::find_trusted_time() {
         clock_.is_confirmed || clock_.is_steady || history_.objects().expiries().size() == 0;
     trusted_ms_ =
         is_trusted ? now_ms
-                   : std::min(now_ms, known_ms_ + turn_.now.ms_since(clock_.since) + jump_ms_min);
+                   : std::min(now_ms, known_ms_ + step_.now.ms_since(clock_.since) + jump_ms_min);
     if (trusted_ms_ == now_ms) {
         known_ms_ = now_ms;
         jump_.reset();
@@ -126,7 +126,7 @@ void expiry::find_holders() {
 }
 
 bool expiry::has_what_peers_have() const {
-    return !first_state_.awaits() && std::ranges::all_of(sessions_, [](const auto& e) {
+    return !initial_sync_.awaits() && std::ranges::all_of(sessions_, [](const auto& e) {
         return !e.second.open || e.second.caught_up || e.second.too_old;
     });
 }
@@ -140,7 +140,7 @@ void expiry::report() {
     const holder_report before = report_of(history_.objects(), options_.name);
     holder_report wanted = before;
     wanted.before_jump_ms = holders_.size() == 1 && jump_ && all.hides_any() ? known_ms_ : 0;
-    bool is_ahead = before.upto_ms > clocks_.median_ms(turn_.wall_ms) + jump_ms_min;
+    bool is_ahead = before.upto_ms > clocks_.median_ms(step_.wall_ms) + jump_ms_min;
     if (all.hides_any() && holders_.size() > 1 &&
         (all.last_hidden_ms() > before.upto_ms || !before.hidden.covers(all.hidden_dots()))) {
         wanted.upto_ms = std::max(before.upto_ms, all.last_hidden_ms());
@@ -150,11 +150,11 @@ void expiry::report() {
     }
     clocks_.promise(before.upto_ms);
     outlook_.needs_link = wanted != before;
-    if (wanted == before || turn_.now < next_report_) return;
+    if (wanted == before || step_.now < next_report_) return;
     bool is_linked =
         std::ranges::any_of(sessions_, [](const auto& e) { return e.second.caught_up; });
     if (holders_.size() > 1 && !(is_linked && clock_.is_confirmed)) return;
-    auto written = changes_.make(turn_.wall_ms, [&] {
+    auto written = changes_.make(step_.wall_ms, [&] {
         history_.spends(); // a promise leaves only when it is durable
         return changes_.write_reserved(expiry_reports_key, write_of(options_.name, wanted));
     });
@@ -162,7 +162,7 @@ void expiry::report() {
     clocks_.promise(wanted.upto_ms);
     outlook_.needs_link = false;
     // All holders together report about ten times a second.
-    next_report_ = turn_.now.after_ms(static_cast<std::int64_t>(holders_.size()) * 100);
+    next_report_ = step_.now.after_ms(static_cast<std::int64_t>(holders_.size()) * 100);
 }
 
 // ---- removal
@@ -209,9 +209,9 @@ bool expiry::may_decide_without(const std::vector<std::string>& awaited) const {
 void expiry::plan_removal(permit allowed) {
     if (!next_permit_ && allowed != last_permit_) {
         auto rank = std::ranges::find(holders_, options_.name) - holders_.begin();
-        next_permit_.emplace(turn_.now.after_ms(rank * turn_of_a_holder_ms), std::move(allowed));
+        next_permit_.emplace(step_.now.after_ms(rank * turn_of_a_holder_ms), std::move(allowed));
     }
-    if (!next_permit_ || turn_.now < next_permit_->first || pass_) return;
+    if (!next_permit_ || step_.now < next_permit_->first || pass_) return;
     last_permit_ = std::exchange(next_permit_, std::nullopt)->second;
     pass_ = {last_permit_, std::nullopt};
 }
@@ -249,7 +249,7 @@ void expiry::remove_some() {
     if (is_over) pass_.reset();
 
     auto remove = [&](std::span<const std::pair<std::string, bool>> some) {
-        auto removed = changes_.make(turn_.wall_ms, [&]() -> result<void> {
+        auto removed = changes_.make(step_.wall_ms, [&]() -> result<void> {
             for (const auto& [key, has_consent] : some) {
                 if (auto done = changes_.remove_expired(key); !done) return done;
             }
@@ -266,8 +266,9 @@ void expiry::remove_some() {
             auto removed = remove({&one, 1});
             if (removed) continue;
             last_permit_ = {}; // it is tried again
-            turn_.report_seldom(severity::warning, "expiry.not_removed", "'" + one.first + "'",
-                                "it has expired, and stays hidden: " + removed.error().detail);
+            step_.report_rate_limited(
+                severity::warning, "expiry.not_removed", "'" + one.first + "'",
+                "it has expired, and stays hidden: " + removed.error().detail);
         }
     }
 }
@@ -299,7 +300,7 @@ void expiry::free_for_refused_writes() {
     };
     is_freeing_ = needs_one() &&
                   changes_
-                      .make(turn_.wall_ms,
+                      .make(step_.wall_ms,
                             [&]() -> result<void> {
                                 while (needs_one() && free_one()) ++freed;
                                 return {};
@@ -328,7 +329,7 @@ void expiry::tell_outlook(const std::vector<std::string>& awaited) {
             outlook_.why +=
                 ". --expired-wait counts only at a full member that hears half of the full members";
     } else if (first_ms > trusted_ms_) {
-        std::int64_t left_ms = limits::expired_kept_ms - turn_.now.ms_since(clock_.since);
+        std::int64_t left_ms = limits::expired_kept_ms - step_.now.ms_since(clock_.since);
         outlook_.why = "the clock is " + std::to_string((now_ms - known_ms_) / 60'000) +
                        " minutes beyond the last time that was known here, and no linked member "
                        "confirms it. They go in " +
@@ -339,7 +340,7 @@ void expiry::tell_outlook(const std::vector<std::string>& awaited) {
 
 void expiry::look() {
     outlook_ = {};
-    if (first_state_.awaits()) return;
+    if (initial_sync_.awaits()) return;
     find_holders();
     bool may_write = has_what_peers_have() && membership_.knows_members() && !holders_.empty();
     if (may_write) report();
@@ -351,22 +352,22 @@ void expiry::look() {
     if (!may_write) outlook_.needs_link = true;
 }
 
-void expiry::tend() {
-    bool looks = turn_.now >= next_look_;
-    if (looks && options_.area.empty()) look_at_clock(turn_.wall_ms, turn_.now);
-    look_at_skew(clocks_.median_ms(turn_.wall_ms), turn_.now);
+void expiry::tick() {
+    bool looks = step_.now >= next_look_;
+    if (looks && options_.area.empty()) look_at_clock(step_.wall_ms, step_.now);
+    look_at_skew(clocks_.median_ms(step_.wall_ms), step_.now);
     find_trusted_time();
     if (looks) {
-        next_look_ = turn_.now.after_ms(limits::expiry_look_ms);
+        next_look_ = step_.now.after_ms(limits::expiry_look_ms);
         if (history_.objects().may_hold_expiries()) look();
     }
     if (pass_) remove_some();
     free_for_refused_writes();
     for (const std::string& key : std::exchange(freed_, {})) // unless their change was rolled back
         unconsented_ += history_.objects().is_hidden(key) ? 0 : 1;
-    if (unconsented_ == 0 || turn_.now < next_event_) return;
-    next_event_ = turn_.now.after_ms(unconsented_event_ms);
-    turn_.report(
+    if (unconsented_ == 0 || step_.now < next_event_) return;
+    next_event_ = step_.now.after_ms(unconsented_event_ms);
+    step_.report(
         severity::warning, "expiry.removed_without_holder",
         std::to_string(std::exchange(unconsented_, 0)) +
             " expired objects were removed before every holder and clock had confirmed their "
@@ -375,14 +376,14 @@ void expiry::tend() {
 }
 
 instant expiry::due() const {
-    if (pass_ || is_freeing_ || !freed_.empty()) return turn_.now.after_ms(1);
+    if (pass_ || is_freeing_ || !freed_.empty()) return step_.now.after_ms(1);
     const expiry_index& all = history_.objects().expiries();
     instant out = unconsented_ > 0 ? next_event_ : instant::never();
     if (all.hides_any() || !outlook_.why.empty() || next_permit_) out = std::min(out, next_look_);
     if (all.size() == 0) return out;
-    std::int64_t in_ms = all.next_ms() - clocks_.shared_ms(turn_.wall_ms);
+    std::int64_t in_ms = all.next_ms() - clocks_.shared_ms(step_.wall_ms);
     return std::min(out,
-                    turn_.now.after_ms(std::clamp(in_ms, hiding_pause_ms, expiry_sleep_ms_max)));
+                    step_.now.after_ms(std::clamp(in_ms, hiding_pause_ms, expiry_sleep_ms_max)));
 }
 
 } // namespace weft

@@ -23,8 +23,8 @@ namespace weft {
 //            A start is a jump from the newest stamp in the log, but a lone holder frees memory despite it
 class expiry {
 public:
-    expiry(const replica_options& options, turn& turn, clocks& clocks,
-           const member_formats& formats, history& history, const first_state& first_state,
+    expiry(const replica_options& options, step_context& step, clocks& clocks,
+           const member_formats& formats, history& history, const initial_sync& initial_sync,
            local_changes& changes, const membership& membership, const peers& peers,
            const sessions& sessions);
 
@@ -44,7 +44,7 @@ public:
         return holders_;
     }
 
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
     [[nodiscard]] const expiry_outlook& outlook() const { return outlook_; }
     [[nodiscard]] bool is_removing() const { return pass_ || next_permit_ || unconsented_ > 0; }
@@ -85,11 +85,11 @@ private:
     [[nodiscard]] bool has_what_peers_have() const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;
     history& history_;
-    const first_state& first_state_;
+    const initial_sync& initial_sync_;
     local_changes& changes_;
     const membership& membership_;
     const peers& peers_;

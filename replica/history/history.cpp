@@ -20,10 +20,10 @@ bool is_setting(std::string_view key) { return is_reserved(key) && key != expiry
 
 } // namespace
 
-history::history(const replica_options& options, random_generator& random, turn& turn,
+history::history(const replica_options& options, random_generator& random, step_context& step,
                  read_gate& readers, clocks& clocks, member_formats& formats,
                  subscribers& subscribers, own_ids& ids, durability& durability, arbiter& arbiter)
-    : options_(options), random_(random), turn_(turn), readers_(readers), clocks_(clocks),
+    : options_(options), random_(random), step_(step), readers_(readers), clocks_(clocks),
       formats_(formats), subscribers_(subscribers), ids_(ids), durability_(durability),
       arbiter_(arbiter), held_back_(limits::buffer_share(options_.buffer_bytes_max)) {}
 
@@ -49,7 +49,7 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
         known.who = o.who;
         know(o.id, o.who);
     }
-    turn_.wall_ms = wall_ms;
+    step_.wall_ms = wall_ms;
     clocks_.load(header.newest, applied_);
     dependencies_ = std::move(header.dependencies);
     tail_ = log_tail(header.at, applied_);
@@ -59,7 +59,7 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
 }
 
 result<void> history::replay(const shared_bytes& run, std::uint64_t wall_ms) {
-    turn_.wall_ms = wall_ms;
+    step_.wall_ms = wall_ms;
     arbiter_.replay_reaches(tail_.end());
     auto header = read_run_header(run.view);
     if (!header) return fail(header.error());
@@ -133,12 +133,12 @@ void history::hide_expired() {
         subscribers_.following().note(key, {});
         if (subscribers_.of_changes()) keys.emplace_back(key);
     });
-    if (subscribers_.following().has_news()) turn_.again();
-    if (arbiter_.is_touched()) arbiter_.settle_unrecorded(state_, turn_.wall_ms);
+    if (subscribers_.following().has_news()) step_.again();
+    if (arbiter_.is_touched()) arbiter_.settle_unrecorded(state_, step_.wall_ms);
     if (keys.empty()) return;
-    expire ? subscribers_.add_expired(turn_, std::move(keys))
+    expire ? subscribers_.add_expired(step_, std::move(keys))
            : subscribers_.add_state({}, std::move(keys));
-    turn_.again();
+    step_.again();
 }
 
 // Of other types, whoever takes one writes its content again, so that nothing is lost.
@@ -147,7 +147,7 @@ void history::report_clash(const operation& settling, const change_view& of, rep
     if (settling.extra->settles != conflict_kind::type_clash ||
         state_.types_at(settling.path).size() < 2 || std::ranges::none_of(of.operations, erases))
         return;
-    turn_.report(severity::warning, "conflict.text_dropped",
+    step_.report(severity::warning, "conflict.text_dropped",
                  shown(settling.path) + " is in a type clash again: " + name_of(origin) +
                      " dropped a text or list that somebody else took or wrote meanwhile. "
                      "'weft revert --change " +
@@ -234,7 +234,7 @@ void history::notify_local(const open_change::made& change, std::vector<object_c
     what.member = options_.name;
     what.local = true;
     what.objects = object_changes(std::move(objects));
-    subscribers_.tell(turn_, what);
+    subscribers_.tell(step_, what);
 }
 
 void history::seal() {
@@ -271,7 +271,7 @@ void history::log_run(const run_header& header, const shared_bytes& in, run_hash
     applied_.advance(header.origin, header.end - 1);
     durability_.logged({header.origin, header.end - 1});
     logged_bytes_ += run.view.size();
-    turn_.append(run);
+    step_.append(run);
     tail_.push(as_logged(tail_.end(), header, std::move(run), hash));
 }
 
@@ -314,7 +314,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
             return taken_run{run_outcome::missing_causes, needed};
         }
     }
-    if (!replaying && !parts_.passes(turn_, header)) return taken_run{run_outcome::missing_causes};
+    if (!replaying && !parts_.passes(step_, header)) return taken_run{run_outcome::missing_causes};
 
     if (!replaying) seal();
     known_origin& from = origins_[header.origin];
@@ -351,7 +351,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     for (const change_view& change : run.changes) {
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> said;
-        if (told) said = subscribers_.tell(turn_, change, run.header, from.who.member);
+        if (told) said = subscribers_.tell(step_, change, run.header, from.who.member);
         std::size_t entry = 0; // of `said`
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
@@ -368,16 +368,16 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
         }
         if (arbiter_.is_touched())
-            arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : turn_.wall_ms);
+            arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
     }
 }
 
 // Reports a stamp that is too far ahead. False if one of that origin was reported less than a second ago.
 bool history::report_ahead(replica_id which, hlc stamp) {
     known_origin& from = origins_[which];
-    if (turn_.now < from.next_ahead_report) return false;
-    from.next_ahead_report = turn_.now.after_ms(1000);
-    turn_.report(severity::warning, "clock.ahead",
+    if (step_.now < from.next_ahead_report) return false;
+    from.next_ahead_report = step_.now.after_ms(1000);
+    step_.report(severity::warning, "clock.ahead",
                  "a change of " + name_of(which) + " is stamped " + to_string(stamp) +
                      ", more than " + std::to_string(limits::clock_drift_ms_max / 1000) +
                      " s ahead of here; applied, our clock does not follow");
@@ -419,7 +419,7 @@ void history::let_go(log_index before) {
 }
 
 bool history::much_to_tell() const {
-    return turn_.untold_bytes > limits::buffer_share(options_.buffer_bytes_max);
+    return step_.unnotified_bytes > limits::buffer_share(options_.buffer_bytes_max);
 }
 
 finding history::find(const origin_state& point, std::size_t runs_max) const {
@@ -462,7 +462,7 @@ state_image history::image() const {
 
 void history::replace(state_image&& joined, const version_vector& durable) {
     read_gate::change meanwhile(readers_);
-    turn_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
+    step_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
     reserved_changed_ = rights_came_ = taken_sums_.anywhere = true;
     formats_.hold_other_state();
     subscribers_.following().note_all();
@@ -480,7 +480,7 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     durability_.written(durable); // the rest is as durable as the log
     floor_.join(joined.header.floor);
     base_ = joined.header.at;
-    turn_.store_identity_before_runs();
+    step_.store_identity_before_runs();
 }
 
 keyspace history::start_afresh(state_image&& given, const replica_identity& who) {
@@ -492,7 +492,7 @@ keyspace history::start_afresh(state_image&& given, const replica_identity& who)
     origins_.clear();
     held_back_.drop_orphans([](session_id) { return true; }, instant::never());
     floor_ = loaded_ = {};
-    turn_.drop_appends();
+    step_.drop_appends();
     replace(std::move(given), {});
     tail_ = log_tail(at, applied_);
     durability_.start_afresh(at, applied_);
@@ -500,7 +500,7 @@ keyspace history::start_afresh(state_image&& given, const replica_identity& who)
     know(who.id, own_incarnation());
     own_.start(who.id, 1, {});
     run_spends_ = false;
-    arbiter_.rebuild(state_, at, turn_.wall_ms);
+    arbiter_.rebuild(state_, at, step_.wall_ms);
     return before;
 }
 

@@ -15,8 +15,8 @@
 #include "replica/read_gate.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/state_image.hpp"
+#include "replica/step_context.hpp"
 #include "replica/subscribers.hpp"
-#include "replica/turn.hpp"
 
 #include <functional>
 #include <map>
@@ -61,7 +61,7 @@ inline constexpr std::string_view fork_remedy =
 //   readers   the read gate is closed while something changes that a `state_view` shows
 class history {
 public:
-    history(const replica_options& options, random_generator& random, turn& turn,
+    history(const replica_options& options, random_generator& random, step_context& step,
             read_gate& readers, clocks& clocks, member_formats& formats, subscribers& subscribers,
             own_ids& ids, durability& durability, arbiter& arbiter);
 
@@ -237,7 +237,7 @@ private:
 
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
     read_gate& readers_;
     clocks& clocks_;
     member_formats& formats_;

@@ -15,8 +15,9 @@ std::string name_of_index(std::string_view prefix, std::string_view field) {
 
 } // namespace
 
-indexes::indexes(turn& turn, const arbiter& arbiter, history& history, local_changes& changes)
-    : turn_(turn), arbiter_(arbiter), history_(history), changes_(changes) {}
+indexes::indexes(step_context& step, const arbiter& arbiter, history& history,
+                 local_changes& changes)
+    : step_(step), arbiter_(arbiter), history_(history), changes_(changes) {}
 
 // Members that add indexes at the same time may pass the limit together. Then the first by name count.
 std::vector<indexes::named> indexes::wanted() const {
@@ -90,15 +91,15 @@ void indexes::follow_list() {
     }
 }
 
-void indexes::tend() {
+void indexes::tick() {
     follow_list();
     std::vector<field_index>& kept = history_.indexes();
     auto next = std::ranges::find(kept, false, &field_index::is_whole);
     if (next == kept.end()) {
         next_slice_ = instant::never();
-    } else if (next_slice_ == instant::never() || turn_.now >= next_slice_) {
+    } else if (next_slice_ == instant::never() || step_.now >= next_slice_) {
         next->build(history_.objects().root(), limits::keys_indexed_at_once);
-        next_slice_ = turn_.now.after_ms(1);
+        next_slice_ = step_.now.after_ms(1);
     }
 }
 

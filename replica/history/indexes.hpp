@@ -11,14 +11,14 @@ namespace weft {
 // `indexes_key`. Their entries are not: each member makes them from its own state, also after each start.
 class indexes {
 public:
-    indexes(turn& turn, const arbiter& arbiter, history& history, local_changes& changes);
+    indexes(step_context& step, const arbiter& arbiter, history& history, local_changes& changes);
 
     // In the open change. `add` does nothing if the index is there.
     [[nodiscard]] result<void> add(std::string_view prefix, std::string_view field);
     [[nodiscard]] result<void> remove(std::string_view prefix, std::string_view field);
     [[nodiscard]] std::vector<index_status> status() const;
 
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const { return next_slice_; }
 
 private:
@@ -30,7 +30,7 @@ private:
     [[nodiscard]] std::vector<named> wanted() const;
     void follow_list();
 
-    turn& turn_;
+    step_context& step_;
     const arbiter& arbiter_;
     history& history_;
     local_changes& changes_;

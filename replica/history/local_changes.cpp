@@ -149,10 +149,10 @@ void find_counted(const object& here, type_id type, std::vector<std::string_view
 local_changes::local_changes(const replica_options& options, member_formats& formats,
                              const own_ids& ids, const durability& durability,
                              const arbiter& arbiter, history& history,
-                             const first_state& first_state,
+                             const initial_sync& initial_sync,
                              std::function<std::string()> unmet_peer)
     : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
-      history_(history), first_state_(first_state), unmet_peer_(std::move(unmet_peer)) {}
+      history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)) {}
 
 local_changes::~local_changes() {
     if (options_.memory) options_.memory->count(counted_bytes_, 0);
@@ -368,7 +368,7 @@ result<void> local_changes::write(operation&& op) {
                     what + ": " + why_awaited(options_));
     };
     auto nothing_found = [&]() -> result<void> {
-        if (!first_state_.awaits()) return {};
+        if (!initial_sync_.awaits()) return {};
         std::string what = "nothing under '" + joined_path(op.path) + "'";
         if (op.what == action::remove_element)
             what = "no " + to_string(op.argument) + " in " + to_string(op.type) + " '" +
@@ -387,7 +387,7 @@ result<void> local_changes::write(operation&& op) {
                 if (there == nullptr) return fail(errc::not_found, where() + "not created yet");
                 // If this replica's disk was lost, its peers may know a counter of that name, whose rights
                 // are spent. Releases up to 0.2.0 could create it again meanwhile.
-                if (first_state_.awaits() && op.extra->spec.spends(op.amount))
+                if (initial_sync_.awaits() && op.extra->spec.spends(op.amount))
                     return not_yet(where() + "nothing is taken from it yet");
                 auto holder = [this](replica_id id) {
                     auto known = history_.origins().find(id);
@@ -426,7 +426,7 @@ result<void> local_changes::write(operation&& op) {
                             where() + "starts beyond its bound or too far from it");
             }
             // The cluster may have the counter, with rights that are spent.
-            if (there == nullptr && first_state_.awaits())
+            if (there == nullptr && initial_sync_.awaits())
                 return not_yet(where() + "not created yet");
             // Made already, by an earlier life, another thread or another replica: a second creation would
             // mint its rights again.

@@ -4,8 +4,8 @@
 #include "replica/formats.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/history/own_ids.hpp"
 
 #include <functional>
@@ -23,7 +23,7 @@ class local_changes {
 public:
     local_changes(const replica_options& options, member_formats& formats, const own_ids& ids,
                   const durability& durability, const arbiter& arbiter, history& history,
-                  const first_state& first_state, std::function<std::string()> unmet_peer);
+                  const initial_sync& initial_sync, std::function<std::string()> unmet_peer);
 
     ~local_changes();
     local_changes(const local_changes&) = delete;
@@ -99,7 +99,7 @@ private:
     const durability& durability_;
     const arbiter& arbiter_;
     history& history_;
-    const first_state& first_state_;
+    const initial_sync& initial_sync_;
 
     // Gives the URL of a configured peer that never answered; empty if there is none.
     std::function<std::string()> unmet_peer_;

@@ -128,7 +128,7 @@ result<void> local_changes::change_expiry(const operation& op) {
     if (state.find(op.path, {type_kind::bounded_counter}) != nullptr)
         return fail(errc::wrong_type,
                     shown(op.path) + " is a bounded counter, and those do not expire");
-    return fail(first_state_.awaits() ? errc::outdated : errc::not_found,
+    return fail(initial_sync_.awaits() ? errc::outdated : errc::not_found,
                 "no object " + shown(op.path) + ": write it first, in the same change if you like");
 }
 

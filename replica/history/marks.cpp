@@ -2,14 +2,15 @@
 
 #include "base/limits.hpp"
 #include "replica/cluster/catalogue.hpp"
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 
 #include <algorithm>
 
 namespace weft {
 
-marks::marks(turn& turn, const clocks& clocks, durability& durability, const history& history)
-    : turn_(turn), clocks_(clocks), durability_(durability), history_(history) {}
+marks::marks(step_context& step, const clocks& clocks, durability& durability,
+             const history& history)
+    : step_(step), clocks_(clocks), durability_(durability), history_(history) {}
 
 version_vector vector_of(std::span<const origin_state> all) {
     version_vector out;
@@ -21,12 +22,12 @@ version_vector time_mark::vector() const { return vector_of(applied); }
 
 void marks::mark_now() {
     mark_requested_ = true;
-    turn_.again();
+    step_.again();
 }
 
 void marks::is_archived(std::optional<archived_part> what) {
     archived_ = std::move(what);
-    turn_.again();
+    step_.again();
 }
 
 instant marks::due() const {
@@ -47,13 +48,13 @@ bool marks::is_clock_doubted() const {
     });
 }
 
-void marks::tend() {
-    if (turn_.now < due() && !mark_requested_) return;
+void marks::tick() {
+    if (step_.now < due() && !mark_requested_) return;
     if (std::exchange(mark_requested_, false) || archived_)
         durability_.ask_for_sync(); // only what is durable is archived
     log_end_at_mark_ = history_.tail().end();
-    next_mark_ = turn_.now.after_ms(limits::mark_ms);
-    turn_.ask(note_mark{{turn_.wall_ms, is_clock_doubted(), history_.tail().end(), history_.heads(),
+    next_mark_ = step_.now.after_ms(limits::mark_ms);
+    step_.ask(note_mark{{step_.wall_ms, is_clock_doubted(), history_.tail().end(), history_.heads(),
                          history_.objects().digest()}});
     report_concurrent_reverts();
 }
@@ -61,7 +62,7 @@ void marks::tend() {
 void marks::report_concurrent_reverts() {
     std::string both = concurrent_reverts(history_.objects());
     if (std::exchange(reported_reverts_, both) == both || both.empty()) return;
-    turn_.report(
+    step_.report(
         severity::warning, "revert.concurrent",
         "the reverts " + both +
             " did not know of each other. What both took back or brought back of a counter, "

@@ -4,7 +4,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/runtime/mark_store.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <optional>
 
@@ -14,7 +14,7 @@ namespace weft {
 // that pace of reverts that went back at the same time.
 class marks {
 public:
-    marks(turn& turn, const clocks& clocks, durability& durability, const history& history);
+    marks(step_context& step, const clocks& clocks, durability& durability, const history& history);
 
     // The next step notes a mark, though none is due.
     void mark_now();
@@ -26,13 +26,13 @@ public:
     [[nodiscard]] bool is_clock_doubted() const; // as in time_mark
 
     // Notes a mark once a second while something changes. Every change must be sealed.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
 private:
     void report_concurrent_reverts();
 
-    turn& turn_;
+    step_context& step_;
     const clocks& clocks_;
     durability& durability_;
     const history& history_;

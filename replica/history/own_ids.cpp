@@ -22,7 +22,7 @@ version_vector unsent_at_start(const version_vector& before, replica_id id,
     return out;
 }
 
-own_ids::own_ids(turn& turn, read_gate& readers) : turn_(turn), readers_(readers) {}
+own_ids::own_ids(step_context& step, read_gate& readers) : step_(step), readers_(readers) {}
 
 void own_ids::start(const replica_identity& who, std::vector<replica_id> wrote) {
     WEFT_CHECK(who.id != replica_id{});
@@ -46,8 +46,8 @@ void own_ids::renew(const keyspace& state, renewal how, const std::string& why) 
     rights_.renew(id_);
     if (doubted_from(before) > how.last) unsent_.erase(before);
     unsent_[id_] = {1, 1};
-    turn_.store_identity_before_runs();
-    turn_.report(severity::warning, "identity.changed",
+    step_.store_identity_before_runs();
+    step_.report(severity::warning, "identity.changed",
                  "replica id " + to_string(before) + " becomes " + to_string(id_) + ": " + why);
     report_unclaimed(state, why);
     if (forked_ == before) report_fork();
@@ -59,16 +59,16 @@ void own_ids::note_fork(const keyspace& state, replica_id which) {
     if (forked_ == which) return;
     forked_ = which;
     lose_rights(state, "replica id " + to_string(which) + " has two histories");
-    turn_.store_identity();
+    step_.store_identity();
     report_fork();
 }
 
 void own_ids::end_withholding() {
-    if (std::exchange(forked_, {}) != replica_id{}) turn_.store_identity();
+    if (std::exchange(forked_, {}) != replica_id{}) step_.store_identity();
 }
 
 void own_ids::report_fork() {
-    turn_.report(severity::warning, "identity.forked",
+    step_.report(severity::warning, "identity.forked",
                  "replica id " + to_string(forked_) +
                      ", of this replica's past, has two histories: its directory was put back or "
                      "copied, and written to. If none of these changes has left it, it takes a "
@@ -83,7 +83,7 @@ void own_ids::give(unsent_part& of, std::uint64_t last, std::string_view to) {
     if (last < of.at_start) return;
     if (of.now == of.at_start) {
         of.given_to = to;
-        turn_.store_identity_before_runs();
+        step_.store_identity_before_runs();
     } else if (of.given_to != to) {
         of.given_to.clear();
     }
@@ -102,7 +102,7 @@ std::optional<std::uint64_t> own_ids::doubted_from(replica_id which) const {
 }
 
 void own_ids::end_doubt(replica_id which) {
-    if (which != id_ && unsent_.erase(which) > 0) turn_.store_identity();
+    if (which != id_ && unsent_.erase(which) > 0) step_.store_identity();
 }
 
 version_vector own_ids::unsent() const {
@@ -129,14 +129,14 @@ bool own_ids::withholds(replica_id which, const version_vector& peer_has,
 void own_ids::lose_rights(const keyspace& state, const std::string& why) {
     read_gate::change meanwhile(readers_);
     if (!rights_.lose()) return;
-    turn_.store_identity();
+    step_.store_identity();
     report_unclaimed(state, why);
 }
 
 void own_ids::claim(const keyspace& state, std::vector<replica_id> ids) {
     read_gate::change meanwhile(readers_);
     rights_.claim(std::move(ids));
-    turn_.store_identity_before_runs(); // before anything is spent
+    step_.store_identity_before_runs(); // before anything is spent
     count_unclaimed(state);
 }
 
@@ -151,7 +151,7 @@ void own_ids::count_unclaimed(const keyspace& state) {
 void own_ids::report_unclaimed(const keyspace& state, const std::string& why) {
     count_unclaimed(state);
     if (unclaimed_counters_ == 0) return;
-    turn_.report(severity::warning, "rights.unclaimed",
+    step_.report(severity::warning, "rights.unclaimed",
                  why + ": this replica does not spend the rights that its earlier ids have on " +
                      std::to_string(unclaimed_counters_) + " bounded counters. " + claim_remedy);
 }

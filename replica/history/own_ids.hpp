@@ -2,7 +2,7 @@
 #include "replica/history/rights.hpp"
 #include "replica/read_gate.hpp"
 #include "replica/state/keyspace.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <string>
@@ -28,7 +28,7 @@ void for_each_bounded(const keyspace& state, Visit visit) {
 // it spends. Every change of these facts is stored with the identity.
 class own_ids {
 public:
-    own_ids(turn& turn, read_gate& readers);
+    own_ids(step_context& step, read_gate& readers);
 
     // `wrote`: the earlier ids of which the history has changes, oldest first.
     void start(const replica_identity& who, std::vector<replica_id> wrote);
@@ -91,7 +91,7 @@ private:
     void report_fork();
     void count_unclaimed(const keyspace& state);
 
-    turn& turn_;
+    step_context& step_;
     read_gate& readers_;
 
     replica_id id_{};

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/state/change_codec.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <set>
 
@@ -14,7 +14,7 @@ public:
     void close() { closed_ = true; }
 
     // Asked when all causes of the run are here. The first refusal of a run is told as `part_ready`.
-    [[nodiscard]] bool passes(turn& step, const run_header& run) {
+    [[nodiscard]] bool passes(step_context& step, const run_header& run) {
         if (!run.joint || !closed_ || run.joint->number == passing_) return true;
         if (told_.insert(run.joint->number).second)
             step.ask(part_ready{*run.joint, {run.origin, run.end - 1}});

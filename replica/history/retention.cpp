@@ -60,7 +60,7 @@ std::vector<held_snapshot> retention::held_snapshots(const fetchers& of) const {
     return out;
 }
 
-void retention::want_verified(turn& step) {
+void retention::want_verified(step_context& step) {
     if (!verify_older_ || verifying_ || snapshots_.size() < limits::snapshots_kept) return;
     verify_older_ = false;
     verifying_ = true;

@@ -1,7 +1,7 @@
 #pragma once
 #include "replica/api/status.hpp"
 #include "replica/runtime/log.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <map>
@@ -45,7 +45,7 @@ public:
     // Asks for a check of the fallback snapshot, which may rot unseen: once after each start, and whenever
     // another snapshot becomes the fallback. The newest snapshot needs none: the start read it, or it was
     // just written.
-    void want_verified(turn& step);
+    void want_verified(step_context& step);
     void verified() { verifying_ = false; }
 
     [[nodiscard]] log_index log_first() const { return log_first_; } // the oldest run that is kept

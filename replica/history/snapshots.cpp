@@ -6,9 +6,9 @@
 
 namespace weft {
 
-snapshots::snapshots(const replica_options& options, turn& turn, const member_formats& formats,
-                     durability& durability, history& history)
-    : options_(options), turn_(turn), formats_(formats), durability_(durability),
+snapshots::snapshots(const replica_options& options, step_context& step,
+                     const member_formats& formats, durability& durability, history& history)
+    : options_(options), step_(step), formats_(formats), durability_(durability),
       history_(history) {}
 
 void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
@@ -19,19 +19,19 @@ void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
 void snapshots::restart_interval() {
     if (options_.snapshot_interval_ms > 0)
         interval_due_ =
-            turn_.now.after_ms(static_cast<std::int64_t>(options_.snapshot_interval_ms));
+            step_.now.after_ms(static_cast<std::int64_t>(options_.snapshot_interval_ms));
 }
 
-void snapshots::take(callback whom) {
+void snapshots::take(callback on_taken) {
     if (next_waiters_.size() >= limits::waiters_max) {
-        auto refused = [whom = std::move(whom)](const result<void>& why) {
-            whom(fail(why.error()));
+        auto refused = [on_taken = std::move(on_taken)](const result<void>& why) {
+            on_taken(fail(why.error()));
         };
-        turn_.ask(answer{refused, fail(errc::over_limit, "too many callers wait already")});
+        step_.ask(answer{refused, fail(errc::over_limit, "too many callers wait already")});
         return;
     }
-    next_waiters_.push_back(std::move(whom));
-    turn_.again();
+    next_waiters_.push_back(std::move(on_taken));
+    step_.again();
 }
 
 void snapshots::take_for_peer(bool reads_old_only) {
@@ -53,14 +53,14 @@ instant snapshots::next_due() const {
     if (!options_.area.empty()) // thousands of small areas must not each keep a long log
         most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
     bool by_size = most > 0 && bytes_since() >= most;
-    return std::max(by_size || replacing_ ? turn_.now : interval_due_, not_before_);
+    return std::max(by_size || replacing_ ? step_.now : interval_due_, not_before_);
 }
 
 instant snapshots::due() const { return std::min(next_due(), retention_.due()); }
 
-void snapshots::tend() {
+void snapshots::tick() {
     want_snapshot();
-    retention_.want_verified(turn_);
+    retention_.want_verified(step_);
 }
 
 void snapshots::want_snapshot() {
@@ -72,7 +72,7 @@ void snapshots::want_snapshot() {
             answer_all(next_waiters_, all.empty() ? snapshot_info{} : all.back());
             return;
         }
-        if (!asked && turn_.now < next_due()) return;
+        if (!asked && step_.now < next_due()) return;
         under_way_ = true;
         taken_ = history_.image();
         logged_at_taken_ = history_.logged_bytes();
@@ -87,7 +87,7 @@ void snapshots::want_snapshot() {
             !for_old_reader_ && formats_.unable_to_read(level_of(newest_image_format)).empty();
         taken_->format = all_read_it ? newest_image_format : image_format::whole_vectors;
         if (!all_read_it) old_format_.insert(taken_->header.at);
-        turn_.ask(write_snapshot{*std::exchange(taken_, std::nullopt)});
+        step_.ask(write_snapshot{*std::exchange(taken_, std::nullopt)});
     } else {
         durability_.ask_for_sync();
     }
@@ -108,8 +108,8 @@ void snapshots::on_written(const snapshot_written& written,
     // After a snapshot of a joined state none is taken until that state is ours.
     under_way_ = std::exchange(writes_joined_, false);
     if (written.failed) {
-        not_before_ = turn_.now.after_ms(limits::snapshot_retry_ms);
-        turn_.report(severity::warning, "snapshot.failed",
+        not_before_ = step_.now.after_ms(limits::snapshot_retry_ms);
+        step_.report(severity::warning, "snapshot.failed",
                      to_string(*written.failed) + "; the log is kept, and another is tried in " +
                          std::to_string(limits::snapshot_retry_ms / 1000) + " s");
         answer_all(current_waiters_, fail(*written.failed));
@@ -119,17 +119,18 @@ void snapshots::on_written(const snapshot_written& written,
     retention_.add(written.what);
     logged_at_newest_ = logged_at_taken_;
     restart_interval();
-    turn_.report(severity::info, "snapshot.written",
+    step_.report(severity::info, "snapshot.written",
                  "at log run " + std::to_string(static_cast<std::uint64_t>(written.what.at)) +
                      ", " + std::to_string(written.what.size_bytes) + " bytes");
-    if (!drop_old(fetchers_of)) turn_.store_identity();
+    if (!drop_old(fetchers_of)) step_.store_identity();
     answer_all(current_waiters_, written.what);
 }
 
 void snapshots::answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome) {
-    for (auto& whom : std::exchange(whose, {})) {
-        turn_.ask(
-            answer{[whom = std::move(whom), outcome](const result<void>&) { whom(outcome); }, {}});
+    for (auto& on_taken : std::exchange(whose, {})) {
+        step_.ask(answer{
+            [on_taken = std::move(on_taken), outcome](const result<void>&) { on_taken(outcome); },
+            {}});
     }
 }
 
@@ -164,21 +165,21 @@ void snapshots::start_afresh(const snapshot_info& only) {
 bool snapshots::drop_old(const retention::fetchers& fetchers_of) {
     auto gone = retention_.drop_old(fetchers_of);
     if (gone.empty()) return false;
-    turn_.store_identity();
-    for (log_index at : gone) turn_.ask(remove_snapshot{at});
+    step_.store_identity();
+    for (log_index at : gone) step_.ask(remove_snapshot{at});
     return true;
 }
 
 void snapshots::remove(log_index at) {
     retention_.remove(at);
-    turn_.store_identity();
-    turn_.ask(remove_snapshot{at});
+    step_.store_identity();
+    step_.ask(remove_snapshot{at});
 }
 
 void snapshots::lose(log_index at, const error& why) {
     if (!retention_.remove(at)) return;
-    turn_.store_identity();
-    turn_.ask(set_aside_snapshot{at, why});
+    step_.store_identity();
+    step_.ask(set_aside_snapshot{at, why});
     replace_lost();
 }
 
@@ -186,7 +187,7 @@ void snapshots::on_verified(const snapshot_verified& verified) {
     retention_.verified();
     if (!verified.failed || verified.failed->code == errc::not_found) return; // it has gone since
     if (verified.failed->code == errc::log_damaged) return lose(verified.at, *verified.failed);
-    turn_.report(severity::warning, "snapshot.unreadable", to_string(*verified.failed));
+    step_.report(severity::warning, "snapshot.unreadable", to_string(*verified.failed));
 }
 
 void snapshots::disk_has_space() {
@@ -195,8 +196,8 @@ void snapshots::disk_has_space() {
 }
 
 void snapshots::want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all) {
-    if (auto before = retention_.look_for_cut(turn_.now))
-        turn_.ask(
+    if (auto before = retention_.look_for_cut(step_.now))
+        step_.ask(
             find_log_cut{std::min(*before, needed), seen_by_all(), retention_.is_disk_full()});
 }
 
@@ -205,14 +206,14 @@ void snapshots::on_log_cut_found(const log_cut_found& cut, const retention::behi
     if (!retention_.cut(found)) return;
     history_.raise_floor(found.floor);
     if (found.by_limit) {
-        turn_.report(severity::warning, "log.limit",
+        step_.report(severity::warning, "log.limit",
                      "the log reached its limit, or the disk has little space: its runs before " +
                          std::to_string(static_cast<std::uint64_t>(found.first)) + " go, though " +
                          who_lacks(found.floor) +
                          " did not confirm them and may have to fetch the state instead");
     }
-    turn_.store_identity();
-    turn_.ask(drop_log{found.first});
+    step_.store_identity();
+    step_.ask(drop_log{found.first});
 }
 
 } // namespace weft

@@ -5,7 +5,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/retention.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <optional>
@@ -23,14 +23,14 @@ namespace weft {
 // snapshot, and applies the log after it.
 class snapshots {
 public:
-    snapshots(const replica_options& options, turn& turn, const member_formats& formats,
+    snapshots(const replica_options& options, step_context& step, const member_formats& formats,
               durability& durability, history& history);
 
     void start(log_index log_first, std::vector<snapshot_info> there);
     // Takes a snapshot as soon as possible; calls back, through an effect, when it is durable. If nothing
     // happened since the newest snapshot, the answer is that one.
     using callback = std::function<void(result<snapshot_info>)>;
-    void take(callback whom);
+    void take(callback on_taken);
     // A peer asks for a state and none fits it: takes a snapshot, unless one comes anyway.
     void take_for_peer(bool reads_old_only);
     // Whether a peer that reads only the older format can read that snapshot.
@@ -59,7 +59,7 @@ public:
     void disk_has_space();
 
     // Begins the snapshot that is due, and has it written once the log is durable up to it.
-    void tend();
+    void tick();
     // Asks the log which part may be dropped. Runs from `needed` on stay, and so do runs that some member
     // lacks.
     void want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all);
@@ -87,7 +87,7 @@ private:
     void answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const member_formats& formats_;
     durability& durability_;
     history& history_;

@@ -13,11 +13,11 @@ constexpr std::size_t catch_up_bytes = 1U << 20U;
 
 } // namespace
 
-state_transfer::state_transfer(turn& turn, read_gate& readers, clocks& clocks,
+state_transfer::state_transfer(step_context& step, read_gate& readers, clocks& clocks,
                                subscribers& subscribers, const own_ids& ids,
                                const durability& durability, arbiter& arbiter, history& history,
                                snapshots& snapshots)
-    : turn_(turn), readers_(readers), clocks_(clocks), subscribers_(subscribers), ids_(ids),
+    : step_(step), readers_(readers), clocks_(clocks), subscribers_(subscribers), ids_(ids),
       durability_(durability), arbiter_(arbiter), history_(history), snapshots_(snapshots) {}
 
 // ---- receiving
@@ -26,21 +26,21 @@ void state_transfer::drop_needless(const std::function<bool(replica_id)>& log_re
     // The process before this one had joined that state, and ended before it removed the file.
     if (staged_ && !incoming_ && log_reaches(staged_->what.from)) {
         staged_.reset();
-        turn_.ask(discard_staged{});
+        step_.ask(discard_staged{});
     }
     bool receiving = incoming_ && incoming_->at == transfer_phase::receiving;
     if (receiving && log_reaches(incoming_->what.from)) { // others' logs brought what it lacks
-        turn_.report(severity::info, "transfer.needless",
+        step_.report(severity::info, "transfer.needless",
                      "the state of '" + incoming_->peer +
                          "': other logs brought what its log lacks");
         incoming_.reset();
-        turn_.ask(discard_staged{});
+        step_.ask(discard_staged{});
     }
 }
 
 bool state_transfer::may_fetch() const {
     if (incoming_ && incoming_->at != transfer_phase::receiving) return false;
-    return turn_.now >= not_before_ && !durability_.disk_full();
+    return step_.now >= not_before_ && !durability_.disk_full();
 }
 
 void state_transfer::fetch(session_id link, replica_id from, const std::string& member) {
@@ -54,7 +54,7 @@ void state_transfer::fetch(session_id link, replica_id from, const std::string& 
             incoming_->of_earlier_life = true;
         }
         staged_.reset();
-        turn_.report(severity::info, "transfer.begin",
+        step_.report(severity::info, "transfer.begin",
                      "the log of '" + member +
                          "' does not reach this replica any more: its state is "
                          "fetched" +
@@ -63,13 +63,13 @@ void state_transfer::fetch(session_id link, replica_id from, const std::string& 
     incoming_state& t = *incoming_;
     t.peer = member;
     t.from = link;
-    t.moved = turn_.now;
+    t.moved = step_.now;
     if (t.staged > 0 && t.staged == t.what.snapshot.size) { // all came, then the process ended
         t.at = transfer_phase::waiting;
         return;
     }
     t.asked = t.staged + limits::transfer_window_bytes;
-    turn_.ask(send_message{link, state_request{t.what.snapshot, t.staged, t.asked}});
+    step_.ask(send_message{link, state_request{t.what.snapshot, t.staged, t.asked}});
 }
 
 void state_transfer::fetch_instead(session_id link, replica_id from, const std::string& member) {
@@ -86,7 +86,7 @@ bool state_transfer::end_replacing() {
     if (!incoming_ || !incoming_->replaces) return true;
     if (incoming_->at == transfer_phase::joining) return false;
     if (incoming_->at == transfer_phase::writing) snapshots_.end_join();
-    turn_.ask(release_state{std::move(incoming_->joined.image.objects)});
+    step_.ask(release_state{std::move(incoming_->joined.image.objects)});
     discard();
     return true;
 }
@@ -97,7 +97,7 @@ void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
     if (chunk.snapshot != t.what.snapshot) {
         if (chunk.offset != 0) return; // of an earlier request
         if (t.staged > 0) {
-            turn_.report(severity::warning, "transfer.anew",
+            step_.report(severity::warning, "transfer.anew",
                          "the state of '" + t.peer + "', of which " + std::to_string(t.staged) +
                              " bytes had come, is not kept there any more: a newer one is fetched "
                              "from its beginning");
@@ -108,9 +108,9 @@ void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
         t.asked = limits::transfer_window_bytes;
     }
     if (chunk.offset != t.staged) return;
-    turn_.ask(stage_state{t.what, chunk.offset, chunk.data});
+    step_.ask(stage_state{t.what, chunk.offset, chunk.data});
     t.staged += chunk.data.view.size();
-    t.moved = turn_.now;
+    t.moved = step_.now;
     if (t.staged == t.what.snapshot.size) {
         t.at = transfer_phase::waiting;
         return;
@@ -118,7 +118,7 @@ void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
     if (t.asked - t.staged > limits::transfer_window_bytes / 2 || t.asked >= t.what.snapshot.size)
         return;
     std::uint64_t until = t.staged + limits::transfer_window_bytes;
-    turn_.ask(send_message{link, state_request{t.what.snapshot, t.asked, until}});
+    step_.ask(send_message{link, state_request{t.what.snapshot, t.asked, until}});
     t.asked = until;
 }
 
@@ -129,7 +129,7 @@ void state_transfer::on_refused(session_id link) {
 
 void state_transfer::discard() {
     incoming_.reset();
-    turn_.ask(discard_staged{});
+    step_.ask(discard_staged{});
 }
 
 void state_transfer::on_staging_failed(const staging_failed& failed) {
@@ -138,15 +138,15 @@ void state_transfer::on_staging_failed(const staging_failed& failed) {
 }
 
 void state_transfer::give_up(const error& why) {
-    turn_.report(severity::warning, "transfer.failed",
+    step_.report(severity::warning, "transfer.failed",
                  "the state of '" + incoming_->peer + "': " + to_string(why) +
                      "; what came of it is thrown away");
     if (incoming_->at >= transfer_phase::joining) snapshots_.end_join();
-    turn_.ask(release_state{std::move(incoming_->joined.image.objects)});
+    step_.ask(release_state{std::move(incoming_->joined.image.objects)});
     incoming_.reset();
     std::int64_t wait_ms = std::int64_t{limits::transfer_stall_ms} << std::min(failures_++, 6U);
-    not_before_ = turn_.now.after_ms(wait_ms);
-    turn_.ask(discard_staged{});
+    not_before_ = step_.now.after_ms(wait_ms);
+    step_.ask(discard_staged{});
 }
 
 // The peer is not at fault if some bytes came to an earlier process: these may have been damaged here.
@@ -165,7 +165,7 @@ void state_transfer::join_when_ready() {
     if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.under_way()) return;
     incoming_->at = transfer_phase::joining;
     snapshots_.begin_join();
-    turn_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
+    step_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
 }
 
 std::optional<state_transfer::blame> state_transfer::on_joined(const state_joined& joined) {
@@ -216,7 +216,7 @@ bool state_transfer::catches_up() const {
     return incoming_ && incoming_->at == transfer_phase::catching_up && !incoming_->reading;
 }
 
-instant state_transfer::due() const { return catches_up() ? turn_.now : instant::never(); }
+instant state_transfer::due() const { return catches_up() ? step_.now : instant::never(); }
 
 // Applies the next run of our log to the joined state. If that fails, its snapshot is of no use.
 result<void> state_transfer::take_next(const shared_bytes& run) {
@@ -248,7 +248,7 @@ std::optional<state_transfer::blame> state_transfer::catch_up() {
     while (t.next < tail.end() && done_bytes < catch_up_bytes) {
         if (!tail.holds_bytes_of(t.next)) {
             t.reading = true;
-            turn_.ask(read_log{session_id{}, t.next, {}, catch_up_bytes});
+            step_.ask(read_log{session_id{}, t.next, {}, catch_up_bytes});
             break;
         }
         const shared_bytes& run = tail.at(t.next).bytes;
@@ -268,14 +268,14 @@ bool state_transfer::stand_on_joined() {
     std::uint64_t operations =
         done.joined.image.header.vector().operations_beyond(history_.applied());
     history_.replace(std::move(done.joined.image), done.written);
-    turn_.ask(discard_staged{});
+    step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
     std::size_t keys = done.joined.changed ? done.joined.changed->size() : state.objects();
-    turn_.report(severity::info, "transfer.done",
+    step_.report(severity::info, "transfer.done",
                  "the state of '" + done.peer + "' was joined with this one: " +
                      std::to_string(operations) + " operations, " + std::to_string(keys) + " keys");
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
-    arbiter_.rebuild(state, history_.tail().end(), turn_.wall_ms);
+    arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms);
     return true;
 }
 

@@ -8,8 +8,8 @@
 #include "replica/history/own_ids.hpp"
 #include "replica/history/snapshots.hpp"
 #include "replica/read_gate.hpp"
+#include "replica/step_context.hpp"
 #include "replica/subscribers.hpp"
-#include "replica/turn.hpp"
 
 #include <functional>
 #include <optional>
@@ -28,13 +28,13 @@ namespace weft {
 //                ours
 class state_transfer {
 public:
-    state_transfer(turn& turn, read_gate& readers, clocks& clocks, subscribers& subscribers,
+    state_transfer(step_context& step, read_gate& readers, clocks& clocks, subscribers& subscribers,
                    const own_ids& ids, const durability& durability, arbiter& arbiter,
                    history& history, snapshots& snapshots);
 
     // A transfer was given up, and the peer on that link is at fault.
     struct blame {
-        session_id whom{};
+        session_id callback{};
         error why;
     };
 
@@ -77,7 +77,7 @@ private:
     [[nodiscard]] bool catches_up() const;
     [[nodiscard]] result<void> take_next(const shared_bytes& run);
 
-    turn& turn_;
+    step_context& step_;
     read_gate& readers_;
     clocks& clocks_;
     subscribers& subscribers_;

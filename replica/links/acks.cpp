@@ -6,28 +6,28 @@
 
 namespace weft {
 
-acks::acks(const replica_options& options, const turn& turn, const own_ids& ids,
+acks::acks(const replica_options& options, const step_context& step, const own_ids& ids,
            durability& durability, const history& history, const membership& membership,
            sessions& sessions, const interests& interests, lags& lags)
-    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       membership_(membership), sessions_(sessions), interests_(interests), lags_(lags) {}
 
 void acks::send(session& s) {
     bool waiting = durability_.waits_for_others();
-    if (waiting) s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (waiting) s.acks.next_asking = step_.now.after_ms(limits::ack_at_once_ms / 2);
     if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), waiting))
         sessions_.send(s, std::move(*ack));
 }
 
 void acks::ask_for_durable(session& s) {
-    if (turn_.now < s.acks.next_asking) return;
-    s.acks.next_asking = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (step_.now < s.acks.next_asking) return;
+    s.acks.next_asking = step_.now.after_ms(limits::ack_at_once_ms / 2);
     if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), true))
         sessions_.send(s, std::move(*ack));
 }
 
 void acks::send_soon() {
-    if (next_acks_ == instant::never()) next_acks_ = turn_.now.after_ms(limits::ack_delay_ms);
+    if (next_acks_ == instant::never()) next_acks_ = step_.now.after_ms(limits::ack_delay_ms);
 }
 
 void acks::on_synced() {
@@ -40,11 +40,11 @@ void acks::ack_at_once(session& s) {
     bool news = std::any_of(s.acks.awaits.begin(), s.acks.awaits.end(), [&](replica_id id) {
         return durability_.confirmed().at(id) > s.acks.reported_durable.at(id);
     });
-    if (s.open && turn_.now < s.acks.at_once_until && news) send(s);
+    if (s.open && step_.now < s.acks.at_once_until && news) send(s);
 }
 
 void acks::on_ack(session& s, const ack_message& ack) {
-    if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = turn_.now;
+    if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
     s.take_ack(ack);
     s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
     sessions_.note_durable(s);
@@ -52,11 +52,11 @@ void acks::on_ack(session& s, const ack_message& ack) {
 }
 
 void acks::await(session& s, const std::vector<replica_id>& whose) {
-    if (turn_.now >= s.acks.at_once_until) {
+    if (step_.now >= s.acks.at_once_until) {
         s.acks.awaits.clear();
         s.acks.confirmed.clear();
     }
-    s.acks.at_once_until = turn_.now.after_ms(limits::ack_at_once_ms);
+    s.acks.at_once_until = step_.now.after_ms(limits::ack_at_once_ms);
     durability_.ask_for_sync();
     for (replica_id id : whose) {
         if (std::find(s.acks.awaits.begin(), s.acks.awaits.end(), id) == s.acks.awaits.end())
@@ -65,12 +65,12 @@ void acks::await(session& s, const std::vector<replica_id>& whose) {
     ack_at_once(s);
 }
 
-void acks::tend() {
-    bool everybody = turn_.now >= next_acks_;
+void acks::tick() {
+    bool everybody = step_.now >= next_acks_;
     if (everybody) next_acks_ = instant::never();
     if (!everybody && !durability_.waits_for_others()) return;
     for (auto& [id, s] : sessions_) {
-        if (s.open && (everybody || turn_.now >= s.acks.next_asking)) send(s);
+        if (s.open && (everybody || step_.now >= s.acks.next_asking)) send(s);
     }
 }
 
@@ -140,7 +140,7 @@ void acks::answer_relay(session& s, const relay_message& said) {
 std::vector<replica_id> acks::awaited_beyond(const session& s) const {
     std::vector<replica_id> out;
     for (const auto& [id, other] : sessions_) {
-        if (id == s.id || !other.open || turn_.now >= other.acks.at_once_until) continue;
+        if (id == s.id || !other.open || step_.now >= other.acks.at_once_until) continue;
         std::copy_if(other.acks.awaits.begin(), other.acks.awaits.end(), std::back_inserter(out),
                      [&](replica_id whose) { return whose != s.their_id; });
     }
@@ -157,11 +157,11 @@ void acks::relay() {
         relay_message out;
         std::vector<replica_id> awaited = awaited_beyond(s);
         bool again =
-            !awaited.empty() && (turn_.now >= s.acks.next_relay || awaited != s.acks.relayed);
-        if (again) s.acks.next_relay = turn_.now.after_ms(limits::ack_at_once_ms / 2);
+            !awaited.empty() && (step_.now >= s.acks.next_relay || awaited != s.acks.relayed);
+        if (again) s.acks.next_relay = step_.now.after_ms(limits::ack_at_once_ms / 2);
         s.acks.relayed = awaited;
         if (again) out.awaited = std::move(awaited);
-        if (turn_.now < s.acks.at_once_until) {
+        if (step_.now < s.acks.at_once_until) {
             any = true;
             auto tell = [&](const std::string& member, replica_id whose, std::uint64_t counter) {
                 if (member == s.name || counter == 0) return;

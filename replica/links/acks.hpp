@@ -7,7 +7,7 @@
 #include "replica/links/interests.hpp"
 #include "replica/links/lags.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <string>
@@ -23,7 +23,7 @@ namespace weft {
 // their disks. All of that is forgotten when nobody waits.
 class acks {
 public:
-    acks(const replica_options& options, const turn& turn, const own_ids& ids,
+    acks(const replica_options& options, const step_context& step, const own_ids& ids,
          durability& durability, const history& history, const membership& membership,
          sessions& sessions, const interests& interests, lags& lags);
 
@@ -40,7 +40,7 @@ public:
     // Passes on questions and answers of members without a link.
     void relay();
     // Sends the Acks that are due.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
 private:
@@ -51,7 +51,7 @@ private:
     [[nodiscard]] std::vector<replica_id> awaited_beyond(const session& s) const;
 
     const replica_options& options_;
-    const turn& turn_;
+    const step_context& step_;
     const own_ids& ids_;
     durability& durability_;
     const history& history_;

@@ -6,9 +6,9 @@
 
 namespace weft {
 
-addresses::addresses(const replica_options& options, turn& turn, membership& membership,
+addresses::addresses(const replica_options& options, step_context& step, membership& membership,
                      const peers& peers, sessions& sessions)
-    : options_(options), turn_(turn), membership_(membership), peers_(peers), sessions_(sessions) {}
+    : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions) {}
 
 void addresses::recall() {
     if (const listed_member* listed = membership_.listed().find(options_.name); listed != nullptr)
@@ -32,16 +32,16 @@ void addresses::ask(session& s) {
         return (one.greeting.features & feature_address) != 0 && own_address_.learns_from(one.url);
     };
     if (answers(s)) {
-        if (own_address_.asks(s.id, !others(answers), turn_.now))
+        if (own_address_.asks(s.id, !others(answers), step_.now))
             sessions_.send(s, address_message{own_address_.unknown(), {}, {}});
-    } else if (!others(answers) && turn_.now.ms_since(s.opened) >= limits::silence_ms_max) {
+    } else if (!others(answers) && step_.now.ms_since(s.opened) >= limits::silence_ms_max) {
         tell_no_address("those that it is linked with run a release that cannot say how");
     }
 }
 
 void addresses::tell_no_address(const std::string& why) {
     if (!own_address_.missed()) return;
-    turn_.report(severity::warning, "member.no_address",
+    step_.report(severity::warning, "member.no_address",
                  "other members cannot dial this one, which listens at " + own_address_.unknown() +
                      ": " + why +
                      ". It is linked only with those that it can dial. If there is a URL that "
@@ -52,7 +52,7 @@ void addresses::on_address(session& s, const address_message& said) {
     if (!s.open) return;
     if (!said.reached.empty()) {
         if (!own_address_.learn(said.reached)) return;
-        turn_.report(severity::info, "member.address",
+        step_.report(severity::info, "member.address",
                      "other members reach this one at " + said.reached + ", as '" + s.name +
                          "' found");
         membership_.mark(stale::own_entry);
@@ -80,7 +80,7 @@ void addresses::try_next(peer_entry& p) {
     if (asks == nullptr || p.tries.empty()) return p.tries.clear();
     if (asks->dialed && asks->url == p.tries.front()) return on_tried(p, std::nullopt);
     p.dialing.connecting = true;
-    turn_.ask(dial{peers_.id_of(p), p.tries.front()});
+    step_.ask(dial{peers_.id_of(p), p.tries.front()});
 }
 
 void addresses::on_tried(peer_entry& p, const std::optional<error>& why) {

@@ -4,7 +4,7 @@
 #include "replica/links/own_address.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <optional>
 #include <string>
@@ -18,7 +18,7 @@ namespace weft {
 // there, says nothing, and closes.
 class addresses {
 public:
-    addresses(const replica_options& options, turn& turn, membership& membership,
+    addresses(const replica_options& options, step_context& step, membership& membership,
               const peers& peers, sessions& sessions);
 
     // Before the first step.
@@ -40,7 +40,7 @@ private:
     void try_next(peer_entry& p);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     membership& membership_;
     const peers& peers_;
     sessions& sessions_;

@@ -29,16 +29,18 @@ std::string keys_in(const std::vector<range_digest>& ranges) {
     return out.empty() ? "no key: only the sums of all differ" : out;
 }
 
-void tell(turn& step, const comparison_callback& whom, const result<comparison>& outcome) {
-    step.ask(answer{[whom, outcome](const result<void>&) { whom(outcome); }, result<void>{}});
+void tell(step_context& step, const comparison_callback& callback,
+          const result<comparison>& outcome) {
+    step.ask(
+        answer{[callback, outcome](const result<void>&) { callback(outcome); }, result<void>{}});
 }
 
 void send(const checks::view& here, const session& s, message what) {
     here.step.ask(send_message{s.id, std::move(what)});
 }
 
-void conclude(turn& step, state_check& done, const result<comparison>& outcome) {
-    for (const auto& whom : done.whose) tell(step, whom, outcome);
+void conclude(step_context& step, state_check& done, const result<comparison>& outcome) {
+    for (const auto& callback : done.whose) tell(step, callback, outcome);
     done.counting.reset(); // it holds the copy, too
     step.ask(release_state{std::move(done.copy.objects)});
 }
@@ -70,11 +72,12 @@ bool has_work(const state_check& its, log_index log_end) {
 
 // ---- who asks
 
-void checks::want(turn& step, session_id with, instant deadline, comparison_callback whom) {
+void checks::want(step_context& step, session_id with, instant deadline,
+                  comparison_callback callback) {
     of_session& its = by_session_[with];
     if (its.waiting.size() >= limits::waiters_max)
-        return tell(step, whom, fail(errc::over_limit, "too many callers wait already"));
-    its.waiting.push_back({deadline, std::move(whom)});
+        return tell(step, callback, fail(errc::over_limit, "too many callers wait already"));
+    its.waiting.push_back({deadline, std::move(callback)});
 }
 
 // ---- from begin to end
@@ -114,10 +117,11 @@ state_check& checks::freeze(const view& here, const session& s, std::uint64_t nu
 
 void checks::begin_check(const view& here, const session& s, of_session& its) {
     std::vector<comparison_callback> whose;
-    for (auto& [deadline, whom] : std::exchange(its.waiting, {})) whose.push_back(std::move(whom));
+    for (auto& [deadline, callback] : std::exchange(its.waiting, {}))
+        whose.push_back(std::move(callback));
     its.wanted = false;
     if (auto why = cannot_check(here, s)) {
-        for (const auto& whom : whose) tell(here.step, whom, fail(*why));
+        for (const auto& callback : whose) tell(here.step, callback, fail(*why));
         return;
     }
     state_check& fresh = freeze(here, s, ++newest_number_);
@@ -180,21 +184,21 @@ void checks::end_all(const view& here, const error& why) {
     for (auto& [id, its] : by_session_) end_check(here, here.sessions.at(id), why, true);
 }
 
-void checks::forget(turn& step, session_id id, const error& why) {
+void checks::forget(step_context& step, session_id id, const error& why) {
     auto gone = by_session_.extract(id);
     if (gone.empty()) return;
     of_session& its = gone.mapped();
-    for (const auto& [deadline, whom] : its.waiting) tell(step, whom, fail(why));
+    for (const auto& [deadline, callback] : its.waiting) tell(step, callback, fail(why));
     if (its.running) conclude(step, *its.running, early_outcome(*its.running, why));
 }
 
-void checks::forget_all(turn& step, const error& why) {
+void checks::forget_all(step_context& step, const error& why) {
     while (!by_session_.empty()) forget(step, by_session_.begin()->first, why);
 }
 
 // ---- as time goes on
 
-void checks::tend(const view& here) {
+void checks::tick(const view& here) {
     if (by_session_.empty()) return;
     bool slice = here.step.now >= next_slice_;
     std::size_t sharing = std::max<std::size_t>(under_way(), 1);

@@ -3,7 +3,7 @@
 #include "replica/history/log_tail.hpp"
 #include "replica/links/session.hpp"
 #include "replica/links/state_check.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <memory>
@@ -36,7 +36,7 @@ class checks {
 public:
     // The replica, for one call.
     struct view {
-        turn& step;
+        step_context& step;
         const log_tail& log;
         const version_vector& applied;
         const version_vector& floor;
@@ -47,7 +47,7 @@ public:
 
     // Calls back, through an effect, when the states were compared. timed_out if that has not begun by
     // `deadline`.
-    void want(turn& step, session_id with, instant deadline, comparison_callback whom);
+    void want(step_context& step, session_id with, instant deadline, comparison_callback callback);
     // Heartbeats say that the two states differ: asks for a check that finds the keys.
     void want_keys(session_id with) { by_session_[with].wanted = true; }
 
@@ -55,7 +55,7 @@ public:
     void on_digests(const view& here, session& s, const digests_message& digests);
     void on_log_read(const view& here, const log_read& read);
     // Begins the checks that wait, and advances the running ones by a slice.
-    void tend(const view& here);
+    void tick(const view& here);
     [[nodiscard]] instant due(instant now, log_index log_end) const;
     // The copies that are under way need the log from this run on.
     [[nodiscard]] log_index log_needed(log_index log_end) const;
@@ -63,8 +63,8 @@ public:
     // Ends all running checks, and tells the peers why.
     void end_all(const view& here, const error& why);
     // The link is gone.
-    void forget(turn& step, session_id id, const error& why);
-    void forget_all(turn& step, const error& why);
+    void forget(step_context& step, session_id id, const error& why);
+    void forget_all(step_context& step, const error& why);
 
 private:
     struct of_session {

@@ -4,12 +4,12 @@
 
 namespace weft {
 
-digests::digests(turn& turn, const own_ids& ids, const durability& durability, history& history,
-                 const peers& peers, sessions& sessions)
-    : turn_(turn), ids_(ids), durability_(durability), history_(history), peers_(peers),
+digests::digests(step_context& step, const own_ids& ids, const durability& durability,
+                 history& history, const peers& peers, sessions& sessions)
+    : step_(step), ids_(ids), durability_(durability), history_(history), peers_(peers),
       sessions_(sessions) {}
 
-void digests::verify(std::optional<peer_id> whom, instant deadline, verify_callback done) {
+void digests::verify(std::optional<peer_id> callback, instant deadline, verify_callback done) {
     struct gathered {
         std::vector<peer_verification> all;
         std::size_t open = 0;
@@ -19,7 +19,8 @@ void digests::verify(std::optional<peer_id> whom, instant deadline, verify_callb
     all->done = std::move(done);
     for (const peer_entry& p : peers_) {
         // A peer that is not configured is compared only while it is linked.
-        if (whom ? peers_.id_of(p) != *whom : !(p.configured && p.plan.should_link) && !p.session)
+        if (callback ? peers_.id_of(p) != *callback
+                     : !(p.configured && p.plan.should_link) && !p.session)
             continue;
         std::size_t place = all->all.size();
         all->all.push_back({p.shown_name(), p.id, {}});
@@ -29,17 +30,17 @@ void digests::verify(std::optional<peer_id> whom, instant deadline, verify_callb
             if (--all->open == 0) all->done(std::move(all->all));
         };
         if (p.session) {
-            checks_.want(turn_, *p.session, deadline, std::move(gather));
+            checks_.want(step_, *p.session, deadline, std::move(gather));
             continue;
         }
         std::string why = p.paused       ? ": paused here by an operator"
                           : p.last_error ? ": " + p.last_error->detail
                                          : std::string();
         error unlinked{errc::unreachable, "not linked" + why};
-        turn_.ask(answer{[gather, unlinked](const result<void>&) { gather(fail(unlinked)); }, {}});
+        step_.ask(answer{[gather, unlinked](const result<void>&) { gather(fail(unlinked)); }, {}});
     }
-    if (all->open == 0) turn_.ask(answer{[all](const result<void>&) { all->done({}); }, {}});
-    turn_.again();
+    if (all->open == 0) step_.ask(answer{[all](const result<void>&) { all->done({}); }, {}});
+    step_.again();
 }
 
 void digests::compare(session& s, const heartbeat_message& beat) {
@@ -51,23 +52,23 @@ void digests::compare(session& s, const heartbeat_message& beat) {
     note_comparison(s, history_.objects().digest(), {beat.digest});
     // A check finds the keys that differ. It works on copies, so writes do not end the search.
     bool search = entry->digest.mismatch && entry->digest.mismatch_keys.empty();
-    if (!search || turn_.now < s.next_mismatch_check) return;
-    s.next_mismatch_check = turn_.now.after_ms(limits::mismatch_check_ms);
+    if (!search || step_.now < s.next_mismatch_check) return;
+    s.next_mismatch_check = step_.now.after_ms(limits::mismatch_check_ms);
     checks_.want_keys(s.id);
 }
 
 void digests::note_comparison(session& s, const state_digest& ours, const state_digest& theirs) {
     peer_entry* entry = sessions_.entry_of(s);
     if (entry == nullptr) return;
-    digest_compared_ = turn_.now;
-    entry->digest.compared = turn_.now;
+    digest_compared_ = step_.now;
+    entry->digest.compared = step_.now;
     if (ours == theirs) {
         entry->digest.mismatch = false;
         entry->digest.mismatch_keys.clear();
         return;
     }
     if (std::exchange(entry->digest.mismatch, true)) return;
-    turn_.report(severity::error, "digest.mismatch",
+    step_.report(severity::error, "digest.mismatch",
                  "equal version vectors, but another state at " + s.name + ": here " +
                      to_string(ours) + ", there " + to_string(theirs) +
                      ". One of the two is damaged in memory or by a defect, or a directory that "
@@ -79,7 +80,7 @@ void digests::note_keys(session& s, const std::string& keys) {
     peer_entry* entry = sessions_.entry_of(s);
     if (entry == nullptr || entry->digest.mismatch_keys == keys) return;
     entry->digest.mismatch_keys = keys;
-    turn_.report(severity::error, "digest.mismatch_keys",
+    step_.report(severity::error, "digest.mismatch_keys",
                  "the states here and at " + s.name + " differ in: " + keys);
 }
 

@@ -5,7 +5,7 @@
 #include "replica/links/checks.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <optional>
@@ -18,7 +18,7 @@ namespace weft {
 // state. Heartbeats tell that where two version vectors happen to be equal; a check finds it out at any time.
 class digests final : checked_replica {
 public:
-    digests(turn& turn, const own_ids& ids, const durability& durability, history& history,
+    digests(step_context& step, const own_ids& ids, const durability& durability, history& history,
             const peers& peers, sessions& sessions);
 
     // Compares this state with that of one peer, or of all that are linked or configured. Each comparison is
@@ -26,7 +26,7 @@ public:
     // when all outcomes are known. A comparison that has not begun by `deadline` is timed_out; one that has
     // begun may take check_ms_max.
     using verify_callback = std::function<void(std::vector<peer_verification>)>;
-    void verify(std::optional<peer_id> whom, instant deadline, verify_callback done);
+    void verify(std::optional<peer_id> callback, instant deadline, verify_callback done);
     // Compares the digest in a heartbeat, if the peer's version vector is ours.
     void compare(session& s, const heartbeat_message& beat);
     // When two digests were compared last; before 0 if never.
@@ -40,16 +40,16 @@ public:
         checks_.on_digests(for_checks(), s, said);
     }
     void on_log_read(const log_read& read) { checks_.on_log_read(for_checks(), read); }
-    void tend() { checks_.tend(for_checks()); }
-    [[nodiscard]] instant due() const { return checks_.due(turn_.now, history_.tail().end()); }
+    void tick() { checks_.tick(for_checks()); }
+    [[nodiscard]] instant due() const { return checks_.due(step_.now, history_.tail().end()); }
     [[nodiscard]] log_index log_needed() const { return checks_.log_needed(history_.tail().end()); }
     void end_all(const error& why) { checks_.end_all(for_checks(), why); }
-    void forget(session_id id, const error& why) { checks_.forget(turn_, id, why); }
-    void cancel(const error& why) { checks_.forget_all(turn_, why); }
+    void forget(session_id id, const error& why) { checks_.forget(step_, id, why); }
+    void cancel(const error& why) { checks_.forget_all(step_, why); }
 
 private:
     [[nodiscard]] checks::view for_checks() {
-        return {turn_,
+        return {step_,
                 history_.tail(),
                 history_.applied(),
                 history_.floor(),
@@ -62,7 +62,7 @@ private:
     void note_comparison(session& s, const state_digest& ours, const state_digest& theirs) override;
     void note_keys(session& s, const std::string& keys) override;
 
-    turn& turn_;
+    step_context& step_;
     const own_ids& ids_;
     const durability& durability_;
     history& history_;

@@ -7,14 +7,14 @@
 
 namespace weft {
 
-forks::forks(turn& turn, own_ids& ids, const durability& durability, history& history,
-             sessions& sessions, interests& interests, hangups& hangups)
-    : turn_(turn), ids_(ids), durability_(durability), history_(history), sessions_(sessions),
-      interests_(interests), hangups_(hangups) {}
+forks::forks(step_context& step, own_ids& ids, const durability& durability, history& history,
+             sessions& sessions, interests& interests, session_teardown& session_teardown)
+    : step_(step), ids_(ids), durability_(durability), history_(history), sessions_(sessions),
+      interests_(interests), teardown_(session_teardown) {}
 
 void forks::take_new_id(const std::string& why, bool forked) {
     history_.take_new_id(why, forked);
-    hangups_.drop_all({errc::closed, "this replica takes a new id"});
+    teardown_.drop_all({errc::closed, "this replica takes a new id"});
 }
 
 void forks::lost_tail(const session& s, std::uint64_t theirs) {
@@ -42,7 +42,7 @@ void forks::note_more(session& s, replica_id which, std::uint64_t theirs) {
     if (!doubted || newest.counter < *doubted || is_confirmed(newest)) return;
     s.fork.doubted = true;
     ask_again(s);
-    turn_.ask(mend{s.id});
+    step_.ask(mend{s.id});
 }
 
 bool forks::is_confirmed(dot operation) const {
@@ -61,7 +61,7 @@ void forks::ask_again(session& s) {
     s.state.below_floor = interests_.below_floor(s);
     sessions_.note_durable(s);
     if (s.asking.asked_once || !s.stands_still()) interests_.refresh();
-    turn_.again();
+    step_.again();
 }
 
 // ---- two histories
@@ -86,7 +86,7 @@ bool forks::found(session& s, replica_id which, const error& why) {
         said.verdicts.set(each, 1 + verdict_on(history_.state(), each));
     bool has_verdict = said.verdicts.at(which) > 1;
     if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(said));
-    turn_.ask(mend{s.id});
+    step_.ask(mend{s.id});
     return has_verdict || stop_spreading(which, why);
 }
 
@@ -118,18 +118,18 @@ void forks::on_message(session& s, const fork_message& said) {
         case step::found:
             s.fork.their_verdicts.join(said.verdicts);
             s.fork.judged = false;
-            turn_.ask(mend{s.id});
+            step_.ask(mend{s.id});
             for (const auto& e : said.verdicts.entries()) {
                 if (!found_at(s, e.replica)) return;
             }
             return;
         case step::ask:
-            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::question});
+            return step_.ask(compare_log{s.id, said.points, compare_log::kind::question});
         case step::void_runs:
             ++s.fork.compares;
             ask_again(s);
-            return turn_.ask(compare_log{s.id, said.points, compare_log::kind::verdicts});
-        case step::answer: return turn_.ask(mend{s.id, said});
+            return step_.ask(compare_log{s.id, said.points, compare_log::kind::verdicts});
+        case step::answer: return step_.ask(mend{s.id, said});
         case step::wants_state:
         case step::takes_state:
             history_.seal();
@@ -192,7 +192,7 @@ bool forks::check_hello(session& s, const hello_message& hello) {
         sessions_.send(s, std::move(void_runs));
     if (!on_disk.points.empty()) {
         ++s.fork.compares;
-        turn_.ask(std::move(on_disk));
+        step_.ask(std::move(on_disk));
     }
     s.state.below_floor = interests_.below_floor(s);
     for (std::size_t i = 0; i < findings.size(); ++i) {

@@ -2,8 +2,8 @@
 #include "replica/event.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/interests.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 
 #include <span>
@@ -27,8 +27,8 @@ namespace weft {
 //              missing runs have come here and continue the earlier id
 class forks {
 public:
-    forks(turn& turn, own_ids& ids, const durability& durability, history& history,
-          sessions& sessions, interests& interests, hangups& hangups);
+    forks(step_context& step, own_ids& ids, const durability& durability, history& history,
+          sessions& sessions, interests& interests, session_teardown& session_teardown);
 
     // The next three calls return false if this replica took a new id. Then all sessions are closed, `s` too.
     [[nodiscard]] bool check_hello(session& s, const hello_message& hello);
@@ -72,13 +72,13 @@ private:
     [[nodiscard]] bool yields_rights(const session& s);
     [[nodiscard]] std::uint64_t stated_in(const received& got, replica_id which) const;
 
-    turn& turn_;
+    step_context& step_;
     own_ids& ids_;
     const durability& durability_;
     history& history_;
     sessions& sessions_;
     interests& interests_;
-    hangups& hangups_;
+    session_teardown& teardown_;
 
     bool mends_ = false;
     std::uint64_t void_changes_ = 0;

@@ -16,17 +16,17 @@ bool is_alive(const session& s, instant now) {
 
 } // namespace
 
-handshake::handshake(const replica_options& options, random_generator& random, turn& turn,
+handshake::handshake(const replica_options& options, random_generator& random, step_context& step,
                      clocks& clocks, const member_formats& formats, const own_ids& ids,
                      durability& durability, const arbiter& arbiter, const history& history,
-                     first_state& first_state, membership& membership, peers& peers,
+                     initial_sync& initial_sync, membership& membership, peers& peers,
                      sessions& sessions, interests& interests, addresses& addresses,
-                     hangups& hangups, acks& acks, forks& forks, old_members& old_members,
-                     const rights_claims& claims, removals& removals)
-    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), ids_(ids),
-      durability_(durability), arbiter_(arbiter), history_(history), first_state_(first_state),
+                     session_teardown& session_teardown, acks& acks, forks& forks,
+                     old_members& old_members, const rights_claims& claims, removals& removals)
+    : options_(options), step_(step), clocks_(clocks), formats_(formats), ids_(ids),
+      durability_(durability), arbiter_(arbiter), history_(history), initial_sync_(initial_sync),
       membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
-      addresses_(addresses), hangups_(hangups), acks_(acks), forks_(forks),
+      addresses_(addresses), teardown_(session_teardown), acks_(acks), forks_(forks),
       old_members_(old_members), claims_(claims), removals_(removals), nonce_(random.next()) {}
 
 // ---- our side
@@ -38,13 +38,14 @@ void handshake::on_link_up(const link_up& up) {
         // Paused, met on another link, or merged with another entry, while the dial was under way.
         if (!tries && (p.paused || p.session || p.url.empty())) {
             p.dialing.connecting = false;
-            turn_.ask(close_link{up.session});
+            step_.ask(close_link{up.session});
             return;
         }
     }
     if (sessions_.size() >= limits::peers_max) {
-        turn_.ask(close_link{up.session});
-        turn_.report_seldom(severity::warning, "session.refused", up.url, "too many sessions");
+        step_.ask(close_link{up.session});
+        step_.report_rate_limited(severity::warning, "session.refused", up.url,
+                                  "too many sessions");
         if (up.peer) {
             peer_entry& p = peers_[*up.peer];
             p.dialing.connecting = false;
@@ -60,9 +61,9 @@ void handshake::on_link_up(const link_up& up) {
     s.tries = tries;
     s.url = up.url;
     s.certified = up.certified;
-    s.opened = s.last_heard = turn_.now;
-    s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
-    s.asking.next_repair = turn_.now.after_ms(limits::repair_ms);
+    s.opened = s.last_heard = step_.now;
+    s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
+    s.asking.next_repair = step_.now.after_ms(limits::repair_ms);
     session& kept = sessions_.add(std::move(s));
     // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
@@ -118,9 +119,9 @@ void handshake::greet(session& s) {
 }
 
 void handshake::refuse(session& s, const error& why) {
-    turn_.report_seldom(severity::warning, "session.refused", s.url, why.detail);
+    step_.report_rate_limited(severity::warning, "session.refused", s.url, why.detail);
     greet(s); // so that the peer sees the same
-    hangups_.drop(s.id, why, true);
+    teardown_.drop(s.id, why, true);
 }
 
 // ---- the peer's Hello
@@ -141,22 +142,22 @@ void handshake::on_hello(session& s, const hello_message& hello) {
         return removals_.tell(s);
     }
     old_members_.learn(s, hello);
-    if (rivals_.found(hello, sessions_.all(), turn_.now)) return refuse_rivals(s, hello);
+    if (duplicates_.found(hello, sessions_.all(), step_.now)) return refuse_duplicate_ids(s, hello);
     if (!settle_other_links(s, hello)) return;
     greet(s);
     if (enter(s, hello)) open(s, hello);
 }
 
 // Two live processes have one replica id: neither keeps a link.
-void handshake::refuse_rivals(session& s, const hello_message& hello) {
+void handshake::refuse_duplicate_ids(session& s, const hello_message& hello) {
     error why = two_with_one_id(hello.id, "'" + hello.name + "'");
     std::vector<session_id> its;
     for (const auto& [id, other] : sessions_) {
         if (other.open && other.their_id == hello.id) its.push_back(id);
     }
     for (session_id id : its) {
-        rivals_.note_replaced(sessions_.at(id), turn_.now);
-        hangups_.drop(id, why, true);
+        duplicates_.note_replaced(sessions_.at(id), step_.now);
+        teardown_.drop(id, why, true);
     }
     refuse(s, why);
 }
@@ -167,7 +168,7 @@ bool handshake::settle_other_links(session& s, const hello_message& hello) {
     std::vector<session_id> replaced;
     for (auto& [id, other] : sessions_) {
         if (id == s.id || !other.open) continue;
-        switch (judge_links(hello, s, other, is_alive(other, turn_.now), ids_.id())) {
+        switch (judge_links(hello, s, other, is_alive(other, step_.now), ids_.id())) {
             case two_links::unrelated: break;
             case two_links::name_taken:
                 refuse_second(s, "two live replicas call themselves '" + hello.name + "' (" +
@@ -188,19 +189,19 @@ bool handshake::settle_other_links(session& s, const hello_message& hello) {
     for (session_id id : replaced) {
         session& other = sessions_.at(id);
         if (other.greeting.nonce != hello.process_nonce) {
-            rivals_.note_replaced(other, turn_.now);
+            duplicates_.note_replaced(other, step_.now);
         } else if (peer_entry* entry = sessions_.entry_of(other);
                    entry != nullptr && entry->session == id) {
             entry->session = s.id; // the member was not lost
         }
-        hangups_.drop(id, {errc::closed, "replaced by a newer link with " + hello.name}, false);
+        teardown_.drop(id, {errc::closed, "replaced by a newer link with " + hello.name}, false);
     }
     return true;
 }
 
 void handshake::refuse_second(session& s, const std::string& why) {
-    turn_.report_seldom(severity::warning, "session.refused", s.url, why);
-    hangups_.drop(s.id, {errc::invalid_argument, why}, true);
+    step_.report_rate_limited(severity::warning, "session.refused", s.url, why);
+    teardown_.drop(s.id, {errc::invalid_argument, why}, true);
 }
 
 void handshake::drop_second_url(session& s, const hello_message& hello, const session& other) {
@@ -213,7 +214,7 @@ void handshake::drop_second_url(session& s, const hello_message& hello, const se
     alias.given = alias.joins = false;
     membership_.mark(stale::count);
     membership_.mark(stale::links);
-    hangups_.drop(s.id, {errc::closed, "it is linked as " + other.url}, false);
+    teardown_.drop(s.id, {errc::closed, "it is linked as " + other.url}, false);
 }
 
 // Closes `s` for another link with the same process.
@@ -227,8 +228,8 @@ void handshake::give_way(session& s, const hello_message& hello, session& stays)
         p.session = stays.id;
         membership_.note_news(); // areas count the member by its name from now on
     }
-    hangups_.drop(s.id, {errc::closed, "a second link with " + hello.name + " is not needed"},
-                  false);
+    teardown_.drop(s.id, {errc::closed, "a second link with " + hello.name + " is not needed"},
+                   false);
 }
 
 // Gives the session its entry in the peer table. False if `s` was closed.
@@ -249,8 +250,8 @@ bool handshake::enter(session& s, const hello_message& hello) {
     peer_entry& entry = peers_[*s.peer];
     peers_.meet(entry, hello);
     if (!entry.paused) return true;
-    hangups_.drop(s.id, {errc::closed, "replication with '" + hello.name + "' is paused here"},
-                  true);
+    teardown_.drop(s.id, {errc::closed, "replication with '" + hello.name + "' is paused here"},
+                   true);
     return false;
 }
 
@@ -273,7 +274,7 @@ void handshake::open(session& s, const hello_message& hello) {
     version_vector has = vector_of(hello.applied);
     if (!entry.counted_as.empty())
         durability_.of_members().has_at_most(entry.counted_as, has); // it may have lost its disk
-    first_state_.meet(hello.name, has);
+    initial_sync_.meet(hello.name, has);
 
     s.open = true;
     membership_.note_news();
@@ -284,7 +285,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.our_start = history_.applied();
     s.greeting.our_end = history_.tail().end();
     s.greeting.gives_whole =
-        !options_.area.empty() && options_.is_partial() && first_state_.awaits();
+        !options_.area.empty() && options_.is_partial() && initial_sync_.awaits();
     s.lag.probe_stale = true;
     s.greeting.their_floor = hello.floor;
     s.greeting.rules_version = hello.rules_version;
@@ -297,7 +298,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.rights = hello.rights;
     s.greeting.claims = hello.claims;
     if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {
-        turn_.report_seldom(
+        step_.report_rate_limited(
             severity::warning, "conflict.other_rules", hello.name,
             "it settles conflicts by other rules than this replica: both may read the "
             "same siblings differently");
@@ -306,7 +307,7 @@ void handshake::open(session& s, const hello_message& hello) {
     if (s.known.covers(history_.floor())) entry.fetching.reset(); // it needs no state
     s.sending.cursor = history_.tail().end();                     // its Interest will rewind it
     if (!old_members_.reads_our_data(s)) old_members_.shut_out(s);
-    if (!s.too_old) turn_.report(severity::info, "session.open", hello.name + " (" + s.url + ")");
+    if (!s.too_old) step_.report(severity::info, "session.open", hello.name + " (" + s.url + ")");
     // The clock in a Hello is only a hint; the stamps of the peer's changes decide.
     clocks_.observe(hello.clock);
     acks_.send_soon();
@@ -326,8 +327,8 @@ void handshake::hear_tried(session& s, const message& said) {
     error why{errc::unreachable,
               s.url + (hello == nullptr ? ": it is refused there"
                                         : ": it leads to '" + hello->name + "'")};
-    s.tries = false; // hangups::forget has nothing to tell
-    hangups_.drop(s.id, {errc::closed, "the URL was tried"}, false);
+    s.tries = false; // session_teardown::forget has nothing to tell
+    teardown_.drop(s.id, {errc::closed, "the URL was tried"}, false);
     if (entry != nullptr) addresses_.on_tried(*entry, there ? std::nullopt : std::optional(why));
 }
 
@@ -336,11 +337,11 @@ void handshake::hear_tried(session& s, const message& said) {
 void handshake::leave_out(session& s) {
     peer_entry* dialed = sessions_.entry_of(s);
     s.peer.reset(); // what becomes of the entry is decided here
-    hangups_.drop(s.id, {errc::closed, "it leads to this replica itself"}, false);
+    teardown_.drop(s.id, {errc::closed, "it leads to this replica itself"}, false);
     if (dialed == nullptr) return;
     if (peers_.is_of_other_member(*dialed, options_.name))
         return peers_.mislead(*dialed, "this replica itself");
-    turn_.report(severity::info, "peer.self",
+    step_.report(severity::info, "peer.self",
                  dialed->url + " leads to this replica itself: it counts as no other member");
     if (dialed->configured) durability_.of_members().remove_member(dialed->counted_as);
     *dialed = {};
@@ -358,12 +359,12 @@ bool handshake::leads_elsewhere(session& s, const hello_message& hello) {
     bool linked = std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& e) {
         const session& other = e.second;
         return other.open && other.their_id == hello.id &&
-               other.greeting.nonce == hello.process_nonce && is_alive(other, turn_.now);
+               other.greeting.nonce == hello.process_nonce && is_alive(other, step_.now);
     });
     // A peer that got our Hello replaces the older link, so we must do the same.
     if (!linked || s.greeting.greeted) return false;
     s.peer.reset();
-    hangups_.drop(s.id, {errc::closed, "there is a link with '" + hello.name + "'"}, false);
+    teardown_.drop(s.id, {errc::closed, "there is a link with '" + hello.name + "'"}, false);
     return true;
 }
 

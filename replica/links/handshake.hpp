@@ -9,20 +9,20 @@
 #include "replica/formats.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/acks.hpp"
 #include "replica/links/addresses.hpp"
+#include "replica/links/duplicate_id_detection.hpp"
 #include "replica/links/forks.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/hello_verdict.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/peers.hpp"
-#include "replica/links/rivals.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <string>
 
@@ -36,12 +36,13 @@ namespace weft {
 // member, or back here, is dialed again with a pause, like one at which nobody answers.
 class handshake {
 public:
-    handshake(const replica_options& options, random_generator& random, turn& turn, clocks& clocks,
-              const member_formats& formats, const own_ids& ids, durability& durability,
-              const arbiter& arbiter, const history& history, first_state& first_state,
-              membership& membership, peers& peers, sessions& sessions, interests& interests,
-              addresses& addresses, hangups& hangups, acks& acks, forks& forks,
-              old_members& old_members, const rights_claims& claims, removals& removals);
+    handshake(const replica_options& options, random_generator& random, step_context& step,
+              clocks& clocks, const member_formats& formats, const own_ids& ids,
+              durability& durability, const arbiter& arbiter, const history& history,
+              initial_sync& initial_sync, membership& membership, peers& peers, sessions& sessions,
+              interests& interests, addresses& addresses, session_teardown& session_teardown,
+              acks& acks, forks& forks, old_members& old_members, const rights_claims& claims,
+              removals& removals);
 
     void on_link_up(const link_up& up);
     void on_dial_failed(const dial_failed& failed);
@@ -53,7 +54,7 @@ private:
     [[nodiscard]] hello_message make_hello() const;
     void greet(session& s);
     void refuse(session& s, const error& why);
-    void refuse_rivals(session& s, const hello_message& hello);
+    void refuse_duplicate_ids(session& s, const hello_message& hello);
     [[nodiscard]] bool settle_other_links(session& s, const hello_message& hello);
     void refuse_second(session& s, const std::string& why);
     void drop_second_url(session& s, const hello_message& hello, const session& other);
@@ -64,20 +65,20 @@ private:
     [[nodiscard]] bool leads_elsewhere(session& s, const hello_message& hello);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;
     const own_ids& ids_;
     durability& durability_;
     const arbiter& arbiter_;
     const history& history_;
-    first_state& first_state_;
+    initial_sync& initial_sync_;
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
     interests& interests_;
     addresses& addresses_;
-    hangups& hangups_;
+    session_teardown& teardown_;
     acks& acks_;
     forks& forks_;
     old_members& old_members_;
@@ -85,7 +86,7 @@ private:
     removals& removals_;
 
     std::uint64_t nonce_;
-    rivals rivals_;
+    duplicate_id_detection duplicates_;
 };
 
 } // namespace weft

@@ -36,10 +36,10 @@ version_vector said_in_answer(const session& s, const version_vector& applied, b
 
 } // namespace
 
-heartbeats::heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+heartbeats::heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
                        const member_formats& formats, const history& history, sessions& sessions,
                        addresses& addresses, digests& digests, old_members& old_members)
-    : options_(options), turn_(turn), clocks_(clocks), formats_(formats), history_(history),
+    : options_(options), step_(step), clocks_(clocks), formats_(formats), history_(history),
       sessions_(sessions), addresses_(addresses), digests_(digests), old_members_(old_members) {}
 
 // The number of links that decides this link's pace. The link of a partial member is often slow or expensive,
@@ -50,14 +50,14 @@ std::size_t heartbeats::links_for_pace(const session& s) const {
 
 void heartbeats::send(session& s, std::uint64_t pong) {
     heartbeat_message beat;
-    beat.ping = pong == 0 ? static_cast<std::uint64_t>(turn_.now.ns) : 0;
+    beat.ping = pong == 0 ? static_cast<std::uint64_t>(step_.now.ns) : 0;
     beat.pong = pong;
-    beat.clocks = {turn_.wall_ms, clocks_.last(), 0, 0, {}};
+    beat.clocks = {step_.wall_ms, clocks_.last(), 0, 0, {}};
     if (pong != 0)
         beat.applied =
             said_in_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
     if (pong == 0) {
-        s.beats.pinged = turn_.now;
+        s.beats.pinged = step_.now;
         beat.clocks = clocks_.report();
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool told = std::exchange(s.beats.told_applied, hash) == hash;
@@ -74,26 +74,26 @@ void heartbeats::send(session& s, std::uint64_t pong) {
 
 // In an area the member's link shows that the peer lives. There a heartbeat only follows changes, so that the
 // digests are compared.
-void heartbeats::tend(session& s) {
+void heartbeats::tick(session& s) {
     if (s.beats.next_heartbeat == instant::never() &&
         s.beats.told_applied != hash_of_vector(history_.applied()))
-        s.beats.next_heartbeat = turn_.now.after_ms(limits::heartbeat_ms);
-    if (turn_.now < s.beats.next_heartbeat) return;
+        s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
+    if (step_.now < s.beats.next_heartbeat) return;
     send(s, 0);
     s.beats.next_heartbeat = instant::never();
     if (!options_.area.empty()) return;
     addresses_.ask(s);
     std::size_t links = links_for_pace(s);
-    s.beats.next_heartbeat = turn_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
+    s.beats.next_heartbeat = step_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
 }
 
 void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     if (beat.pong != 0) {
         // Unsigned, because a peer may send any number.
         auto trip_ns =
-            static_cast<std::int64_t>(static_cast<std::uint64_t>(turn_.now.ns) - beat.pong);
+            static_cast<std::int64_t>(static_cast<std::uint64_t>(step_.now.ns) - beat.pong);
         if (trip_ns > 0) s.beats.rtt_us = std::max<std::int64_t>(trip_ns / 1000, 1);
-        s.beats.answered = {std::min(turn_.now.ns, static_cast<std::int64_t>(beat.pong))};
+        s.beats.answered = {std::min(step_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
     if (beat.ping != 0 || !beat.applied.empty()) {
         s.their_applied.join(beat.applied);
@@ -109,9 +109,9 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     if (links_for_pace(s) > few_links &&
         options_.area.empty()) { // it is the other side's turn next time
         std::int64_t pause_ms = beat_ms(links_for_pace(s));
-        instant turn =
-            std::min(turn_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));
-        s.beats.next_heartbeat = std::max(s.beats.next_heartbeat, turn);
+        instant slot =
+            std::min(step_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));
+        s.beats.next_heartbeat = std::max(s.beats.next_heartbeat, slot);
     }
     digests_.compare(s, beat);
 }

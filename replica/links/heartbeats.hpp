@@ -6,7 +6,7 @@
 #include "replica/links/digests.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 namespace weft {
 
@@ -14,21 +14,21 @@ namespace weft {
 // heartbeats of peers.
 class heartbeats {
 public:
-    heartbeats(const replica_options& options, const turn& turn, clocks& clocks,
+    heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
                const member_formats& formats, const history& history, sessions& sessions,
                addresses& addresses, digests& digests, old_members& old_members);
 
     // A ping, or with `pong` the answer to one.
     void send(session& s, std::uint64_t pong);
     // Sends a ping if one is due.
-    void tend(session& s);
+    void tick(session& s);
     void on_heartbeat(session& s, const heartbeat_message& beat);
 
 private:
     [[nodiscard]] std::size_t links_for_pace(const session& s) const;
 
     const replica_options& options_;
-    const turn& turn_;
+    const step_context& step_;
     clocks& clocks_;
     const member_formats& formats_;
     const history& history_;

@@ -7,10 +7,10 @@
 
 namespace weft {
 
-holders::holders(const replica_options& options, const turn& turn, const durability& durability,
-                 const history& history, const marks& marks, const membership& membership,
-                 peers& peers, const sessions& sessions)
-    : options_(options), turn_(turn), durability_(durability), history_(history), marks_(marks),
+holders::holders(const replica_options& options, const step_context& step,
+                 const durability& durability, const history& history, const marks& marks,
+                 const membership& membership, peers& peers, const sessions& sessions)
+    : options_(options), step_(step), durability_(durability), history_(history), marks_(marks),
       membership_(membership), peers_(peers), sessions_(sessions) {}
 
 void holders::note_brought(const std::string& member, const version_vector& has) {
@@ -39,7 +39,7 @@ result<version_vector> holders::known_to(std::string_view member) const {
 // back. After members_return_ms it counts as gone.
 bool holders::members_may_return() const {
     if (!options_.area.empty()) return false; // its holders are known
-    if (turn_.now.ms_since(turn_.started) >= limits::members_return_ms) return false;
+    if (step_.now.ms_since(step_.started) >= limits::members_return_ms) return false;
     return std::any_of(history_.origins().begin(), history_.origins().end(), [&](const auto& e) {
         const std::string& member = e.second.who.member;
         return !member.empty() && member != options_.name && !peers_.named(member) &&
@@ -83,14 +83,14 @@ std::string holders::fetchers_of(log_index snapshot) const {
     std::string out;
     auto add = [&](const std::string& name) { add_quoted(out, name); };
     for (const peer_entry& p : peers_) {
-        if (p.fetching && p.fetching->at == snapshot && turn_.now < p.fetching_until) add(p.name);
+        if (p.fetching && p.fetching->at == snapshot && step_.now < p.fetching_until) add(p.name);
     }
     for (const auto& [id, s] : sessions_) {
         if (!s.state.serving || s.state.serving->at != snapshot) continue;
         bool all_sent = s.state.serve_next == s.state.serving->size;
         // The peer verifies, joins and writes the state now. Then it needs the log from there on.
         if (all_sent && s.known.covers(history_.floor())) continue;
-        if (turn_.now.ms_since(s.state.last_served_at) <
+        if (step_.now.ms_since(s.state.last_served_at) <
             (all_sent ? limits::transfer_pin_ms_max : std::int64_t{limits::transfer_stall_ms}))
             add(s.name);
     }

@@ -7,7 +7,7 @@
 #include "replica/history/marks.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <optional>
@@ -20,7 +20,7 @@ namespace weft {
 // and the archive hold. So it decides for whom the log and older snapshots are kept.
 class holders {
 public:
-    holders(const replica_options& options, const turn& turn, const durability& durability,
+    holders(const replica_options& options, const step_context& step, const durability& durability,
             const history& history, const marks& marks, const membership& membership, peers& peers,
             const sessions& sessions);
 
@@ -47,7 +47,7 @@ private:
     [[nodiscard]] bool members_may_return() const;
 
     const replica_options& options_;
-    const turn& turn_;
+    const step_context& step_;
     const durability& durability_;
     const history& history_;
     const marks& marks_;

@@ -4,19 +4,20 @@
 
 namespace weft {
 
-inbox::inbox(turn& turn, state_transfer& transfer, sessions& sessions, addresses& addresses,
-             digests& digests, hangups& hangups, presence_channel& presence_channel, acks& acks,
-             forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
-             state_exchange& exchange, removals& removals, handshake& handshake)
-    : turn_(turn), transfer_(transfer), sessions_(sessions), addresses_(addresses),
-      digests_(digests), hangups_(hangups), presence_channel_(presence_channel), acks_(acks),
-      forks_(forks), heartbeats_(heartbeats), sender_(sender), receiver_(receiver),
+inbox::inbox(step_context& step, state_transfer& transfer, sessions& sessions, addresses& addresses,
+             digests& digests, session_teardown& session_teardown,
+             presence_channel& presence_channel, acks& acks, forks& forks, heartbeats& heartbeats,
+             sender& sender, receiver& receiver, state_exchange& exchange, removals& removals,
+             handshake& handshake)
+    : step_(step), transfer_(transfer), sessions_(sessions), addresses_(addresses),
+      digests_(digests), teardown_(session_teardown), presence_channel_(presence_channel),
+      acks_(acks), forks_(forks), heartbeats_(heartbeats), sender_(sender), receiver_(receiver),
       exchange_(exchange), removals_(removals), handshake_(handshake) {}
 
 void inbox::on_received(const received& got) {
     session* s = sessions_.find(got.session);
     if (s == nullptr) return;
-    s->last_heard = turn_.now;
+    s->last_heard = step_.now;
     if (peer_entry* entry = sessions_.entry_of(*s)) entry->traffic.bytes_in += got.frame_bytes;
     if (s->tries) return handshake_.hear_tried(*s, got.what);
     bool greeting = std::holds_alternative<hello_message>(got.what);
@@ -25,14 +26,14 @@ void inbox::on_received(const received& got) {
     if (s->greeting.held && !notice && !of_removals)
         return; // the peer says it again on its next link
     if (!s->open && !greeting && !notice && !of_removals) {
-        hangups_.drop(s->id, {errc::bad_message, s->url + ": a message before Hello"}, true);
+        teardown_.drop(s->id, {errc::bad_message, s->url + ": a message before Hello"}, true);
         return;
     }
     if (!forks_.check_message(*s, got)) return;
     std::visit([&](const auto& what) { deliver(*s, what); }, got.what);
     if (session* still = sessions_.find(got.session)) {
         sessions_.count_vectors(*still);
-        hangups_.keep_vectors_in_budget();
+        teardown_.keep_vectors_in_budget();
     }
 }
 
@@ -69,15 +70,15 @@ void inbox::on_notice(session& s, const notice_message& notice) {
         entry->blocked = error{notice.code, "it says: " + notice.detail};
     // One peer's opinion of our clock is not reported: heartbeats tell what most members think of it.
     if (notice.code != errc::clock_ahead) {
-        turn_.report_seldom(severity::warning, "session.notice", s.shown_name(),
-                            "the peer says " + std::string(to_string(notice.code)) + ": " +
-                                notice.detail);
+        step_.report_rate_limited(severity::warning, "session.notice", s.shown_name(),
+                                  "the peer says " + std::string(to_string(notice.code)) + ": " +
+                                      notice.detail);
     }
     if (notice.code == errc::dot_reused) exchange_.on_refused(s, limits::bad_state_ms);
     if (notice.code == errc::outdated) exchange_.on_refused(s, limits::transfer_stall_ms);
     if (notice.fatal) {
         if (entry != nullptr) ++entry->dialing.refusals;
-        hangups_.drop(s.id, {notice.code, "the peer closed: " + notice.detail}, false);
+        teardown_.drop(s.id, {notice.code, "the peer closed: " + notice.detail}, false);
     }
 }
 

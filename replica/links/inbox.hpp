@@ -6,23 +6,23 @@
 #include "replica/links/digests.hpp"
 #include "replica/links/forks.hpp"
 #include "replica/links/handshake.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/heartbeats.hpp"
 #include "replica/links/receiver.hpp"
 #include "replica/links/sender.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/links/state_exchange.hpp"
 #include "replica/presence/presence_channel.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 namespace weft {
 
 // Owns nothing. Gives each message of a peer to the part that it is for, and takes the peer's notices.
 class inbox {
 public:
-    inbox(turn& turn, state_transfer& transfer, sessions& sessions, addresses& addresses,
-          digests& digests, hangups& hangups, presence_channel& presence_channel, acks& acks,
-          forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
+    inbox(step_context& step, state_transfer& transfer, sessions& sessions, addresses& addresses,
+          digests& digests, session_teardown& session_teardown, presence_channel& presence_channel,
+          acks& acks, forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
           state_exchange& exchange, removals& removals, handshake& handshake);
 
     void on_received(const received& got);
@@ -33,12 +33,12 @@ private:
 
     void on_notice(session& s, const notice_message& notice);
 
-    turn& turn_;
+    step_context& step_;
     state_transfer& transfer_;
     sessions& sessions_;
     addresses& addresses_;
     digests& digests_;
-    hangups& hangups_;
+    session_teardown& teardown_;
     presence_channel& presence_channel_;
     acks& acks_;
     forks& forks_;

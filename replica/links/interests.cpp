@@ -7,9 +7,9 @@
 
 namespace weft {
 
-interests::interests(const turn& turn, const durability& durability, const history& history,
+interests::interests(const step_context& step, const durability& durability, const history& history,
                      sessions& sessions)
-    : turn_(turn), durability_(durability), history_(history), sessions_(sessions) {}
+    : step_(step), durability_(durability), history_(history), sessions_(sessions) {}
 
 void interests::follow(std::map<std::string, std::string> ways, bool takes_all) {
     ways_ = std::move(ways);
@@ -96,7 +96,7 @@ bool interests::look_for_repair(session& s) {
         changed = true;
     }
     bool waits = history_.held().waits_for(
-        s.id, {turn_.now.ns - std::int64_t{limits::repair_ms} * 1'000'000});
+        s.id, {step_.now.ns - std::int64_t{limits::repair_ms} * 1'000'000});
     if (waits != s.asking.repairing) {
         s.asking.repairing = waits;
         changed = true;

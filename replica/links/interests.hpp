@@ -2,7 +2,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <string>
@@ -17,7 +17,7 @@ namespace weft {
 // while, without any of it coming, is asked for that origin instead.
 class interests {
 public:
-    interests(const turn& turn, const durability& durability, const history& history,
+    interests(const step_context& step, const durability& durability, const history& history,
               sessions& sessions);
 
     // `ways` gives for each member the neighbour that is asked for its changes. With `takes_all` every link
@@ -40,7 +40,7 @@ public:
 private:
     [[nodiscard]] std::map<replica_id, session_id> sources() const;
 
-    const turn& turn_;
+    const step_context& step_;
     const durability& durability_;
     const history& history_;
     sessions& sessions_;

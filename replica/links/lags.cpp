@@ -12,9 +12,9 @@ constexpr std::int64_t silent_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
 
 } // namespace
 
-lags::lags(const replica_options& options, turn& turn, const own_ids& ids, const history& history,
-           const membership& membership, peers& peers, sessions& sessions)
-    : options_(options), turn_(turn), ids_(ids), history_(history), membership_(membership),
+lags::lags(const replica_options& options, step_context& step, const own_ids& ids,
+           const history& history, const membership& membership, peers& peers, sessions& sessions)
+    : options_(options), step_(step), ids_(ids), history_(history), membership_(membership),
       peers_(peers), sessions_(sessions) {}
 
 std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
@@ -40,7 +40,7 @@ void lags::probe(session& s) {
     if (!s.lag.probing && !s.their_applied.covers(history_.applied())) {
         s.lag.probing = true;
         s.lag.probe = history_.applied();
-        s.lag.probe_at = turn_.now;
+        s.lag.probe_at = step_.now;
     }
     s.lag.probed_end = history_.tail().end();
 }
@@ -50,16 +50,17 @@ void lags::probe(session& s) {
 // operation until it is answered, so that constant writes here do not keep it open. One message asks about
 // all members; `asked` holds the sessions that got one.
 void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
-    auto& [whom, upto, at, answered] = p.lag.asked;
-    auto next = answered ? sessions_.all().lower_bound(whom) : sessions_.all().upper_bound(whom);
+    auto& [callback, upto, at, answered] = p.lag.asked;
+    auto next =
+        answered ? sessions_.all().lower_bound(callback) : sessions_.all().upper_bound(callback);
     if (next == sessions_.end()) next = sessions_.begin();
     if (next == sessions_.end()) return;
-    whom = next->first;
+    callback = next->first;
     if (std::exchange(answered, false) || at == instant{}) {
         upto = history_.applied().at(ids_.id());
-        at = turn_.now;
+        at = step_.now;
     }
-    if (next->second.caught_up && asked.insert(whom).second)
+    if (next->second.caught_up && asked.insert(callback).second)
         sessions_.send(next->second, relay_message{{ids_.id()}, {}});
 }
 
@@ -70,29 +71,29 @@ void lags::hear_of_unlinked(session_id from, const relay_message::confirmation& 
     if (one.counter > 0) p.has.advance(ids_.id(), one.counter);
     if (one.counter < p.lag.asked.upto) return;
     p.lag.vouched = p.lag.asked.at;
-    p.lag.asked.whom = from;
+    p.lag.asked.callback = from;
     p.lag.asked.answered = true;
 }
 
-void lags::tend() {
+void lags::tick() {
     std::set<session_id> asked;
     for (peer_entry& p : peers_) {
         bool counts = p.session || (p.configured && p.plan.should_link && !p.paused);
-        if (!counts || turn_.now < p.lag.next_sample) continue;
-        p.lag.next_sample = turn_.now.after_ms(sample_ms);
+        if (!counts || step_.now < p.lag.next_sample) continue;
+        p.lag.next_sample = step_.now.after_ms(sample_ms);
         if (membership_.complete_mesh() && !p.session && p.listed) ask_about_unlinked(p, asked);
-        std::int64_t lag = lag_ms(p, turn_.now);
-        p.lag.history.add(turn_.now, lag);
+        std::int64_t lag = lag_ms(p, step_.now);
+        p.lag.history.add(step_.now, lag);
         for (auto [rate, total] : {std::pair{&p.lag.rates.bytes_in, p.traffic.bytes_in},
                                    {&p.lag.rates.bytes_out, p.traffic.bytes_out},
                                    {&p.lag.rates.changes_in, p.traffic.changes_in},
                                    {&p.lag.rates.changes_out, p.traffic.changes_out}})
-            rate->add(turn_.now, total);
+            rate->add(step_.now, total);
         judge_lag(p, lag);
     }
     for (peer_entry& p : peers_) {
         if (!p.session && !p.lag.lacks_since && !p.has.covers(history_.applied()))
-            p.lag.lacks_since = turn_.now;
+            p.lag.lacks_since = step_.now;
     }
 }
 
@@ -115,7 +116,7 @@ void lags::judge_lag(peer_entry& p, std::int64_t lag) {
         p.shown_name() + (lacks || lag == 0
                               ? " is " + ms + " behind this replica"
                               : " has all that is here, and was last heard " + ms + " ago");
-    turn_.report(p.lag.level > before ? severity::warning : severity::info,
+    step_.report(p.lag.level > before ? severity::warning : severity::info,
                  "lag." + std::string(to_string(p.lag.level)), std::move(text));
 }
 

@@ -5,7 +5,7 @@
 #include "replica/history/own_ids.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <set>
 
@@ -15,8 +15,8 @@ namespace weft {
 // over the peer's link. Decides when a lag is reported.
 class lags {
 public:
-    lags(const replica_options& options, turn& turn, const own_ids& ids, const history& history,
-         const membership& membership, peers& peers, sessions& sessions);
+    lags(const replica_options& options, step_context& step, const own_ids& ids,
+         const history& history, const membership& membership, peers& peers, sessions& sessions);
 
     // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
     // it was last heard. For a peer without a link, another member may confirm that it has this replica's
@@ -27,14 +27,14 @@ public:
     // The peer on that link says what a member without a link has.
     void hear_of_unlinked(session_id from, const relay_message::confirmation& one);
     // Takes a sample of each peer once a second.
-    void tend();
+    void tick();
 
 private:
     void ask_about_unlinked(peer_entry& p, std::set<session_id>& asked);
     void judge_lag(peer_entry& p, std::int64_t lag);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const own_ids& ids_;
     const history& history_;
     const membership& membership_;

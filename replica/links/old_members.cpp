@@ -18,10 +18,11 @@ error too_old_for_data(const std::string& name) {
 
 } // namespace
 
-old_members::old_members(turn& turn, member_formats& formats, const history& history,
-                         membership& membership, peers& peers, sessions& sessions, hangups& hangups)
-    : turn_(turn), formats_(formats), history_(history), membership_(membership), peers_(peers),
-      sessions_(sessions), hangups_(hangups) {}
+old_members::old_members(step_context& step, member_formats& formats, const history& history,
+                         membership& membership, peers& peers, sessions& sessions,
+                         session_teardown& session_teardown)
+    : step_(step), formats_(formats), history_(history), membership_(membership), peers_(peers),
+      sessions_(sessions), teardown_(session_teardown) {}
 
 void old_members::learn(session& s, const hello_message& hello) {
     bool news = formats_.learn(hello.formats);
@@ -58,18 +59,18 @@ bool old_members::is_stray_old_release(const session& s, const hello_message& he
 // start, there is news all the time.
 void old_members::formats_changed() {
     membership_.mark(stale::own_entry);
-    turn_.store_identity();
+    step_.store_identity();
     std::int64_t together_ms =
         std::max<std::int64_t>(100, std::int64_t{10} * static_cast<std::int64_t>(sessions_.size()));
-    instant at = std::max(turn_.now, next_formats_told_);
-    if (at == turn_.now) next_formats_told_ = turn_.now.after_ms(together_ms);
+    instant at = std::max(step_.now, next_formats_told_);
+    if (at == step_.now) next_formats_told_ = step_.now.after_ms(together_ms);
     for (auto& [id, s] : sessions_) s.beats.next_heartbeat = std::min(s.beats.next_heartbeat, at);
 }
 
 bool old_members::leave_out(const std::string& name) {
     if (!formats_.remove(name)) return false;
     formats_changed();
-    turn_.again();
+    step_.again();
     return true;
 }
 
@@ -89,14 +90,14 @@ void old_members::shut_out(session& s) {
         entry->too_old = true;
         ++entry->dialing.refusals; // it is dialed less and less often
     }
-    turn_.report_seldom(severity::warning, "member.too_old", s.name, s.blocked->detail);
+    step_.report_rate_limited(severity::warning, "member.too_old", s.name, s.blocked->detail);
 }
 
-void old_members::tend() {
+void old_members::tick() {
     bool found =
-        formats_.searches() && turn_.now.ms_since(turn_.started) >= member_formats::search_ms;
+        formats_.searches() && step_.now.ms_since(step_.started) >= member_formats::search_ms;
     if (found) formats_.end_search();
-    found = formats_.let_searches_lapse(turn_.now) || found;
+    found = formats_.let_searches_lapse(step_.now) || found;
     // A release that did not know the newest level took out only the members that were older than itself.
     if (std::exchange(seen_news_, membership_.news()) != membership_.news()) {
         for (const std::string& name : formats_.unable_to_read(format_level))
@@ -108,20 +109,20 @@ void old_members::tend() {
     for (peer_entry& p : peers_) {
         bool named = p.configured || p.joins || p.paused;
         bool went = p.too_old && !named && !p.session && !p.dialing.connecting;
-        if (went && turn_.now.ms_since(p.heard) >= shut_out_shown_ms) p = {};
+        if (went && step_.now.ms_since(p.heard) >= shut_out_shown_ms) p = {};
     }
     std::vector<session_id> done;
     for (const auto& [id, s] : sessions_) {
         if (s.open && s.too_old && history_.applied().covers(s.their_applied)) done.push_back(id);
     }
-    for (session_id id : done) hangups_.drop(id, too_old_for_data(sessions_.at(id).name), true);
+    for (session_id id : done) teardown_.drop(id, too_old_for_data(sessions_.at(id).name), true);
 }
 
 instant old_members::due() const {
     instant out = formats_.next_lapse();
-    if (formats_.searches()) out = std::min(out, turn_.started.after_ms(member_formats::search_ms));
+    if (formats_.searches()) out = std::min(out, step_.started.after_ms(member_formats::search_ms));
     for (const auto& [id, s] : sessions_) {
-        if (s.open && s.too_old && history_.applied().covers(s.their_applied)) return turn_.now;
+        if (s.open && s.too_old && history_.applied().covers(s.their_applied)) return step_.now;
     }
     return out;
 }

@@ -2,10 +2,10 @@
 #include "replica/cluster/membership.hpp"
 #include "replica/formats.hpp"
 #include "replica/history/history.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/peers.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <span>
 #include <string>
@@ -20,8 +20,9 @@ namespace weft {
 // sent nothing that would only block it. Its own changes are taken first.
 class old_members {
 public:
-    old_members(turn& turn, member_formats& formats, const history& history, membership& membership,
-                peers& peers, sessions& sessions, hangups& hangups);
+    old_members(step_context& step, member_formats& formats, const history& history,
+                membership& membership, peers& peers, sessions& sessions,
+                session_teardown& session_teardown);
 
     // What a Hello, or a heartbeat, says of the formats that members read.
     void learn(session& s, const hello_message& hello);
@@ -31,20 +32,20 @@ public:
     [[nodiscard]] bool reads_our_data(const session& s);
     // The peer cannot read what is here: it gets nothing more.
     void shut_out(session& s);
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
 private:
     [[nodiscard]] bool is_stray_old_release(const session& s, const hello_message& hello) const;
     void formats_changed();
 
-    turn& turn_;
+    step_context& step_;
     member_formats& formats_;
     const history& history_;
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
-    hangups& hangups_;
+    session_teardown& teardown_;
 
     // Formats that are learned before this time are told together, at this time.
     std::uint64_t seen_news_ = 0; // membership::news

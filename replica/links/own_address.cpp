@@ -64,10 +64,10 @@ bool own_address::learns_from(const std::string& link) const {
     return only_this_machine(host_of(url_)) || !only_this_machine(host_of(link));
 }
 
-bool own_address::asks(session_id whom, bool only_one, instant now) {
-    if (unknown_.empty() || now < next_question_ || (whom == last_asked_ && !only_one))
+bool own_address::asks(session_id session, bool only_one, instant now) {
+    if (unknown_.empty() || now < next_question_ || (session == last_asked_ && !only_one))
         return false;
-    last_asked_ = whom;
+    last_asked_ = session;
     next_question_ = now.after_ms(ask_ms << std::min(questions_++, doublings_max));
     return true;
 }

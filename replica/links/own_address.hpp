@@ -36,7 +36,7 @@ public:
     // knows no address that works from other machines.
     [[nodiscard]] bool learns_from(const std::string& link) const;
     // Whether to ask somebody on that link now. If so, nobody else is asked for a while.
-    [[nodiscard]] bool asks(session_id whom, bool only_one, instant now);
+    [[nodiscard]] bool asks(session_id session, bool only_one, instant now);
     // A member says that this URL leads here. True if the own URL has changed.
     [[nodiscard]] bool learn(const std::string& url);
     // A member found no URL that leads here. True the first time, when that is to be reported.

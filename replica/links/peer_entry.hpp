@@ -64,7 +64,7 @@ struct peer_digest {
 // This replica asks linked peers whether a member without a link has its changes. This is the newest such
 // question.
 struct asked_about_unlinked {
-    session_id whom{};      // who was asked, or answered
+    session_id callback{};  // who was asked, or answered
     std::uint64_t upto = 0; // this replica's newest operation then
     instant at;
     bool answered = false;

@@ -14,15 +14,15 @@ constexpr unsigned probations_max = 8;
 
 } // namespace
 
-peers::peers(const replica_options& options, random_generator& random, turn& turn,
-             durability& durability, const history& history, first_state& first_state,
+peers::peers(const replica_options& options, random_generator& random, step_context& step,
+             durability& durability, const history& history, initial_sync& initial_sync,
              membership& membership)
-    : options_(options), random_(random), turn_(turn), durability_(durability), history_(history),
-      first_state_(first_state), membership_(membership) {
+    : options_(options), random_(random), step_(step), durability_(durability), history_(history),
+      initial_sync_(initial_sync), membership_(membership) {
     for (bool joins : {false, true}) {
         for (const std::string& url : joins ? options_.join : options_.peers) {
-            if (auto given = give(url, joins, turn_.now, [](peer_id) { return false; }); !given)
-                turn_.report(severity::warning, "peer.not_added", given.error().detail);
+            if (auto given = give(url, joins, step_.now, [](peer_id) { return false; }); !given)
+                step_.report(severity::warning, "peer.not_added", given.error().detail);
         }
     }
 }
@@ -31,7 +31,7 @@ peers::peers(const replica_options& options, random_generator& random, turn& tur
 
 void peers::start(std::span<const std::string> met) {
     for (peer_entry& entry : *this) {
-        entry.dialing.next_dial = entry.plan.should_link_since = turn_.now;
+        entry.dialing.next_dial = entry.plan.should_link_since = step_.now;
         entry.met = std::find(met.begin(), met.end(), entry.url) != met.end();
     }
 }
@@ -108,7 +108,7 @@ void peers::meet(peer_entry& entry, const hello_message& hello) {
     if (entry.has.covers(history_.applied())) entry.lag.lacks_since.reset();
     entry.name = hello.name;
     entry.id = hello.id;
-    entry.heard = turn_.now;
+    entry.heard = step_.now;
 }
 
 // ---- dialing
@@ -121,17 +121,17 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     // Full jitter above the smallest delay, so that peers of a lost hub do not come back at once.
     constexpr std::int64_t removal_ms = 60'000;
     bool removed =
-        membership_.told_removal() && turn_.now.ms_since(*membership_.told_removal()) < removal_ms;
+        membership_.told_removal() && step_.now.ms_since(*membership_.told_removal()) < removal_ms;
     // A removed member dials seldom, and is dialed seldom.
     bool seldom = removed || entry.plan.calls_until != instant{};
     std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
     std::uint64_t delay = least + random_.below(ceiling);
-    entry.dialing.next_dial = turn_.now.after_ms(static_cast<std::int64_t>(delay));
+    entry.dialing.next_dial = step_.now.after_ms(static_cast<std::int64_t>(delay));
 }
 
 void peers::cannot_reach(peer_entry& p, const error& why) {
     if (!p.last_error || p.last_error->detail != why.detail)
-        turn_.report(severity::warning, "peer.unreachable",
+        step_.report(severity::warning, "peer.unreachable",
                      why.detail.starts_with(p.url) ? why.detail : p.url + ": " + why.detail);
     p.last_error = why;
     note_away(p, true);
@@ -144,7 +144,7 @@ void peers::mislead(peer_entry& p, const std::string& where) {
     if (p.session) return;
     if (membership_.listed().is_gone(p.name)) {
         // The member was to hear of its removal, but it is not there any more.
-        p.plan.calls_until = turn_.now;
+        p.plan.calls_until = step_.now;
         p.dialing.dials = false;
         return;
     }
@@ -155,15 +155,15 @@ void peers::mislead(peer_entry& p, const std::string& where) {
 void peers::note_away(peer_entry& entry, bool away) {
     if (!away) { // see neighbours::trust_again
         unsigned doubled = std::min(entry.plan.losses, probations_max);
-        entry.plan.trusted_at = turn_.now.after_ms(doubled < 2 ? 0 : probation_ms << (doubled - 2));
+        entry.plan.trusted_at = step_.now.after_ms(doubled < 2 ? 0 : probation_ms << (doubled - 2));
     } else if (!std::exchange(entry.plan.away, true) && membership_.follows_list()) {
         membership_.mark(stale::plan);
     }
 }
 
-void peers::look_for_first_state() {
-    if (!first_state_.looks()) return;
-    first_state::dialed_peers dialed;
+void peers::check_initial_sync() {
+    if (!initial_sync_.looks()) return;
+    initial_sync::dialed_peers dialed;
     bool met_one = std::any_of(begin(), end(), [](auto& p) { return p.ever_open; });
     for (const peer_entry& p : *this) { // also a paused one, which may have something
         if (!p.dialing.dials) continue;
@@ -171,13 +171,13 @@ void peers::look_for_first_state() {
         dialed.unanswered =
             dialed.unanswered || !met_one || (!p.session && !p.paused && !p.was_tried());
     }
-    if (first_state_.look(history_.applied(), dialed)) membership_.mark(stale::own_entry);
+    if (initial_sync_.look(history_.applied(), dialed)) membership_.mark(stale::own_entry);
 }
 
 // If nobody listens at any address, this may as well be the first member of its cluster.
 bool peers::state_comes() const {
-    if (!options_.area.empty()) return first_state_.is_on_its_way();
-    return first_state_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
+    if (!options_.area.empty()) return initial_sync_.is_on_its_way();
+    return initial_sync_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
                bool nobody =
                    p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;
                return p.dialing.dials && (p.session || !nobody);

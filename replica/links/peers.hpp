@@ -3,10 +3,10 @@
 #include "replica/api/options.hpp"
 #include "replica/cluster/membership.hpp"
 #include "replica/history/durability.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/links/peer_table.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <optional>
@@ -20,8 +20,8 @@ namespace weft {
 // dialed again.
 class peers final : public peer_table {
 public:
-    peers(const replica_options& options, random_generator& random, turn& turn,
-          durability& durability, const history& history, first_state& first_state,
+    peers(const replica_options& options, random_generator& random, step_context& step,
+          durability& durability, const history& history, initial_sync& initial_sync,
           membership& membership);
 
     // Whether a link, open or not, belongs to that entry.
@@ -47,8 +47,8 @@ public:
     void mislead(peer_entry& p, const std::string& where);
     // The link with that peer is down, or up again: see `neighbours`.
     void note_away(peer_entry& entry, bool away);
-    // Tells first_state how far dialing has come.
-    void look_for_first_state();
+    // Tells initial_sync how far dialing has come.
+    void check_initial_sync();
     // Whether a peer may have the state that this replica awaits. That is a peer that was not tried yet, or
     // one that accepted a link, even a silent one.
     [[nodiscard]] bool state_comes() const;
@@ -70,10 +70,10 @@ public:
 private:
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
     durability& durability_;
     const history& history_;
-    first_state& first_state_;
+    initial_sync& initial_sync_;
     membership& membership_;
 };
 

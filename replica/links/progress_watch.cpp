@@ -7,9 +7,9 @@
 
 namespace weft {
 
-void progress_watch::wait(peer_id whom, peer_wait what, const version_vector& here, instant now,
+void progress_watch::wait(peer_id peer, peer_wait what, const version_vector& here, instant now,
                           instant deadline, callback done) {
-    waiter one{whom, what, {}, now, deadline, std::move(done)};
+    waiter one{peer, what, {}, now, deadline, std::move(done)};
     if (what == peer_wait::until_it_has_all) one.target = here;
     waiting_.push_back(std::move(one));
 }
@@ -21,9 +21,9 @@ void progress_watch::wait_for_linked(const version_vector& here, instant now, in
     waiting_.back().awaits_dials = !started_with_.covers(here);
 }
 
-subscription_id progress_watch::subscribe(progress_callback whom) {
+subscription_id progress_watch::subscribe(progress_callback callback) {
     subscription_id id{next_subscriber_++};
-    subscribers_[id] = std::move(whom);
+    subscribers_[id] = std::move(callback);
     told_.clear(); // the new one is told how it stands
     return id;
 }
@@ -48,8 +48,8 @@ void progress_watch::ask(waiter& one, const std::vector<session*>& with, instant
     one.pause_ms = std::min<std::int64_t>(2 * one.pause_ms, limits::heartbeat_ms);
 }
 
-bool progress_watch::reached(waiter& one, const std::vector<session*>& with, const turn& step,
-                             const version_vector& applied) {
+bool progress_watch::reached(waiter& one, const std::vector<session*>& with,
+                             const step_context& step, const version_vector& applied) {
     if (one.what == peer_wait::until_it_gave_all) {
         if (!one.target && !with.empty()) {
             session& s = *with.front();
@@ -60,12 +60,12 @@ bool progress_watch::reached(waiter& one, const std::vector<session*>& with, con
     }
     bool all = std::all_of(with.begin(), with.end(),
                            [&](const session* s) { return s->their_applied.covers(*one.target); });
-    if (all && (!with.empty() || !one.whom)) return true;
+    if (all && (!with.empty() || !one.peer)) return true;
     ask(one, with, step.now);
     return false;
 }
 
-void progress_watch::look(turn& step, std::map<session_id, session>& sessions,
+void progress_watch::look(step_context& step, std::map<session_id, session>& sessions,
                           const peer_table& peers, const version_vector& applied) {
     if (!is_watched()) return;
     bool linking = std::any_of(peers.begin(), peers.end(), [](const peer_entry& p) {
@@ -74,7 +74,7 @@ void progress_watch::look(turn& step, std::map<session_id, session>& sessions,
     for (auto at = waiting_.begin(); at != waiting_.end();) {
         std::vector<session*> with;
         for (auto& [id, s] : sessions) {
-            bool meant = at->whom ? s.peer == at->whom : !s.forked;
+            bool meant = at->peer ? s.peer == at->peer : !s.forked;
             if (s.open && meant) with.push_back(&s);
         }
         bool done = reached(*at, with, step, applied);
@@ -101,8 +101,8 @@ void progress_watch::look(turn& step, std::map<session_id, session>& sessions,
         bool news = (now.has_all && !before.has_all) || (now.gave_all && !before.gave_all);
         before = now;
         if (!news) continue;
-        for (const auto& [which, whom] : subscribers_)
-            step.ask(answer{[whom, now](const result<void>&) { whom(now); }, {}});
+        for (const auto& [which, callback] : subscribers_)
+            step.ask(answer{[callback, now](const result<void>&) { callback(now); }, {}});
     }
 }
 
@@ -112,7 +112,7 @@ instant progress_watch::deadline() const {
     return out;
 }
 
-void progress_watch::cancel(turn& step, const error& why) {
+void progress_watch::cancel(step_context& step, const error& why) {
     for (waiter& one : waiting_) step.ask(answer{std::move(one.done), fail(why)});
     waiting_.clear();
 }

@@ -4,7 +4,7 @@
 #include "replica/api/subscription.hpp"
 #include "replica/links/peer_table.hpp"
 #include "replica/links/session.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 #include <list>
@@ -25,27 +25,27 @@ public:
     using callback = std::function<void(result<void>)>;
 
     // `here` is all that this replica has.
-    void wait(peer_id whom, peer_wait what, const version_vector& here, instant now,
+    void wait(peer_id peer, peer_wait what, const version_vector& here, instant now,
               instant deadline, callback done);
     // Waits until every linked peer has all of `here`. If some of that is newer than the replica's start,
     // peers that are being dialed for the first time count as linked: no peer can have it yet.
     void wait_for_linked(const version_vector& here, instant now, instant deadline, callback done);
     void start(const version_vector& there) { started_with_ = there; }
-    [[nodiscard]] subscription_id subscribe(progress_callback whom);
+    [[nodiscard]] subscription_id subscribe(progress_callback callback);
     void unsubscribe(subscription_id id) { subscribers_.erase(id); }
 
     // At the end of a step.
-    void look(turn& step, std::map<session_id, session>& sessions, const peer_table& peers,
+    void look(step_context& step, std::map<session_id, session>& sessions, const peer_table& peers,
               const version_vector& applied);
     [[nodiscard]] instant deadline() const;
     // Ends all waits with this error.
-    void cancel(turn& step, const error& why);
+    void cancel(step_context& step, const error& why);
 
     [[nodiscard]] bool is_watched() const { return !waiting_.empty() || !subscribers_.empty(); }
 
 private:
     struct waiter {
-        std::optional<peer_id> whom; // nothing: all that are linked
+        std::optional<peer_id> peer; // nothing: all that are linked
         peer_wait what{};
         std::optional<version_vector> target; // not known until the peer said what it has
         instant asked;
@@ -57,7 +57,7 @@ private:
         bool sent = false; // all of `target` went to them
         bool awaits_dials = false;
     };
-    static bool reached(waiter& one, const std::vector<session*>& with, const turn& step,
+    static bool reached(waiter& one, const std::vector<session*>& with, const step_context& step,
                         const version_vector& applied);
     static void ask(waiter& one, const std::vector<session*>& with, instant now);
 

@@ -4,11 +4,12 @@
 
 namespace weft {
 
-receiver::receiver(const replica_options& options, turn& turn, const own_ids& ids,
+receiver::receiver(const replica_options& options, step_context& step, const own_ids& ids,
                    durability& durability, history& history, const membership& membership,
-                   sessions& sessions, holders& holders, hangups& hangups, acks& acks, forks& forks)
-    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
-      membership_(membership), sessions_(sessions), holders_(holders), hangups_(hangups),
+                   sessions& sessions, holders& holders, session_teardown& session_teardown,
+                   acks& acks, forks& forks)
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
+      membership_(membership), sessions_(sessions), holders_(holders), teardown_(session_teardown),
       acks_(acks), forks_(forks) {}
 
 void receiver::on_runs(session& s, const runs_message& runs) {
@@ -22,14 +23,14 @@ void receiver::on_runs(session& s, const runs_message& runs) {
             s.asking.ask_resend = true;
             continue;
         }
-        s.flow.last_run_at = turn_.now;
+        s.flow.last_run_at = step_.now;
         auto header = read_run_header(run.view);
         if (!header) {
             error why = header.error();
             why.detail = s.name + " (" + s.url + "): " + why.detail;
             if (entry != nullptr) entry->blocked = why;
-            turn_.report(severity::error, "session.bad_run", to_string(why));
-            return hangups_.drop(s.id, why, true);
+            step_.report(severity::error, "session.bad_run", to_string(why));
+            return teardown_.drop(s.id, why, true);
         }
         s.flow.saved_bytes += header->saved_bytes(run.view.size());
         s.known.advance(header->origin, header->end - 1); // it need not come back
@@ -49,12 +50,12 @@ void receiver::on_runs(session& s, const runs_message& runs) {
             if (entry != nullptr) ++entry->traffic.duplicate_runs;
         } else {
             forks_.note_more(s, header->origin, header->end - 1);
-            if (history_.hold_back(*header, {run, s.id, turn_.now, taken->missing})) continue;
+            if (history_.hold_back(*header, {run, s.id, step_.now, taken->missing})) continue;
             s.asking.ask_resend = true;
             s.asking.repairing = true;
         }
     }
-    if (turn_.now < s.acks.at_once_until) durability_.ask_for_sync();
+    if (step_.now < s.acks.at_once_until) durability_.ask_for_sync();
     // interests::look_for_repair asks again for runs that were dropped. Asking at once would loop without a
     // pause if the peer has more than can be held back.
     // An area that is catching up acknowledges at once, because other areas wait for it.

@@ -7,10 +7,10 @@
 #include "replica/history/own_ids.hpp"
 #include "replica/links/acks.hpp"
 #include "replica/links/forks.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/holders.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 namespace weft {
 
@@ -18,9 +18,10 @@ namespace weft {
 // run.
 class receiver {
 public:
-    receiver(const replica_options& options, turn& turn, const own_ids& ids, durability& durability,
-             history& history, const membership& membership, sessions& sessions, holders& holders,
-             hangups& hangups, acks& acks, forks& forks);
+    receiver(const replica_options& options, step_context& step, const own_ids& ids,
+             durability& durability, history& history, const membership& membership,
+             sessions& sessions, holders& holders, session_teardown& session_teardown, acks& acks,
+             forks& forks);
 
     void on_runs(session& s, const runs_message& runs);
     // Runs that no link brought: replica/api/bundle.hpp.
@@ -30,24 +31,24 @@ public:
     void take_part(std::uint64_t number) {
         history_.parts().let_through(number, [this] { retry_held_back(); });
     }
-    void tend() {
+    void tick() {
         if (history_.retries()) retry_held_back();
     }
-    [[nodiscard]] instant due() const { return history_.retries() ? turn_.now : instant::never(); }
+    [[nodiscard]] instant due() const { return history_.retries() ? step_.now : instant::never(); }
 
 private:
     [[nodiscard]] bool on_refused_run(session& s, replica_id origin_id, const error& why);
     void tell_clock_ahead(replica_id whose);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const own_ids& ids_;
     durability& durability_;
     history& history_;
     const membership& membership_;
     sessions& sessions_;
     holders& holders_;
-    hangups& hangups_;
+    session_teardown& teardown_;
     acks& acks_;
     forks& forks_;
 };

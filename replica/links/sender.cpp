@@ -7,11 +7,11 @@
 
 namespace weft {
 
-sender::sender(const replica_options& options, turn& turn, const member_formats& formats,
+sender::sender(const replica_options& options, step_context& step, const member_formats& formats,
                own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
                membership& membership, sessions& sessions, const forks& forks,
                old_members& old_members, heartbeats& heartbeats)
-    : options_(options), turn_(turn), formats_(formats), ids_(ids), durability_(durability),
+    : options_(options), step_(step), formats_(formats), ids_(ids), durability_(durability),
       history_(history), snapshots_(snapshots), membership_(membership), sessions_(sessions),
       forks_(forks), old_members_(old_members), heartbeats_(heartbeats) {}
 
@@ -81,7 +81,7 @@ void sender::pump(session& s) {
             if (left < limits::batch_bytes_target) break; // not worth a read yet
             s.sending.reading = true;
             s.sending.read_from = s.sending.cursor;
-            turn_.ask(read_log{s.id, s.sending.cursor, s.known, left});
+            step_.ask(read_log{s.id, s.sending.cursor, s.known, left});
             break;
         }
         const logged_run& run = history_.tail().at(s.sending.cursor);
@@ -100,7 +100,7 @@ void sender::pump(session& s) {
         history_.applied().covers(s.greeting.their_start)) {
         s.caught_up = true;
         membership_.mark(stale::own_entry);
-        turn_.report(severity::info, "session.active", s.name);
+        step_.report(severity::info, "session.active", s.name);
     }
 }
 

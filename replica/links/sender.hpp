@@ -11,7 +11,7 @@
 #include "replica/links/heartbeats.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 namespace weft {
 
@@ -22,8 +22,8 @@ namespace weft {
 // that under every policy.
 class sender {
 public:
-    sender(const replica_options& options, turn& turn, const member_formats& formats, own_ids& ids,
-           durability& durability, history& history, const snapshots& snapshots,
+    sender(const replica_options& options, step_context& step, const member_formats& formats,
+           own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
            membership& membership, sessions& sessions, const forks& forks, old_members& old_members,
            heartbeats& heartbeats);
 
@@ -44,7 +44,7 @@ private:
     void send_runs(session& s, runs_message& batch, std::uint64_t changes);
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const member_formats& formats_;
     own_ids& ids_;
     durability& durability_;

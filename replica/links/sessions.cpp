@@ -12,9 +12,9 @@ constexpr std::size_t link_bytes_max = 4 * limits::batch_bytes_target;
 
 } // namespace
 
-sessions::sessions(const replica_options& options, turn& turn, durability& durability,
+sessions::sessions(const replica_options& options, step_context& step, durability& durability,
                    const history& history, peers& peers)
-    : options_(options), turn_(turn), durability_(durability), history_(history), peers_(peers) {}
+    : options_(options), step_(step), durability_(durability), history_(history), peers_(peers) {}
 
 std::optional<session> sessions::remove(session_id id) {
     auto gone = all_.extract(id);
@@ -44,7 +44,7 @@ void sessions::block(session& s, const error& why) {
     if (s.blocked && s.blocked->detail == why.detail) return;
     s.blocked = why;
     if (peer_entry* entry = entry_of(s)) entry->blocked = why;
-    turn_.report(severity::error, "session.blocked", s.name + ": " + to_string(why));
+    step_.report(severity::error, "session.blocked", s.name + ": " + to_string(why));
     send(s, notice_message{why.code, why.detail, false});
 }
 
@@ -72,7 +72,7 @@ std::size_t sessions::room(const session& s) const {
 }
 
 void sessions::hand_to_link(session& s, std::size_t size) {
-    if (!owes(s)) s.flow.moved = turn_.now;
+    if (!owes(s)) s.flow.moved = step_.now;
     s.flow.undrained_bytes += size;
     sending_bytes_ += size;
 }
@@ -90,10 +90,10 @@ instant sessions::stalls_at(const session& s) const {
     return out;
 }
 
-bool sessions::stalled(const session& s) const { return turn_.now >= stalls_at(s); }
+bool sessions::stalled(const session& s) const { return step_.now >= stalls_at(s); }
 
 void sessions::disk_has_space() {
-    for (auto& [id, s] : all_) s.flow.moved = turn_.now;
+    for (auto& [id, s] : all_) s.flow.moved = step_.now;
 }
 
 void sessions::count_sent(session_id id, std::size_t frame_bytes, bool owed, instant when) {

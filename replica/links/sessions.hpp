@@ -4,7 +4,7 @@
 #include "replica/history/history.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <optional>
@@ -15,11 +15,11 @@ namespace weft {
 // handed to a link, and when a link counts as stalled.
 class sessions {
 public:
-    sessions(const replica_options& options, turn& turn, durability& durability,
+    sessions(const replica_options& options, step_context& step, durability& durability,
              const history& history, peers& peers);
 
     session& add(session fresh) { return all_.emplace(fresh.id, std::move(fresh)).first->second; }
-    // Takes a session out. Only `hangups` does that.
+    // Takes a session out. Only `session_teardown` does that.
     [[nodiscard]] std::optional<session> remove(session_id id);
     void clear() { all_.clear(); }
 
@@ -42,7 +42,7 @@ public:
     // For the calls of `peers` that look for a free entry.
     [[nodiscard]] peers::used_by_link used_entries() const;
 
-    void send(const session& s, message what) { turn_.ask(send_message{s.id, std::move(what)}); }
+    void send(const session& s, message what) { step_.ask(send_message{s.id, std::move(what)}); }
     // Something of that peer cannot be applied: reports it, and tells the peer.
     void block(session& s, const error& why);
     // Counts what the peer said is on its disk.
@@ -84,7 +84,7 @@ private:
     [[nodiscard]] bool owes(const session& s) const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     durability& durability_;
     const history& history_;
     peers& peers_;

@@ -13,12 +13,12 @@ constexpr std::int64_t others_first_ms = 3'000;
 
 } // namespace
 
-state_exchange::state_exchange(const replica_options& options, turn& turn, own_ids& ids,
+state_exchange::state_exchange(const replica_options& options, step_context& step, own_ids& ids,
                                const durability& durability, const history& history,
                                snapshots& snapshots, state_transfer& transfer, sessions& sessions,
                                interests& interests, digests& digests, acks& acks,
                                const forks& forks, old_members& old_members, receiver& receiver)
-    : options_(options), turn_(turn), ids_(ids), durability_(durability), history_(history),
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       snapshots_(snapshots), transfer_(transfer), sessions_(sessions), interests_(interests),
       digests_(digests), acks_(acks), forks_(forks), old_members_(old_members),
       receiver_(receiver) {}
@@ -30,7 +30,7 @@ void state_exchange::want_state() {
     transfer_.drop_needless([this](replica_id from) { return state_is_needless(from); });
     if (!transfer_.may_fetch()) return;
     const auto& incoming = transfer_.incoming();
-    bool moves = incoming && turn_.now.ms_since(incoming->moved) < limits::transfer_stall_ms;
+    bool moves = incoming && step_.now.ms_since(incoming->moved) < limits::transfer_stall_ms;
     if (moves && incoming->from && sessions_.find(*incoming->from) != nullptr) return;
     bool wanted = std::any_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.state.below_floor; });
@@ -47,12 +47,12 @@ session* state_exchange::state_source() {
     const auto& incoming = transfer_.incoming();
     session* best = nullptr;
     for (auto& [id, s] : sessions_) {
-        if (!s.open || turn_.now < s.state.bad_state_until) continue;
+        if (!s.open || step_.now < s.state.bad_state_until) continue;
         if (s.stands_still()) continue;
         if (!s.state.below_floor) {
             // This peer's log still reaches us, and may bring all that we lack.
             bool brings = !s.blocked && !history_.applied().covers(s.their_applied);
-            if (brings && turn_.now.ms_since(s.opened) < others_first_ms) return nullptr;
+            if (brings && step_.now.ms_since(s.opened) < others_first_ms) return nullptr;
             continue;
         }
         bool stalled = incoming && incoming->from == id;
@@ -72,18 +72,18 @@ bool state_exchange::state_is_needless(replica_id from) const {
 }
 
 void state_exchange::on_refused(session& s, std::int64_t for_ms) {
-    s.state.bad_state_until = std::max(s.state.bad_state_until, turn_.now.after_ms(for_ms));
+    s.state.bad_state_until = std::max(s.state.bad_state_until, step_.now.after_ms(for_ms));
     transfer_.on_refused(s.id);
 }
 
 void state_exchange::blame(const std::optional<state_transfer::blame>& fault) {
-    session* s = fault ? sessions_.find(fault->whom) : nullptr;
+    session* s = fault ? sessions_.find(fault->callback) : nullptr;
     if (s == nullptr) return;
-    s->state.bad_state_until = turn_.now.after_ms(limits::bad_state_ms);
+    s->state.bad_state_until = step_.now.after_ms(limits::bad_state_ms);
     sessions_.block(*s, fault->why);
 }
 
-void state_exchange::tend() {
+void state_exchange::tick() {
     if (!transfer_.incoming()) return;
     // Its state may hold another history.
     const incoming_state& comes = *transfer_.incoming();
@@ -132,7 +132,7 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
     if (s.fork.doubted) return error{errc::outdated, "it compares its history with yours first"};
     bool comes =
         durability_.disk_full() ||
-        turn_.now.ms_since(std::max(s.opened, s.flow.last_run_at)) < limits::lost_end_wait_ms;
+        step_.now.ms_since(std::max(s.opened, s.flow.last_run_at)) < limits::lost_end_wait_ms;
     if (!comes || !forks_.is_withheld(s, ids_.id())) return std::nullopt;
     return error{errc::outdated, "it lost the end of its log, and gives its state when that came "
                                  "back, or nothing came for " +
@@ -142,7 +142,7 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
 void state_exchange::on_request(session& s, const state_request& asked) {
     s.state.asked.reset();
     if (auto why = no_state_for(s)) {
-        turn_.report_seldom(severity::warning, "transfer.refused", s.name, why->detail);
+        step_.report_rate_limited(severity::warning, "transfer.refused", s.name, why->detail);
         return sessions_.send(s, notice_message{why->code, why->detail, false});
     }
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
@@ -167,7 +167,7 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     if (peer_entry* entry = sessions_.entry_of(s))
         entry->fetching.reset(); // the session says so from here on
     if (s.state.serving != ref) {
-        turn_.report(severity::info, "transfer.sending",
+        step_.report(severity::info, "transfer.sending",
                      "the state at log run " + std::to_string(static_cast<std::uint64_t>(ref.at)) +
                          ", " + std::to_string(ref.size) + " bytes, to '" + s.name + "'");
     }
@@ -176,7 +176,7 @@ void state_exchange::on_request(session& s, const state_request& asked) {
             ids_.note_given({e.replica, e.counter}, s.name);
     }
     s.state.serving = ref;
-    s.state.last_served_at = turn_.now;
+    s.state.last_served_at = step_.now;
     if (!extends) s.state.serve_next = from;
     s.state.serve_until = std::min(until, ref.size);
 }
@@ -200,7 +200,7 @@ void state_exchange::serve(session& s) {
     s.state.serve_reading = true;
     std::size_t size = static_cast<std::size_t>(std::min<std::uint64_t>(
         limits::transfer_chunk_bytes, s.state.serve_until - s.state.serve_next));
-    turn_.ask(read_state{s.id, *s.state.serving, s.state.serve_next, size});
+    step_.ask(read_state{s.id, *s.state.serving, s.state.serve_next, size});
 }
 
 void state_exchange::on_read(const state_read& read) {
@@ -217,13 +217,13 @@ void state_exchange::on_read(const state_read& read) {
         if (why.code == errc::log_damaged) {
             snapshots_.lose(read.snapshot.at, why);
         } else {
-            turn_.report(severity::error, "transfer.unreadable", to_string(why));
+            step_.report(severity::error, "transfer.unreadable", to_string(why));
         }
         return sessions_.send(*s, notice_message{why.code, "its snapshot: " + why.detail, false});
     }
     std::size_t size = read.data->view.size();
     s->state.serve_next += size;
-    s->state.last_served_at = turn_.now;
+    s->state.last_served_at = step_.now;
     sessions_.hand_to_link(*s, size);
     sessions_.send(*s, state_chunk{read.snapshot, read.offset, *read.data});
 }

@@ -11,7 +11,7 @@
 #include "replica/links/old_members.hpp"
 #include "replica/links/receiver.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <optional>
 
@@ -21,7 +21,7 @@ namespace weft {
 // fetched, and which peer gets a snapshot of ours.
 class state_exchange {
 public:
-    state_exchange(const replica_options& options, turn& turn, own_ids& ids,
+    state_exchange(const replica_options& options, step_context& step, own_ids& ids,
                    const durability& durability, const history& history, snapshots& snapshots,
                    state_transfer& transfer, sessions& sessions, interests& interests,
                    digests& digests, acks& acks, const forks& forks, old_members& old_members,
@@ -34,7 +34,7 @@ public:
     // If a peer is at fault for a transfer that failed, it is not asked for a while.
     void blame(const std::optional<state_transfer::blame>& fault);
     // Goes on with a state that came whole.
-    void tend();
+    void tick();
 
     void on_request(session& s, const state_request& asked);
     // Reads the next piece of the snapshot that the peer asked for.
@@ -51,7 +51,7 @@ private:
     [[nodiscard]] std::optional<error> no_state_for(const session& s) const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     own_ids& ids_;
     const durability& durability_;
     const history& history_;

@@ -13,11 +13,11 @@ static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_
 
 } // namespace
 
-watchdog::watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
-                   interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
-                   const state_exchange& exchange)
-    : options_(options), turn_(turn), history_(history), sessions_(sessions), interests_(interests),
-      hangups_(hangups), lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
+watchdog::watchdog(const replica_options& options, step_context& step, history& history,
+                   sessions& sessions, interests& interests, session_teardown& session_teardown,
+                   lags& lags, heartbeats& heartbeats, const state_exchange& exchange)
+    : options_(options), step_(step), history_(history), sessions_(sessions), interests_(interests),
+      teardown_(session_teardown), lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
 
 // A channel of an area may be silent, and its Hello may wait behind frames of other areas. The member's link
 // is watched.
@@ -31,25 +31,25 @@ instant watchdog::doubted_from(const session& s) const {
 // or busy may find a peer silent only because it has not read its input yet. So the session is checked twice,
 // with time to read in between.
 std::optional<error> watchdog::why_lost(session& s) const {
-    if (turn_.now < doubted_from(s)) {
+    if (step_.now < doubted_from(s)) {
         s.doubted.reset();
         return std::nullopt;
     }
-    if (!s.doubted) s.doubted = turn_.now;
-    if (turn_.now.ms_since(*s.doubted) < doubt_ms) return std::nullopt;
+    if (!s.doubted) s.doubted = step_.now;
+    if (step_.now.ms_since(*s.doubted) < doubt_ms) return std::nullopt;
     if (!s.open) {
-        if (turn_.now.ms_since(s.opened) < limits::handshake_ms_max) return std::nullopt;
+        if (step_.now.ms_since(s.opened) < limits::handshake_ms_max) return std::nullopt;
         if (s.greeting.held) return removal_of_member(s.greeting.held->name);
         return error{errc::link_lost, s.url + ": no Hello within " +
                                           std::to_string(limits::handshake_ms_max) + " ms"};
     }
-    std::int64_t silent_ms = turn_.now.ms_since(s.last_heard);
+    std::int64_t silent_ms = step_.now.ms_since(s.last_heard);
     if (silent_ms < limits::silence_ms_max) return std::nullopt;
     return error{errc::link_lost,
                  s.name + " (" + s.url + ") was silent for " + std::to_string(silent_ms) + " ms"};
 }
 
-void watchdog::tend() {
+void watchdog::tick() {
     std::vector<std::pair<session_id, error>> lost;
     std::vector<session_id> taking_nothing;
     bool refresh = false;
@@ -63,10 +63,10 @@ void watchdog::tend() {
             taking_nothing.push_back(id);
             continue;
         }
-        heartbeats_.tend(s);
+        heartbeats_.tick(s);
         lags_.probe(s);
-        if (turn_.now < s.asking.next_repair) continue;
-        s.asking.next_repair = turn_.now.after_ms(limits::repair_ms);
+        if (step_.now < s.asking.next_repair) continue;
+        s.asking.next_repair = step_.now.after_ms(limits::repair_ms);
         if (exchange_.left_behind(s)) {
             lost.emplace_back(id, error{errc::closed,
                                         "our log does not reach back to it any more; it comes back "
@@ -75,16 +75,16 @@ void watchdog::tend() {
         }
         refresh = interests_.look_for_repair(s) || refresh;
     }
-    for (const auto& [id, why] : lost) hangups_.drop(id, why, false);
+    for (const auto& [id, why] : lost) teardown_.drop(id, why, false);
     for (session_id id : taking_nothing) {
         error why{errc::over_limit, "nothing of what was sent was taken for " +
                                         std::to_string(limits::stall_ms_max / 1000) + " s"};
-        turn_.ask(close_link{id, notice_message{why.code, why.detail, true}});
-        hangups_.forget(id, why);
+        step_.ask(close_link{id, notice_message{why.code, why.detail, true}});
+        teardown_.forget(id, why);
     }
     if (history_.held().runs() > 0) {
         history_.drop_orphans([this](session_id id) { return sessions_.find(id) == nullptr; },
-                              {turn_.now.ns - std::int64_t{limits::silence_ms_max} * 1'000'000});
+                              {step_.now.ns - std::int64_t{limits::silence_ms_max} * 1'000'000});
     }
     if (refresh) interests_.refresh();
 }

@@ -1,12 +1,12 @@
 #pragma once
 #include "replica/history/history.hpp"
-#include "replica/links/hangups.hpp"
 #include "replica/links/heartbeats.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/lags.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/links/state_exchange.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <optional>
 
@@ -16,11 +16,11 @@ namespace weft {
 // Gives heartbeats, lags and repairs their turns on each link.
 class watchdog {
 public:
-    watchdog(const replica_options& options, turn& turn, history& history, sessions& sessions,
-             interests& interests, hangups& hangups, lags& lags, heartbeats& heartbeats,
-             const state_exchange& exchange);
+    watchdog(const replica_options& options, step_context& step, history& history,
+             sessions& sessions, interests& interests, session_teardown& session_teardown,
+             lags& lags, heartbeats& heartbeats, const state_exchange& exchange);
 
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
 private:
@@ -28,11 +28,11 @@ private:
     [[nodiscard]] std::optional<error> why_lost(session& s) const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     history& history_;
     sessions& sessions_;
     interests& interests_;
-    hangups& hangups_;
+    session_teardown& teardown_;
     lags& lags_;
     heartbeats& heartbeats_;
     const state_exchange& exchange_;

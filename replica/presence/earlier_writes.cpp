@@ -27,7 +27,7 @@ bool earlier_writes::is_ready(const record& what) const {
 }
 
 void earlier_writes::pass(const waiting_record& one) {
-    std::int64_t age_ms = turn_.now.ms_since(one.made);
+    std::int64_t age_ms = step_.now.ms_since(one.made);
     if (const auto* step = std::get_if<0>(&one.what))
         return presence_.take(*step, age_ms, one.onward);
     messages_.take(std::get<1>(one.what), age_ms, one.onward);
@@ -37,14 +37,15 @@ void earlier_writes::drop(const record& what) {
     const auto* published = std::get_if<1>(&what);
     if (published == nullptr) return; // a later step replaces a step
     messages_.count_dropped();
-    turn_.report_seldom(severity::warning, "messages.dropped", (*published)->member,
-                        "its messages are dropped, because the changes that it made before them "
-                        "have not come. 'weft status' shows its link");
+    step_.report_rate_limited(
+        severity::warning, "messages.dropped", (*published)->member,
+        "its messages are dropped, because the changes that it made before them "
+        "have not come. 'weft status' shows its link");
 }
 
 void earlier_writes::take(record what, std::int64_t age_ms, const onward_links& onward) {
     std::uint64_t life = std::visit([](const auto& one) { return one->life; }, what);
-    waiting_record fresh{std::move(what), turn_.now.after_ms(-age_ms), turn_.now, onward};
+    waiting_record fresh{std::move(what), step_.now.after_ms(-age_ms), step_.now, onward};
     if (!waiting_.contains(life) && is_ready(fresh.what)) return pass(fresh);
     if (bytes_ > limits::messages_waiting_bytes_max) return drop(fresh.what);
     std::deque<waiting_record>& queue = waiting_[life];
@@ -58,12 +59,12 @@ void earlier_writes::take(record what, std::int64_t age_ms, const onward_links& 
     queue.push_back(std::move(fresh));
 }
 
-void earlier_writes::tend() {
+void earlier_writes::tick() {
     for (auto& [life, queue] : waiting_) {
         for (; !queue.empty(); queue.pop_front()) {
             const waiting_record& first = queue.front();
             bool ready = is_ready(first.what);
-            if (!ready && turn_.now.ms_since(first.came) < limits::earlier_writes_wait_ms) break;
+            if (!ready && step_.now.ms_since(first.came) < limits::earlier_writes_wait_ms) break;
             ready ? pass(first) : drop(first.what);
             bytes_ -= waiting_bytes_of(first.what);
         }
@@ -93,7 +94,7 @@ bool earlier_writes::may_wait_for_other_areas() const { return !waiting_.empty()
 
 void earlier_writes::has_come(const earlier_write& upto) {
     elsewhere_.advance(upto.last.replica, upto.last.counter);
-    turn_.again();
+    step_.again();
 }
 
 } // namespace weft

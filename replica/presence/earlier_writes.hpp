@@ -22,13 +22,13 @@ public:
                                 std::shared_ptr<const published_message>>;
 
     // `applied` is the history's, and outlives this.
-    earlier_writes(turn& turn, presence& presence, messages& messages,
+    earlier_writes(step_context& step, presence& presence, messages& messages,
                    const version_vector& applied)
-        : turn_(turn), presence_(presence), messages_(messages), applied_(applied) {}
+        : step_(step), presence_(presence), messages_(messages), applied_(applied) {}
 
     // Gives a record that came to `presence` or `messages`: at once, or in a later `tend`.
     void take(record what, std::int64_t age_ms, const onward_links& onward);
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
@@ -53,7 +53,7 @@ private:
     void pass(const waiting_record& one);
     void drop(const record& what);
 
-    turn& turn_;
+    step_context& step_;
     presence& presence_;
     messages& messages_;
     const version_vector& applied_;

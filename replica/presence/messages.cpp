@@ -25,18 +25,18 @@ result<void> messages::publish(std::string_view topic, std::string_view text, in
     auto made = encode_published({options_.name, own_life_, ++counted_.published,
                                   std::string(topic), std::string(text), std::move(after)});
     add({std::move(made), now, now, {}}, true);
-    turn_.again();
+    step_.again();
     return {};
 }
 
-result<subscription_id> messages::subscribe(listener whom) {
+result<subscription_id> messages::subscribe(listener callback) {
     if (subscribers_.size() >= limits::subscriptions_max) {
         return fail(errc::over_limit, "messages have " + std::to_string(subscribers_.size()) +
                                           " subscriptions already: end one first");
     }
     tell(); // what was published before is for the earlier subscribers
     subscription_id id{next_subscriber_++};
-    subscribers_[id] = std::make_shared<const listener>(std::move(whom));
+    subscribers_[id] = std::make_shared<const listener>(std::move(callback));
     return id;
 }
 
@@ -47,7 +47,7 @@ void messages::take(std::shared_ptr<const published_message> what, std::int64_t 
     bool is_own = counted_.published > 0 && what->life == own_life_;
     if (is_own || !is_new(*what)) return;
     ++counted_.received;
-    add({std::move(what), turn_.now.after_ms(-age_ms), turn_.now, onward}, false);
+    add({std::move(what), step_.now.after_ms(-age_ms), step_.now, onward}, false);
 }
 
 // With too many gaps, the oldest gap counts as seen. With too many publishers, the one that was silent
@@ -58,7 +58,7 @@ bool messages::is_new(const published_message& what) {
                                                    [](const auto& e) { return e.second.heard; }));
     }
     publisher& from = publishers_[what.life];
-    from.heard = turn_.now;
+    from.heard = step_.now;
     auto& seen = from.seen;
     auto behind = seen.upper_bound(what.number);
     auto before = behind == seen.begin() ? seen.end() : std::prev(behind);
@@ -106,7 +106,7 @@ void messages::write(session_id link, position linked_at, position& at, byte_wri
         const waiting_message& one = queue_[static_cast<std::size_t>(at - first_)];
         if (at >= linked_at && !one.onward.has(link)) continue;
         if (out.size() >= bytes_max) return;
-        write_record(out, *one.what, turn_.now.ms_since(one.made));
+        write_record(out, *one.what, step_.now.ms_since(one.made));
     }
 }
 
@@ -119,17 +119,18 @@ void messages::note_sent(position slowest, position fastest) {
 void messages::drop_first() {
     if (first_ >= slowest_ && !queue_.front().onward.none()) {
         ++counted_.dropped;
-        turn_.report_seldom(severity::warning, "messages.dropped", options_.name,
-                            "a link is too slow for the messages: the members behind it miss some");
+        step_.report_rate_limited(
+            severity::warning, "messages.dropped", options_.name,
+            "a link is too slow for the messages: the members behind it miss some");
     }
     queue_.pop_front();
     ++first_;
 }
 
-void messages::tend() {
-    while (!queue_.empty() && turn_.now.ms_since(queue_.front().made) >= limits::message_age_ms_max)
+void messages::tick() {
+    while (!queue_.empty() && step_.now.ms_since(queue_.front().made) >= limits::message_age_ms_max)
         drop_first();
-    if (turn_.now >= expects_copies_until_) expects_copies_until_ = instant::never();
+    if (step_.now >= expects_copies_until_) expects_copies_until_ = instant::never();
     tell();
 }
 
@@ -142,10 +143,10 @@ void messages::tell() {
     if (untold_.empty()) return;
     auto all = std::make_shared<const std::vector<arrival>>(std::exchange(untold_, {}));
     for (const auto& one : subscribers_) {
-        auto call = [whom = one.second, all](const result<void>& runs) {
-            if (runs) (*whom)(*all);
+        auto call = [callback = one.second, all](const result<void>& runs) {
+            if (runs) (*callback)(*all);
         };
-        turn_.ask(answer{std::move(call), {}});
+        step_.ask(answer{std::move(call), {}});
     }
 }
 

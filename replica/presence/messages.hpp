@@ -3,7 +3,7 @@
 #include "replica/api/options.hpp"
 #include "replica/presence/onward_links.hpp"
 #include "replica/presence/presence_records.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <deque>
 #include <functional>
@@ -32,8 +32,8 @@ public:
     using listener = std::function<void(const std::vector<arrival>&)>;
     using position = std::uint64_t; // counts all messages that were ever in the queue
 
-    messages(const replica_options& options, random_generator& random, turn& turn)
-        : options_(options), random_(random), turn_(turn) {}
+    messages(const replica_options& options, random_generator& random, step_context& step)
+        : options_(options), random_(random), step_(step) {}
 
     // ---- for callers, between two steps
 
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] result<void> publish(std::string_view topic, std::string_view text, instant now,
                                        std::vector<earlier_write> after = {});
     // over_limit if there are too many subscribers.
-    [[nodiscard]] result<subscription_id> subscribe(listener whom);
+    [[nodiscard]] result<subscription_id> subscribe(listener callback);
     void unsubscribe(subscription_id id) { subscribers_.erase(id); }
 
     // ---- for presence_channel
@@ -62,7 +62,7 @@ public:
     void note_sent(position slowest, position fastest);
 
     // Drops old messages, and tells subscribers.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
     [[nodiscard]] bool has_waiting() const { return !queue_.empty(); }
@@ -97,7 +97,7 @@ private:
 
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
 
     std::uint64_t own_life_ = 0; // drawn for the first own message
     totals counted_;

@@ -15,7 +15,7 @@ result<void> presence::set(presence_entries all, std::vector<earlier_write> afte
     own_.entries = std::move(all);
     own_.after = std::move(after);
     own_.changed = true;
-    turn_.again();
+    step_.again();
     return {};
 }
 
@@ -35,13 +35,13 @@ std::vector<member_presence> presence::everybody(instant now) const {
     return out;
 }
 
-result<subscription_id> presence::subscribe(presence_callback whom, instant now) {
+result<subscription_id> presence::subscribe(presence_callback callback, instant now) {
     if (subscribers_.size() >= limits::subscriptions_max) {
         return fail(errc::over_limit, "presence has " + std::to_string(subscribers_.size()) +
                                           " subscriptions already: end one first");
     }
     subscription_id id{next_subscriber_++};
-    subscribers_[id] = std::make_shared<const presence_callback>(std::move(whom));
+    subscribers_[id] = std::make_shared<const presence_callback>(std::move(callback));
     std::vector<presence_event> first;
     for (const auto& [member, told] : shown_) first.push_back(shown_as(*newest_life(member), now));
     if (!first.empty())
@@ -61,26 +61,27 @@ void presence::take(std::shared_ptr<const presence_step> step, std::int64_t age_
         auto gone = vanished_.find(step->life);
         if (gone != vanished_.end() && step->number <= gone->second.number) return;
         if (steps_.size() >= limits::presence_lives_max) {
-            return turn_.report_seldom(severity::warning, "presence.full", step->member,
-                                       "too many members are present: further ones are not shown");
+            return step_.report_rate_limited(
+                severity::warning, "presence.full", step->member,
+                "too many members are present: further ones are not shown");
         }
         held = steps_.try_emplace({step->member, step->began_ms, step->life}).first;
     }
-    hold(held->second, std::move(step), turn_.now.after_ms(-age_ms), onward);
+    hold(held->second, std::move(step), step_.now.after_ms(-age_ms), onward);
 }
 
 void presence::make_step() {
     if (own_.steps == 0) {
-        own_.began_ms = turn_.wall_ms;
+        own_.began_ms = step_.wall_ms;
         own_.life = random_.next();
     }
     own_.changed = false;
     own_.next_step =
-        own_.entries.empty() ? instant::never() : turn_.now.after_ms(limits::presence_repeat_ms);
+        own_.entries.empty() ? instant::never() : step_.now.after_ms(limits::presence_repeat_ms);
     hold(steps_[{options_.name, own_.began_ms, own_.life}],
          encode_step(
              {options_.name, own_.began_ms, own_.life, ++own_.steps, own_.entries, own_.after}),
-         turn_.now, {});
+         step_.now, {});
 }
 
 void presence::hold(held_step& place, std::shared_ptr<const presence_step> step, instant made,
@@ -93,20 +94,20 @@ void presence::hold(held_step& place, std::shared_ptr<const presence_step> step,
 
 void presence::let_vanish() {
     std::erase_if(vanished_, [this](const auto& e) {
-        return turn_.now.ms_since(e.second.at) >= limits::presence_remembered_ms;
+        return step_.now.ms_since(e.second.at) >= limits::presence_remembered_ms;
     });
     next_vanishing_ = instant::never();
     std::vector<std::string> silent;
     for (auto at = steps_.begin(); at != steps_.end();) {
         instant end = at->second.made.after_ms(limits::presence_ms);
-        if (turn_.now < end) {
+        if (step_.now < end) {
             next_vanishing_ = std::min(next_vanishing_, end);
             ++at;
             continue;
         }
         const presence_step& last = *at->second.step;
         if (vanished_.size() >= limits::presence_lives_max) vanished_.erase(vanished_.begin());
-        vanished_[last.life] = {last.number, turn_.now};
+        vanished_[last.life] = {last.number, step_.now};
         silent.push_back(last.member);
         at = steps_.erase(at);
     }
@@ -124,18 +125,18 @@ void presence::write(session_id link, cursor& at, byte_writer& out, std::size_t 
             at.next = one->first;
             return;
         }
-        write_record(out, *held.step, turn_.now.ms_since(held.made));
+        write_record(out, *held.step, step_.now.ms_since(held.made));
     }
     at.next.reset();
     at.done = at.round;
 }
 
-void presence::tend() {
-    if (own_.changed || turn_.now >= own_.next_step) make_step();
-    if (turn_.now >= next_vanishing_) let_vanish();
+void presence::tick() {
+    if (own_.changed || step_.now >= own_.next_step) make_step();
+    if (step_.now >= next_vanishing_) let_vanish();
     if (untold_.empty()) return;
     auto events = std::make_shared<const decltype(untold_)>(std::exchange(untold_, {}));
-    for (const auto& [id, whom] : subscribers_) tell(whom, events);
+    for (const auto& [id, callback] : subscribers_) tell(callback, events);
 }
 
 // ---- what is shown
@@ -165,16 +166,17 @@ void presence::show(const std::string& member) {
     std::shared_ptr<const presence_step>& told = shown_[member];
     if (told && told->entries == newest->step->entries) return;
     told = newest->step;
-    if (is_watched()) untold_.push_back(shown_as(*newest, turn_.now));
+    if (is_watched()) untold_.push_back(shown_as(*newest, step_.now));
 }
 
-void presence::tell(std::shared_ptr<const presence_callback> whom,
+void presence::tell(std::shared_ptr<const presence_callback> callback,
                     std::shared_ptr<const std::vector<presence_event>> events) {
-    auto call = [whom = std::move(whom), events = std::move(events)](const result<void>& runs) {
+    auto call = [callback = std::move(callback),
+                 events = std::move(events)](const result<void>& runs) {
         if (!runs) return;
-        for (const presence_event& one : *events) (*whom)(one);
+        for (const presence_event& one : *events) (*callback)(one);
     };
-    turn_.ask(answer{std::move(call), {}});
+    step_.ask(answer{std::move(call), {}});
 }
 
 } // namespace weft

@@ -3,7 +3,7 @@
 #include "replica/api/options.hpp"
 #include "replica/presence/onward_links.hpp"
 #include "replica/presence/presence_records.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <memory>
@@ -25,8 +25,8 @@ namespace weft {
 //             one is shown that began last
 class presence {
 public:
-    presence(const replica_options& options, random_generator& random, turn& turn)
-        : options_(options), random_(random), turn_(turn) {}
+    presence(const replica_options& options, random_generator& random, step_context& step)
+        : options_(options), random_(random), step_(step) {}
 
     // ---- for callers, between two steps
 
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] result<void> set(presence_entries all, std::vector<earlier_write> after = {});
     [[nodiscard]] std::vector<member_presence> everybody(instant now) const; // by name
     // `whom` is first told of all who are present. over_limit if there are too many subscribers.
-    [[nodiscard]] result<subscription_id> subscribe(presence_callback whom, instant now);
+    [[nodiscard]] result<subscription_id> subscribe(presence_callback callback, instant now);
     void unsubscribe(subscription_id id) { subscribers_.erase(id); }
 
     // ---- for presence_channel
@@ -61,7 +61,7 @@ public:
     [[nodiscard]] bool has_more(const cursor& at) const { return at.done < revision_; }
 
     // Makes this member's step if one is due, lets steps vanish, and tells subscribers.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const { return std::min(own_.next_step, next_vanishing_); }
     // Whether some member has a step here, or is about to make one.
     [[nodiscard]] bool has_steps() const { return own_.changed || !steps_.empty(); }
@@ -87,12 +87,12 @@ private:
     void show(const std::string& member);
     [[nodiscard]] const held_step* newest_life(const std::string& member) const;
     [[nodiscard]] member_presence shown_as(const held_step& held, instant now) const;
-    void tell(std::shared_ptr<const presence_callback> whom,
+    void tell(std::shared_ptr<const presence_callback> callback,
               std::shared_ptr<const std::vector<presence_event>> events);
 
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
 
     struct {
         presence_entries entries;

@@ -17,12 +17,12 @@ constexpr std::int64_t frames_pause_us_max = 100'000;
 
 } // namespace
 
-presence_channel::presence_channel(turn& turn, presence& presence, messages& messages,
+presence_channel::presence_channel(step_context& step, presence& presence, messages& messages,
                                    const history& history, const membership& membership,
-                                   sessions& sessions, hangups& hangups)
-    : turn_(turn), presence_(presence), messages_(messages), membership_(membership),
-      sessions_(sessions), hangups_(hangups), waiting_(turn, presence, messages, history.applied()),
-      sent_revision_(presence.revision()) {}
+                                   sessions& sessions, session_teardown& session_teardown)
+    : step_(step), presence_(presence), messages_(messages), membership_(membership),
+      sessions_(sessions), teardown_(session_teardown),
+      waiting_(step, presence, messages, history.applied()), sent_revision_(presence.revision()) {}
 
 bool presence_channel::is_in_use() const {
     return wants_links() || messages_.expects_copies() || presence_.is_watched() ||
@@ -112,8 +112,8 @@ void presence_channel::on_presence(session& s, const presence_message& said) {
             records = fail(errc::bad_message, "presence: more links than a member can have");
     }
     if (!records)
-        return hangups_.drop(s.id, {errc::bad_message, s.name + ": " + records.error().detail},
-                             true);
+        return teardown_.drop(s.id, {errc::bad_message, s.name + ": " + records.error().detail},
+                              true);
     const onward_links& onward = onward_from(s.id, from);
     for (auto& [step, age_ms] : records->steps) waiting_.take(std::move(step), age_ms, onward);
     for (auto& [what, age_ms] : records->published) waiting_.take(std::move(what), age_ms, onward);
@@ -131,12 +131,12 @@ bool presence_channel::has_news() const {
            messages_.end() != sent_end_;
 }
 
-void presence_channel::tend() {
+void presence_channel::tick() {
     follow_sessions();
-    waiting_.tend();
-    presence_.tend();
-    messages_.tend();
-    if (has_news() && turn_.now >= next_frames_) send_all(true);
+    waiting_.tick();
+    presence_.tick();
+    messages_.tick();
+    if (has_news() && step_.now >= next_frames_) send_all(true);
 }
 
 instant presence_channel::due() const {
@@ -147,7 +147,7 @@ instant presence_channel::due() const {
 void presence_channel::leave() {
     (void)presence_.set({});
     follow_sessions();
-    presence_.tend();
+    presence_.tick();
     do {
         send_all(false);
     } while (some_link_is_behind_);
@@ -173,7 +173,7 @@ void presence_channel::send_all(bool with_credit) {
     if (frames == 0) return;
     std::int64_t pause_us =
         std::clamp(frames * frame_pause_us, frames_pause_us_min, frames_pause_us_max);
-    next_frames_ = {turn_.now.ns + pause_us * 1'000};
+    next_frames_ = {step_.now.ns + pause_us * 1'000};
 }
 
 // Steps come first. Messages fill no more than the link's credit, because the next steps wait behind them.
@@ -190,7 +190,7 @@ bool presence_channel::send_frame(session_id id, peer_link& to) {
     write_links(to, from, out);
     to.sent += out.size() + limits::presence_frame_cost_bytes;
     to.taken_told = to.taken;
-    turn_.ask(send_message{id, presence_message{shared_bytes(out.take()), to.sent, to.taken}});
+    step_.ask(send_message{id, presence_message{shared_bytes(out.take()), to.sent, to.taken}});
     return true;
 }
 

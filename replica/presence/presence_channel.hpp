@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/cluster/membership.hpp"
-#include "replica/links/hangups.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/presence/earlier_writes.hpp"
 #include "replica/presence/messages.hpp"
@@ -28,13 +28,14 @@ namespace weft {
 //   silence  nothing is sent before somebody has entries or publishes
 class presence_channel {
 public:
-    presence_channel(turn& turn, presence& presence, messages& messages, const history& history,
-                     const membership& membership, sessions& sessions, hangups& hangups);
+    presence_channel(step_context& step, presence& presence, messages& messages,
+                     const history& history, const membership& membership, sessions& sessions,
+                     session_teardown& session_teardown);
 
     void on_presence(session& s, const presence_message& said);
     // In an area: a channel to that member is about to open, in a link that has been up since `linked_since`.
     void expect(const std::string& member, instant linked_since);
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
     // The replica closes: its entries go at once, and waiting messages are sent without credit.
     void leave();
@@ -77,12 +78,12 @@ private:
     [[nodiscard]] bool send_frame(session_id id, peer_link& to);
     void write_links(peer_link& to, messages::position from, byte_writer& out) const;
 
-    turn& turn_;
+    step_context& step_;
     presence& presence_;
     messages& messages_;
     const membership& membership_;
     sessions& sessions_;
-    hangups& hangups_;
+    session_teardown& teardown_;
 
     earlier_writes waiting_;
     std::map<session_id, peer_link> links_; // of open sessions whose peers know presence

@@ -13,8 +13,8 @@ constexpr std::int64_t idle_disk_ms = 60'000;
 
 } // namespace
 
-elector::elector(driver& of, std::unique_ptr<vote_store> votes, ballot on_disk)
-    : of_(of), votes_(std::move(votes)), raft_(of.doors().random.draw()) {
+elector::elector(driver& of, std::unique_ptr<vote_store> votes, hard_state on_disk)
+    : of_(of), votes_(std::move(votes)), raft_(of.environment().random.draw()) {
     raft_.start(std::move(on_disk), of.now());
 }
 
@@ -46,7 +46,7 @@ void elector::stop(bool cleanly) {
 }
 
 void elector::report(bool warning, std::string what, std::string text) {
-    of_.doors().events.on(
+    of_.environment().events.on(
         {warning ? severity::warning : severity::info, std::move(what), std::move(text)});
 }
 
@@ -65,11 +65,11 @@ void elector::look() {
     if (stopped_ || !timer_) return; // or it has not started
     of_.on_loop([this] {
         core& c = of_.unlocked_core();
-        seen_.links = c.links.electoral_roll.linked(clock());
-        seen_.copy = c.links.electoral_roll.primary();
+        seen_.links = c.links.election_state.linked(clock());
+        seen_.copy = c.links.election_state.primary();
         seen_.wishes = read_wishes(c.state());
         seen_.consents = read_consents(c.state());
-        seen_.electorate = c.links.electoral_roll.electorate();
+        seen_.electorate = c.links.election_state.electorate();
         seen_.last_operation = c.data.history.last_operation();
         seen_.applied = c.applied();
         seen_.removed = c.links.membership.is_removed();
@@ -82,7 +82,7 @@ void elector::look() {
         }
     });
     std::erase_if(announced_, [this](const auto& e) { return !is_linked(e.first); });
-    const ballot& mine = raft_.state();
+    const hard_state& mine = raft_.state();
     bool disabled =
         seen_.copy.off && seen_.copy.group == mine.group && seen_.copy.at >= mine.newest.at;
     bool over = seen_.copy.group > mine.group || disabled;
@@ -152,14 +152,14 @@ void elector::send(raft_message what) {
 
 // ---- the vote file
 
-void elector::store(std::uint64_t version, ballot what) {
+void elector::store(std::uint64_t version, hard_state what) {
     vote_file_.storing_since = clock();
     votes_->store_later(what, [weak = weak_from_this(), version, what](const result<void>& done) {
         if (auto self = weak.lock(); self && !self->stopped_) self->on_stored(version, what, done);
     });
 }
 
-void elector::on_stored(std::uint64_t version, const ballot& what, const result<void>& done) {
+void elector::on_stored(std::uint64_t version, const hard_state& what, const result<void>& done) {
     if (!done) {
         if (!vote_file_.unstored)
             report(true, "votes.not_written",
@@ -246,7 +246,7 @@ void elector::settle() {
 // Whether this replica must not ask for votes: it is no voter, is no longer wanted as one, or has consented
 // to a new group.
 bool elector::is_passive() const {
-    const ballot& mine = raft_.state();
+    const hard_state& mine = raft_.state();
     if (mine.group == 0 || consented_to_new_group()) return true;
     return seen_.copy.at > mine.newest.at && seen_.copy.group == mine.group &&
            !is_wanted_as_voter();

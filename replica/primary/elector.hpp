@@ -1,5 +1,5 @@
 #pragma once
-#include "election/founding.hpp"
+#include "election/bootstrap.hpp"
 #include "election/raft.hpp"
 #include "election/succession.hpp"
 #include "election/voters.hpp"
@@ -34,7 +34,7 @@ class core;
 // Loop thread only, except where a comment says otherwise.
 class elector : public std::enable_shared_from_this<elector> {
 public:
-    elector(driver& of, std::unique_ptr<vote_store> votes, ballot on_disk);
+    elector(driver& of, std::unique_ptr<vote_store> votes, hard_state on_disk);
     ~elector();
 
     void start();
@@ -49,7 +49,7 @@ public:
     // members have to consent instead.
     void enable(const primary_settings& how, bool again, answer done);
     // Asks the primary for something, whoever that is, and answers when it was done.
-    void wish(primary_wish what, std::int64_t timeout_ms, answer done);
+    void wish(primary_request what, std::int64_t timeout_ms, answer done);
     // As replica::leave_primary and replica::note_runbook.
     void leave(answer done);
     void note(std::string text, bool runs, answer done);
@@ -69,7 +69,7 @@ public:
 
 private:
     struct waiter { // for a wish
-        primary_wish what;
+        primary_request what;
         instant until;
         answer whom;
     };
@@ -94,8 +94,8 @@ private:
     [[nodiscard]] instant clock() const;
     void settle();
     void flush();
-    void store(std::uint64_t version, ballot what);
-    void on_stored(std::uint64_t version, const ballot& what, const result<void>& done);
+    void store(std::uint64_t version, hard_state what);
+    void on_stored(std::uint64_t version, const hard_state& what, const result<void>& done);
     void watch_disk();
     [[nodiscard]] bool needs_disk() const;
     void send(raft_message what);
@@ -171,7 +171,7 @@ private:
         bool removed = false;                           // this replica was removed from the cluster
         std::map<std::string, eligible_member> members; // all except observers
         primary_record copy;                            // as it is replicated
-        std::map<std::string, primary_wish> wishes;
+        std::map<std::string, primary_request> wishes;
         dot last_operation; // of this replica
         version_vector applied;
         weft::consents consents;
@@ -183,7 +183,7 @@ private:
         std::optional<instant> storing_since;
         std::int64_t longest_store_ms = 0;
         instant stored_at;
-        std::optional<std::pair<std::uint64_t, ballot>> unstored; // after a failure
+        std::optional<std::pair<std::uint64_t, hard_state>> unstored; // after a failure
         instant retry_at = instant::never();
         log_index asked_at{}; // the log's end when a leader last asked whether the disk works
     } vote_file_;

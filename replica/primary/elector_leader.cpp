@@ -76,14 +76,14 @@ bool elector::voters_removed(const primary_record& now) const {
 
 bool elector::decide() {
     if (!raft_.may_propose()) return false;
-    const ballot& mine = raft_.state();
+    const hard_state& mine = raft_.state();
     if (mine.newest.at.term == mine.term) return change_record();
     begin_term();
     return true;
 }
 
 void elector::begin_term() {
-    const ballot& mine = raft_.state();
+    const hard_state& mine = raft_.state();
     const primary_record last = mine.newest.content.empty() ? reign_.founded : entry_;
     std::uint64_t wall_ms = of_.wall_ms();
     auto missed_ms = static_cast<std::uint64_t>(clock().ms_since(raft_.missed_since()));
@@ -171,11 +171,11 @@ bool elector::change_record() {
     if (clock() < reign_.next_look || entry_.off) return false;
     reign_.next_look = clock().after_ms(reign_.target ? soon_ms : look_ms);
     of_.on_loop([this] {
-        seen_.links = of_.unlocked_core().links.electoral_roll.linked(clock());
+        seen_.links = of_.unlocked_core().links.election_state.linked(clock());
         seen_.applied = of_.unlocked_core().applied();
     });
     measure_load();
-    const ballot& mine = raft_.state();
+    const hard_state& mine = raft_.state();
     const std::string& self = of_.options().name;
     std::vector<successor> others = successors();
     std::vector<voter_id> in_order = order_of(entry_, others);
@@ -239,7 +239,7 @@ void elector::take_wishes(primary_record& next) {
     for (const auto& [who, wish] : std::exchange(seen_.wishes, {})) {
         of_.with_core([&](core& c) {
             // If this fails, the wish is taken back the next time.
-            (void)c.links.electoral_roll.wish_of_primary(who, std::nullopt, of_.wall_ms());
+            (void)c.links.election_state.wish_of_primary(who, std::nullopt, of_.wall_ms());
         });
         if (wish.token != next.token) continue; // the wish was for another primary
         if (wish.settings) next.settings = *wish.settings;
@@ -325,7 +325,7 @@ void elector::copy_record() {
     copy.voting.clear();
     for (const voter& one : raft_.state().newest.voters) copy.voting.push_back(one.member);
     auto done = of_.with_core(
-        [&](core& c) { return c.links.electoral_roll.write_primary(copy, of_.wall_ms()); });
+        [&](core& c) { return c.links.election_state.write_primary(copy, of_.wall_ms()); });
     if (!done) {
         reign_.copy_again_at = clock().after_ms(copy_again_ms);
         if (founding_) founding_->hindered = to_string(done.error());
@@ -357,7 +357,7 @@ void elector::run_jobs() {
 
 // ---- what others ask
 
-void elector::wish(primary_wish what, std::int64_t timeout_ms, answer done) {
+void elector::wish(primary_request what, std::int64_t timeout_ms, answer done) {
     if (stopped_) return done(fail(errc::closed, "the replica is closed"));
     const primary_record& now = record();
     if (now.group == 0 || now.off)
@@ -389,7 +389,7 @@ void elector::wish(primary_wish what, std::int64_t timeout_ms, answer done) {
     }
     what.token = now.token;
     auto written = of_.with_core([&](core& c) {
-        return c.links.electoral_roll.wish_of_primary(of_.options().name, what, of_.wall_ms());
+        return c.links.election_state.wish_of_primary(of_.options().name, what, of_.wall_ms());
     });
     if (!written) return done(written);
     waiters_.push_back({std::move(what), clock().after_ms(timeout_ms), std::move(done)});
@@ -435,7 +435,7 @@ void elector::answer_wishes() {
     std::vector<std::pair<answer, result<void>>> answers;
     const primary_record& now = record();
     std::erase_if(waiters_, [&](waiter& one) {
-        primary_wish& what = one.what;
+        primary_request& what = one.what;
         bool done = (what.to.empty() || what.to == now.holder) &&
                     (!what.settings || *what.settings == now.settings) && (!what.off || now.off) &&
                     (what.runbook.empty() || now.runbook.starts_with(what.runbook));
@@ -446,7 +446,7 @@ void elector::answer_wishes() {
         } else if (!late && !what.to.empty() && !now.holder.empty()) {
             what.token = now.token; // the primary died meanwhile: the next one is asked
             (void)of_.with_core([&](core& c) {
-                return c.links.electoral_roll.wish_of_primary(of_.options().name, what,
+                return c.links.election_state.wish_of_primary(of_.options().name, what,
                                                               of_.wall_ms());
             });
             return false;

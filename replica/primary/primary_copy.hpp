@@ -1,5 +1,5 @@
 #pragma once
-#include "election/founding.hpp"
+#include "election/bootstrap.hpp"
 #include "election/primary_record.hpp"
 #include "replica/state/keyspace.hpp"
 
@@ -14,7 +14,7 @@ namespace weft {
 [[nodiscard]] primary_record read_primary(const keyspace& state);
 
 // A request to the primary, made at any member. It is void once another member is the primary.
-struct primary_wish {
+struct primary_request {
     std::uint64_t token = 0; // of the primary that is asked
     std::string to;          // whom it hands the role to; empty: nobody
     std::int64_t drain_ms = 0;
@@ -22,11 +22,11 @@ struct primary_wish {
     bool off = false;                         // there is to be no primary any more
     std::string runbook;                      // that the primary is to work through
 
-    bool operator==(const primary_wish&) const = default;
+    bool operator==(const primary_request&) const = default;
 };
 // The wishes, by the name of the member that made each.
-[[nodiscard]] std::map<std::string, primary_wish> read_wishes(const keyspace& state);
-[[nodiscard]] std::string encode_wish(const primary_wish& what);
+[[nodiscard]] std::map<std::string, primary_request> read_wishes(const keyspace& state);
+[[nodiscard]] std::string encode_wish(const primary_request& what);
 
 // Who consents to whom as the founder of a group of voters.
 [[nodiscard]] consents read_consents(const keyspace& state);

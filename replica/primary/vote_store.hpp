@@ -1,5 +1,5 @@
 #pragma once
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 
 #include <functional>
 
@@ -12,7 +12,7 @@ public:
 
     // Makes it durable in the place of the one before; `done` is called once, on the loop. One at a time.
     // After an error either is there, and it may be tried again.
-    virtual void store_later(const ballot& what, std::function<void(result<void>)> done) = 0;
+    virtual void store_later(const hard_state& what, std::function<void(result<void>)> done) = 0;
 };
 
 } // namespace weft

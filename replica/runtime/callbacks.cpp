@@ -21,10 +21,10 @@ std::size_t bytes_of(const notify_conflict& one) {
 
 } // namespace
 
-void callbacks::add(task whom) {
+void callbacks::add(task callback) {
     ++waiting_;
-    call([this, whom = std::move(whom)] {
-        run(whom);
+    call([this, callback = std::move(callback)] {
+        run(callback);
         --waiting_;
     });
 }
@@ -43,29 +43,29 @@ void callbacks::add_events(std::vector<event> all) {
 }
 
 void callbacks::tell(event& one) const {
-    if (auto* change = std::get_if<notify>(&one)) return change->whom->tell(change->what);
+    if (auto* change = std::get_if<notify>(&one)) return change->callback->tell(change->what);
     auto& conflict = std::get<notify_conflict>(one);
-    (*conflict.whom)(conflict.what);
+    (*conflict.callback)(conflict.what);
 }
 
-void callbacks::call(task whom) {
+void callbacks::call(task callback) {
     ++under_way_;
-    run_.call_application([self = shared_from_this(), whom = std::move(whom)]() mutable {
+    run_.call_application([self = shared_from_this(), callback = std::move(callback)]() mutable {
         if (self->elsewhere_) {
-            self->hand_over(std::move(whom));
+            self->hand_over(std::move(callback));
         } else {
-            whom();
+            callback();
         }
-        whom = nullptr;
+        callback = nullptr;
         --self->under_way_;
     });
 }
 
 // The application's loop gets a limited number of tasks at a time, because it may stand still.
-void callbacks::hand_over(task whom) {
+void callbacks::hand_over(task callback) {
     {
         std::lock_guard hold(mutex_);
-        queued_elsewhere_.push_back(std::move(whom));
+        queued_elsewhere_.push_back(std::move(callback));
         if (tasks_handed_ >= limits::tasks_elsewhere_max) return;
         ++tasks_handed_;
     }
@@ -113,9 +113,9 @@ void callbacks::look_for_calm() {
     if (calm_asked_ && event_bytes_ <= calm_bytes_ && calm_asked_.exchange(false)) listener_.calm();
 }
 
-void callbacks::run(const task& whom) const {
+void callbacks::run(const task& callback) const {
     try {
-        whom();
+        callback();
     } catch (const std::exception& why) {
         listener_.threw(why.what());
     } catch (...) {

@@ -38,10 +38,10 @@ public:
     callbacks(loop& run, std::function<void(task)> elsewhere)
         : run_(run), elsewhere_(std::move(elsewhere)) {}
 
-    void start(listener whom) { listener_ = std::move(whom); }
+    void start(listener callback) { listener_ = std::move(callback); }
 
     // From any thread.
-    void add(task whom);
+    void add(task callback);
     void add_events(std::vector<event> all);
     // Ends all events for subscribers, and drops those that wait. A call that is running goes on.
     void end_events() { events_end_ = true; }
@@ -57,10 +57,10 @@ public:
     void ask_for_calm(std::size_t most);
 
 private:
-    void call(task whom);
-    void run(const task& whom) const;
+    void call(task callback);
+    void run(const task& callback) const;
     void tell(event& one) const;
-    void hand_over(task whom);
+    void hand_over(task callback);
     void hand_task();
     void call_next();
     void look_for_calm();

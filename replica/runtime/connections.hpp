@@ -23,7 +23,7 @@ public:
 
     explicit connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
 
-    void tell(listener whom) { listener_ = std::move(whom); }
+    void tell(listener callback) { listener_ = std::move(callback); }
     // Keeps a link, which delivers nothing before `start`.
     [[nodiscard]] session_id add(std::unique_ptr<link> fresh);
     void start(session_id id); // does nothing if it was closed meanwhile

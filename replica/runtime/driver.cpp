@@ -28,10 +28,11 @@ constexpr std::size_t events_at_once = 16;      // in one call of the applicatio
 
 driver::driver(std::unique_ptr<core> decisions, driver_parts parts, replica_options options)
     : core_(std::move(decisions)), parts_(std::move(parts)), options_(std::move(options)),
-      calls_(area().empty() ? std::make_shared<callbacks>(parts_.doors.run, options_.callbacks)
-                            : member()->calls_),
+      calls_(area().empty()
+                 ? std::make_shared<callbacks>(parts_.environment.run, options_.callbacks)
+                 : member()->calls_),
       connections_(options_.buffer_bytes_max),
-      writes_(*parts_.log, *parts_.identities, parts_.doors.run, parts_.doors.time),
+      writes_(*parts_.log, *parts_.identities, parts_.environment.run, parts_.environment.time),
       elector_(std::make_shared<elector>(*this, std::move(parts_.votes), std::move(parts_.voted))) {
     core_->data.history.parts().close();
 }
@@ -53,14 +54,14 @@ result<void> driver::start() {
         ~until_started() { starts = of_area; }
     } in_this_call{is_starting_, !area().empty()};
     std::weak_ptr<driver> weak = weak_from_this();
-    pace_.at_deadline = parts_.doors.run.make_timer([weak] {
+    pace_.at_deadline = parts_.environment.run.make_timer([weak] {
         auto self = weak.lock();
         if (!self || self->closing_.closed) return;
         self->pace_.timer_at = instant::never();
         if (self->pace_.deadline > self->now()) return self->set_timer(self->pace_.deadline);
         self->happened(woken{});
     });
-    pace_.after_gathering = parts_.doors.run.make_timer([weak] {
+    pace_.after_gathering = parts_.environment.run.make_timer([weak] {
         if (auto self = weak.lock()) self->woken_up();
     });
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
@@ -121,8 +122,8 @@ void driver::report_thrown(const std::string& what) {
     log_event told{severity::error, "callback.threw",
                    "a callback of the application threw an exception: " + what +
                        ". The replica goes on; the callback is not called again for that"};
-    if (run().in_loop_thread()) return parts_.doors.events.on(told);
-    run().post([self = shared_from_this(), told] { self->parts_.doors.events.on(told); });
+    if (run().in_loop_thread()) return parts_.environment.events.on(told);
+    run().post([self = shared_from_this(), told] { self->parts_.environment.events.on(told); });
 }
 
 void driver::unsubscribe(core& locked, subscription_id id) {
@@ -189,7 +190,7 @@ void driver::wake_writers() {
 void driver::wake() {
     if (pace_.is_patient) pace_.wakes.fetch_add(1, std::memory_order_relaxed);
     if (pace_.wake_posted || pace_.wake_posted.exchange(true)) return; // reading alone costs less
-    parts_.doors.run.post([weak = weak_from_this()] {
+    parts_.environment.run.post([weak = weak_from_this()] {
         auto self = weak.lock();
         if (!self) return;
         instant due{self->pace_.gathered.ns + self->gather_us() * 1'000};
@@ -217,7 +218,7 @@ void driver::woken_up() {
 // policy, too, and each wake-up counts as bytes_per_wake bytes.
 std::int64_t driver::gather_us() const {
     if (options_.sync == sync_policy::commit && !pace_.is_patient) return 0;
-    std::int64_t since_us = (parts_.doors.time.now().ns - pace_.gathered.ns) / 1'000;
+    std::int64_t since_us = (parts_.environment.time.now().ns - pace_.gathered.ns) / 1'000;
     std::int64_t weight = static_cast<std::int64_t>(writers_.unlogged_bytes) +
                           std::max<std::int64_t>(pace_.wakes - 1, 0) * bytes_per_wake;
     std::int64_t load = weight / std::max<std::int64_t>(since_us, 1);
@@ -226,7 +227,7 @@ std::int64_t driver::gather_us() const {
 
 void driver::post(decltype(event::what) what) {
     auto boxed = std::make_shared<decltype(event::what)>(std::move(what));
-    parts_.doors.run.post([weak = weak_from_this(), boxed] {
+    parts_.environment.run.post([weak = weak_from_this(), boxed] {
         if (auto self = weak.lock()) self->happened(std::move(*boxed));
     });
 }
@@ -235,8 +236,9 @@ void driver::happened(decltype(event::what) what) {
     if (closing_.closed) return;
     if (auto* got = std::get_if<received>(&what)) {
         if (auto* said = std::get_if<raft_message>(&got->what)) {
-            on_loop(
-                [&] { core_->links.sessions.count_heard(got->session, parts_.doors.time.now()); });
+            on_loop([&] {
+                core_->links.sessions.count_heard(got->session, parts_.environment.time.now());
+            });
             return elector_->take(got->session, *said);
         }
         if (auto* said = std::get_if<area_message>(&got->what); said != nullptr && area().empty()) {
@@ -247,14 +249,14 @@ void driver::happened(decltype(event::what) what) {
     }
     core_glance glance;
     auto [effects, deadline] = on_loop([&] {
-        pace_.stepped = parts_.doors.time.now();
+        pace_.stepped = parts_.environment.time.now();
         if (writers_.unlogged_bytes > 0) pace_.gathered = pace_.stepped;
         pace_.wakes.store(0, std::memory_order_relaxed);
         connections_.report_to(*core_, pace_.stepped);
         core_->basics.subscribers.count_waiting(calls_->event_bytes(),
                                                 limits::buffer_share(options_.buffer_bytes_max));
         auto asked = core_->step(
-            {pace_.stepped, parts_.doors.time.wall_ms(), std::move(what), parts_.log->end()},
+            {pace_.stepped, parts_.environment.time.wall_ms(), std::move(what), parts_.log->end()},
             std::exchange(spare_, {}));
         writers_.unlogged_bytes = core_->unlogged_bytes();
         election_news_.newest = core_->links.membership.news();
@@ -271,7 +273,7 @@ void driver::happened(decltype(event::what) what) {
     if (performing_ || closing_.closed)
         return; // an event inside another leaves the rest to the outer one
     set_timer(pace_.deadline);
-    pace_.busy_ns += parts_.doors.time.now().ns - pace_.stepped.ns;
+    pace_.busy_ns += parts_.environment.time.now().ns - pace_.stepped.ns;
     if (area().empty() &&
         std::exchange(election_news_.told, election_news_.newest) != election_news_.newest)
         elector_->look();
@@ -365,7 +367,8 @@ void driver::perform(remove_snapshot& what) {
     if (writes_.defers(what)) return;
     auto removed = parts_.snapshots->remove(what.at);
     if (removed) return;
-    parts_.doors.events.on({severity::warning, "snapshot.not_removed", to_string(removed.error())});
+    parts_.environment.events.on(
+        {severity::warning, "snapshot.not_removed", to_string(removed.error())});
 }
 
 void driver::perform(verify_snapshot& what) {
@@ -383,7 +386,7 @@ void driver::perform(verify_snapshot& what) {
 void driver::perform(set_aside_snapshot& what) {
     if (writes_.defers(what)) return;
     auto aside = parts_.snapshots->put_aside(what.at);
-    parts_.doors.events.on(
+    parts_.environment.events.on(
         {severity::warning, "snapshot.damaged",
          what.why.detail + ". " +
              (aside ? "The file is kept as " + *aside
@@ -400,7 +403,7 @@ void driver::perform(find_log_cut& what) {
 // The limit of the log's size. It is lower if the disk has little space left, so that the log drops what it
 // keeps for others before any write is refused.
 std::uint64_t driver::log_bytes_allowed() const {
-    disk_space disk = parts_.doors.files.space();
+    disk_space disk = parts_.environment.files.space();
     std::uint64_t reserve = std::min<std::uint64_t>(disk.size / 16, limits::disk_reserve_bytes);
     if (disk.free >= reserve) return options_.log_bytes_max;
     std::uint64_t log = parts_.log->size_bytes();
@@ -445,12 +448,13 @@ void driver::perform(join_state& what) {
 void driver::perform(discard_staged&) {
     auto removed = parts_.transfers->discard();
     if (removed) return;
-    parts_.doors.events.on({severity::warning, "transfer.not_removed", to_string(removed.error())});
+    parts_.environment.events.on(
+        {severity::warning, "transfer.not_removed", to_string(removed.error())});
 }
 
 void driver::perform(note_mark& what) {
     parts_.marks->add(what.what);
-    for (const auto& whom : std::exchange(mark_waiters_, {})) whom(what.what);
+    for (const auto& waiter : std::exchange(mark_waiters_, {})) waiter(what.what);
 }
 
 void driver::mark(std::function<void(const time_mark&)> then) {
@@ -475,7 +479,9 @@ std::optional<backup_status> driver::backup() const {
     return backup_status_.now;
 }
 
-void driver::perform(release_state& what) { release_later(parts_.doors.run, std::move(what.old)); }
+void driver::perform(release_state& what) {
+    release_later(parts_.environment.run, std::move(what.old));
+}
 
 void driver::perform(dial& what) {
     parts_.transports.dial(
@@ -560,16 +566,18 @@ void driver::write_audits() {
         return;
     }
     if (!std::exchange(audits_.failed, true)) {
-        parts_.doors.events.on({severity::warning, "audit.not_written",
-                                "decisions about conflicts wait in memory for the audit trail: " +
-                                    to_string(done.error())});
+        parts_.environment.events.on(
+            {severity::warning, "audit.not_written",
+             "decisions about conflicts wait in memory for the audit trail: " +
+                 to_string(done.error())});
     }
     if (audits_.waiting.size() > limits::audit_waiting_max) {
         std::size_t lost = audits_.waiting.size() - limits::audit_waiting_max;
         audits_.waiting.erase(audits_.waiting.begin(),
                               audits_.waiting.begin() + static_cast<std::ptrdiff_t>(lost));
-        parts_.doors.events.on({severity::error, "audit.lost",
-                                std::to_string(lost) + " decisions never came to the audit trail"});
+        parts_.environment.events.on(
+            {severity::error, "audit.lost",
+             std::to_string(lost) + " decisions never came to the audit trail"});
     }
 }
 
@@ -579,7 +587,7 @@ void driver::once_audits_are_durable(std::function<void()> then) {
         auto self = weak.lock();
         if (!self || self->closing_.closed) return;
         if (!done) {
-            self->parts_.doors.events.on(
+            self->parts_.environment.events.on(
                 {severity::warning, "audit.not_synced",
                  "a power cut may lose decisions about conflicts: " + to_string(done.error())});
         }
@@ -603,8 +611,8 @@ void driver::find_audits(audit_query asked, std::function<void(result<audit_page
     });
 }
 
-void driver::perform(answer& what) { what.whom(std::move(what.outcome)); }
+void driver::perform(answer& what) { what.callback(std::move(what.outcome)); }
 
-void driver::perform(report& what) { parts_.doors.events.on(what.what); }
+void driver::perform(report& what) { parts_.environment.events.on(what.what); }
 
 } // namespace weft

@@ -25,14 +25,14 @@
 
 namespace weft {
 
-struct archive_doors; // recovery/archive/archiver.hpp
+struct archive_environment; // recovery/archive/archiver.hpp
 class elector;
 class mender; // afresh/mender.hpp
 
 // Everything outside the core that a running replica uses. The references are borrowed for the driver's
 // lifetime.
 struct driver_parts {
-    env doors;
+    env environment;
     transport_registry& transports;
     std::unique_ptr<area_ties> ties;
     std::unique_ptr<directory_lock> lock = {};
@@ -43,12 +43,12 @@ struct driver_parts {
     std::unique_ptr<identity_store> identities = {};
     std::unique_ptr<mark_store> marks = {};
     std::unique_ptr<vote_store> votes = {};
-    ballot voted = {};      // the content of the vote file
+    hard_state voted = {};  // the content of the vote file
     bool disk_full = false; // the identity is not stored yet for lack of space: nothing is written
     // Called once, on the loop, when the log can no longer be trusted: nothing more is acknowledged, and
     // the process should stop.
     std::function<void(const error&)> on_fatal = {};
-    std::shared_ptr<const archive_doors> archive = {};
+    std::shared_ptr<const archive_environment> archive = {};
     std::shared_ptr<mender> mends = {}; // set by mender::begin
 };
 
@@ -246,16 +246,16 @@ public:
     [[nodiscard]] callbacks& calls() { return *calls_; }
     // Wraps a callback of the application, so that it is called as `callbacks` does it.
     template <class Outcome>
-    [[nodiscard]] std::function<void(Outcome)> outward(std::function<void(Outcome)> whom) {
-        if (caller_waits()) return whom;
-        return [weak = weak_from_this(), whom = std::move(whom)](Outcome what) {
+    [[nodiscard]] std::function<void(Outcome)> outward(std::function<void(Outcome)> callback) {
+        if (caller_waits()) return callback;
+        return [weak = weak_from_this(), callback = std::move(callback)](Outcome what) {
             auto self = weak.lock();
             // After the close this thread may be the last that has the driver: its loop may be gone.
             if (!self ||
                 (self->closed() && self->closing_.closing_thread != std::this_thread::get_id()))
-                return whom(std::forward<Outcome>(what));
+                return callback(std::forward<Outcome>(what));
             auto boxed = std::make_shared<std::decay_t<Outcome>>(std::forward<Outcome>(what));
-            self->calls_->add([whom, boxed] { whom(std::move(*boxed)); });
+            self->calls_->add([callback, boxed] { callback(std::move(*boxed)); });
         };
     }
     // True while a blocking call begins the work that it then waits for. The answer must not go through the
@@ -304,17 +304,17 @@ public:
     // Returns when no callback runs any more. Events that still wait at `last` are dropped. Answers that were
     // handed to the application's own loop still come. Must not be called in a callback on weft's threads.
     void wait_for_callbacks(instant last);
-    [[nodiscard]] loop& run() { return parts_.doors.run; }
-    [[nodiscard]] disk& files() { return parts_.doors.files; }
+    [[nodiscard]] loop& run() { return parts_.environment.run; }
+    [[nodiscard]] disk& files() { return parts_.environment.files; }
     // On the loop, but for run_log::synced_end.
     [[nodiscard]] run_log& log() { return *parts_.log; }
     [[nodiscard]] mark_store& marks() { return *parts_.marks; }
     [[nodiscard]] snapshot_store& snapshots() { return *parts_.snapshots; }
-    [[nodiscard]] env& doors() { return parts_.doors; }
-    [[nodiscard]] const archive_doors& archive() const { return *parts_.archive; }
+    [[nodiscard]] env& environment() { return parts_.environment; }
+    [[nodiscard]] const archive_environment& archive() const { return *parts_.archive; }
     [[nodiscard]] const replica_options& options() const { return options_; }
-    [[nodiscard]] instant now() { return parts_.doors.time.now(); }
-    [[nodiscard]] std::uint64_t wall_ms() { return parts_.doors.time.wall_ms(); }
+    [[nodiscard]] instant now() { return parts_.environment.time.now(); }
+    [[nodiscard]] std::uint64_t wall_ms() { return parts_.environment.time.wall_ms(); }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::vector<std::string> listening() const { return listening_; }
     // Waits while callers write faster than the loop appends to the log. over_budget on the loop, which

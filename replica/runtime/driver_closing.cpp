@@ -19,7 +19,7 @@ struct set_at_end {
 // This driver borrows the member's log and identity, and never uses them.
 driver::driver(driver& member, replica_options options, std::unique_ptr<area_ties> ties)
     : core_(std::make_unique<core>(options, 0)),
-      parts_{member.parts_.doors, member.parts_.transports, std::move(ties)},
+      parts_{member.parts_.environment, member.parts_.transports, std::move(ties)},
       options_(std::move(options)), calls_(member.calls_), connections_(options_.buffer_bytes_max),
       writes_(member.writes_, write_order::idle{}) {
     core_->basics.readers.shut();
@@ -48,7 +48,7 @@ result<void> driver::close() {
     if (closing_.closed) return {};
     // Called from a callback: the remaining effects are performed before the close.
     if (performing_ || (area().empty() && ties().all->performs())) {
-        parts_.doors.run.post([self = shared_from_this()] { (void)self->close(); });
+        parts_.environment.run.post([self = shared_from_this()] { (void)self->close(); });
         return {};
     }
     ties().all->before_close(*this);
@@ -60,7 +60,7 @@ result<void> driver::close() {
     result<void> outcome = end();
     ties().all->after_close(*this, outcome);
     closing_.ended = true;
-    for (const auto& whom : std::exchange(closing_.close_waiters, {})) whom(outcome);
+    for (const auto& callback : std::exchange(closing_.close_waiters, {})) callback(outcome);
     closing_.closing_thread = std::thread::id();
     return outcome;
 }
@@ -72,7 +72,7 @@ void driver::finish(std::function<void(result<void>)> done) {
     elector_->stop(true); // a replica that takes no writes cannot be the primary
     auto close_soon = [weak = weak_from_this()] {
         auto self = weak.lock();
-        if (self) self->parts_.doors.run.post([self] { (void)self->close(); });
+        if (self) self->parts_.environment.run.post([self] { (void)self->close(); });
     };
     if (options_.close_ms_max == 0) return close_soon();
     instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
@@ -132,16 +132,16 @@ void driver::fatal(const error& why) {
     core_->basics.readers.shut();
     closing_.closed = true;
     set_at_end ends{closing_.ended};
-    parts_.doors.events.on({severity::error, "replica.stopped", to_string(why)});
+    parts_.environment.events.on({severity::error, "replica.stopped", to_string(why)});
     elector_->stop(true);
     std::vector<effect> rest = on_loop([this] { return core_->close(); });
     stop();
     if (area().empty()) ties().all->abandon(why);
     // Whoever waits is told; nothing is logged or sent any more.
     for (effect& e : rest) {
-        if (auto* waiting = std::get_if<answer>(&e)) waiting->whom(fail(why));
+        if (auto* waiting = std::get_if<answer>(&e)) waiting->callback(fail(why));
     }
-    for (const auto& whom : std::exchange(closing_.close_waiters, {})) whom(fail(why));
+    for (const auto& callback : std::exchange(closing_.close_waiters, {})) callback(fail(why));
     if (parts_.on_fatal) parts_.on_fatal(why);
 }
 

@@ -10,8 +10,8 @@ constexpr std::int64_t space_retry_ms = 1'000; // how often a full disk is tried
 
 } // namespace
 
-void write_order::start(listener whom) {
-    listener_ = std::move(whom);
+void write_order::start(listener callback) {
+    listener_ = std::move(callback);
     space_timer_ = run_.make_timer([this, owner = listener_.owner] {
         if (auto alive = owner.lock()) write_pending();
     });

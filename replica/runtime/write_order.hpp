@@ -49,7 +49,7 @@ public:
     write_order(const write_order& like, idle /*tag*/)
         : write_order(like.log_, like.identities_, like.run_, like.time_) {}
 
-    void start(listener whom);
+    void start(listener callback);
     // There was no space to store the identity: nothing may be written before it.
     void start_full(const replica_identity& who);
     // From now on only write_all_now writes.

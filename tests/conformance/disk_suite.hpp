@@ -162,14 +162,14 @@ void check_a_file_tells_whether_a_write_changed_it_last() {
     Place place;
     auto on = place.open();
     auto open = made(*on, "a", "1");
-    file_facts first = open->facts().value();
+    file_stat first = open->facts().value();
     BOOST_TEST(first.written_ns == first.changed_ns);
     BOOST_REQUIRE(open->set_written(first.written_ns - 1).has_value());
-    file_facts dated = open->facts().value();
+    file_stat dated = open->facts().value();
     BOOST_TEST(dated.written_ns == first.written_ns - 1);
     BOOST_TEST(dated.written_ns != dated.changed_ns);
     BOOST_REQUIRE(open->append(as_bytes("2")).has_value());
-    file_facts last = open->facts().value();
+    file_stat last = open->facts().value();
     BOOST_TEST(last.written_ns == last.changed_ns);
 }
 

@@ -1,5 +1,5 @@
 election_tests = files(
-  'founding_test.cpp',
+  'bootstrap_test.cpp',
   'raft_group.cpp',
   'raft_test.cpp',
   'succession_test.cpp',

@@ -7,7 +7,7 @@ namespace weft {
 raft_group::raft_group(std::size_t voters, std::uint64_t seed)
     : random_(seed), now_{1'000'000'000} {
     nodes_.resize(voters);
-    ballot first;
+    hard_state first;
     first.group = first.term = 1'000;
     for (std::size_t i = 0; i < voters; ++i)
         first.newest.voters.push_back({id(i), std::string(1, static_cast<char>('a' + i))});
@@ -147,7 +147,7 @@ void raft_group::deliver(std::size_t from, const raft_message& said) {
     if (random_.chance(0.01)) at_us(random_.between(50, 50'000), arrive);
 }
 
-void raft_group::store(std::size_t which, std::uint64_t version, const ballot& what) {
+void raft_group::store(std::size_t which, std::uint64_t version, const hard_state& what) {
     std::uint64_t life = nodes_[which].life;
     at_us(random_.between(100, 8'000), [this, which, life, version, what] {
         node& one = nodes_[which];
@@ -235,7 +235,7 @@ bool raft_group::append(const std::string& what) {
 
 void raft_group::check(std::size_t which) {
     const raft& one = *nodes_[which].voter;
-    const ballot& mine = one.state();
+    const hard_state& mine = one.state();
     if (one.leads()) {
         auto [leader_of_term, fresh] = leaders_.emplace(mine.term, which);
         if (!fresh && leader_of_term->second != which)

@@ -55,7 +55,7 @@ public:
 private:
     struct node {
         std::unique_ptr<raft> voter;
-        ballot disk;
+        hard_state disk;
         std::uint64_t life = 0;
         bool paused = false;
         bool hangs = false;
@@ -68,7 +68,7 @@ private:
     void tell_links(std::size_t which);
     void propose(std::size_t which);
     void deliver(std::size_t from, const raft_message& said);
-    void store(std::size_t which, std::uint64_t version, const ballot& what);
+    void store(std::size_t which, std::uint64_t version, const hard_state& what);
     void check(std::size_t which);
     void one_fault();
     [[nodiscard]] bool linked(std::size_t one, std::size_t other) const;

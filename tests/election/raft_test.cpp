@@ -131,7 +131,7 @@ namespace {
 // Of three voters the first, by hand.
 struct one_voter {
     raft voter{1};
-    ballot disk;
+    hard_state disk;
     instant now{1'000'000'000};
 
     one_voter() {
@@ -173,14 +173,14 @@ struct one_voter {
 } // namespace
 
 BOOST_AUTO_TEST_CASE(a_ballot_is_read_as_it_was_written) {
-    ballot mine = one_voter().disk;
+    hard_state mine = one_voter().disk;
     mine.newest.content = std::string("\0\xff\xfe", 3); // any bytes
-    auto read = decode_ballot(encode_ballot(mine));
+    auto read = decode_hard_state(encode_hard_state(mine));
     BOOST_REQUIRE(read.has_value());
     BOOST_TEST((*read == mine));
-    bytes whole = encode_ballot(mine);
+    bytes whole = encode_hard_state(mine);
     for (std::size_t size = 0; size < whole.size(); ++size)
-        BOOST_TEST(!decode_ballot(byte_view(whole).first(size)).has_value());
+        BOOST_TEST(!decode_hard_state(byte_view(whole).first(size)).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_vote_outlives_a_restart) {

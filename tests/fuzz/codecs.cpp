@@ -75,12 +75,13 @@ void message(byte_view data) {
 }
 
 // By the first byte: a ballot, an entry, or its content.
-void ballot(byte_view data) {
+void hard_state(byte_view data) {
     if (data.empty()) return;
     byte_view rest = data.subspan(1);
     switch (std::to_integer<unsigned>(data[0]) % 3) {
         case 0:
-            if (auto read = decode_ballot(rest)) WEFT_CHECK(equal(encode_ballot(*read), rest));
+            if (auto read = decode_hard_state(rest))
+                WEFT_CHECK(equal(encode_hard_state(*read), rest));
             break;
         case 1:
             if (auto read = decode_entry(rest)) WEFT_CHECK(equal(encode_entry(*read), rest));

@@ -59,7 +59,7 @@ private:
 
 http_node::http_node() : world_({.seed = 1}), store_(world_.timeline(), 1) {
     sim::host& one = world_.add("a", {"b"}); // b is never there
-    one.set_archive(store_.doors());         // so no address in a request is reached
+    one.set_archive(store_.environment());   // so no address in a request is reached
     WEFT_CHECK(one.start().has_value());
     routes_ = std::make_unique<api>(*one);
     WEFT_CHECK(::mkdtemp(place_.data()) != nullptr);

@@ -156,16 +156,16 @@ void audit(byte_view data) {
     struct : random_source {
         std::uint64_t draw() override { return 4; }
     } random;
-    env doors{on.time, random, on.files, on.loop, on.nobody};
+    env environment{on.time, random, on.files, on.loop, on.nobody};
     std::size_t before = 0;
     {
-        auto trail = audit_log::open(doors, {});
+        auto trail = audit_log::open(environment, {});
         WEFT_CHECK(trail.has_value()); // damage stops nothing
         auto page = (*trail)->find({});
         WEFT_CHECK(page.has_value());
         before = page->entries.size();
     }
-    auto again = audit_log::open(doors, {});
+    auto again = audit_log::open(environment, {});
     WEFT_CHECK(again.has_value());
     auto page = (*again)->find({});
     WEFT_CHECK(page.has_value() && page->entries.size() == before);

@@ -180,9 +180,9 @@ int main(int count, char** words) {
     record.wanted = {"a", "b"};
     record.holder = "a";
     record.past.push_back({9, "b", "a", "it was killed", 1, 2, 3, {replica_id{4}, 5}, 6});
-    ballot vote{
+    hard_state vote{
         9, voter_id{1}, 9, voter_id{1}, {{9, 2}, {{voter_id{1}, "a"}}, encode_record(record)}};
-    out.keep("ballot", "vote", after(std::byte{0}, encode_ballot(vote)));
+    out.keep("ballot", "vote", after(std::byte{0}, encode_hard_state(vote)));
     out.keep("ballot", "entry", after(std::byte{1}, encode_entry(vote.newest)));
     out.keep("ballot", "record", after(std::byte{2}, as_bytes(vote.newest.content)));
     raft_message append;

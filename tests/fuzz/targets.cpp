@@ -12,7 +12,7 @@ std::span<const target> targets() {
         target{"control", control},   target{"import", import},   target{"session", session},
         target{"config", config},     target{"records", records}, target{"audit", audit},
         target{"xml", xml},           target{"object", object},   target{"repository", repository},
-        target{"ballot", ballot},     target{"volume", volume},   target{"redis", redis},
+        target{"ballot", hard_state}, target{"volume", volume},   target{"redis", redis},
     };
     return all;
 }

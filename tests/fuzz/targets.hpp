@@ -25,7 +25,7 @@ void config(byte_view data);     // a node's configuration file
 void audit(byte_view data);      // an audit trail, as raw bytes, or one entry of it
 void xml(byte_view data);        // an answer of an S3 service
 void repository(byte_view data); // an object of a repository, by its kind
-void ballot(byte_view data);     // a vote, an entry of the voters, or what they agree on
+void hard_state(byte_view data); // a vote, an entry of the voters, or what they agree on
 void object(byte_view data);     // an encrypted object, read in parts, whole or damaged
 void redis(byte_view data);      // what a client sends to the Redis door
 void volume(byte_view data);     // the files of all areas, as raw bytes or as intact records

@@ -28,7 +28,7 @@ void move_log_on(archiving_office& s, host& where, std::string_view area) {
 
 host& second_office(archiving_office& s) {
     host& second = s.add("second", {});
-    second.set_archive(s.store.doors());
+    second.set_archive(s.store.environment());
     second.options().archive = s.hub.options().archive;
     second.options().join = {"sim:hub"};
     s.start(second);
@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(members_without_a_list_share_an_archive_of_areas) {
     const std::vector<std::vector<std::string>> peers{{"m1"}, {"m0", "m2"}, {"m1"}};
     for (std::size_t i = 0; i < peers.size(); ++i) {
         host& one = s.add("m" + std::to_string(i), peers[i]);
-        one.set_archive(store.doors());
+        one.set_archive(store.environment());
         one.options().archive = {.url = "sim", .interval_ms = 200};
         s.start(one);
         s.run_ms(12'000);

@@ -30,7 +30,7 @@ struct trail_world {
     } events;
     audit_log_options options{.segment_bytes = 400};
     std::unique_ptr<sim_disk> disk;
-    std::optional<env> doors;
+    std::optional<env> environment;
     std::unique_ptr<audit_log> trail;
     std::uint64_t made = 0;
 
@@ -39,8 +39,8 @@ struct trail_world {
     result<void> try_open() {
         trail.reset();
         disk = std::make_unique<sim_disk>(directory, loop, loop, [] { return 1; });
-        doors.emplace(env{loop, random, *disk, loop, events});
-        auto opened = audit_log::open(*doors, options);
+        environment.emplace(env{loop, random, *disk, loop, events});
+        auto opened = audit_log::open(*environment, options);
         if (!opened) return fail(opened.error());
         trail = std::move(*opened);
         return {};

@@ -42,15 +42,16 @@ struct scheduled_member : archived_world {
     // A member with data, which then gets the schedule and starts again.
     host& begin() {
         host& one = add("a", {});
-        archive_doors doors = store.doors();
-        one.set_archive({[this, open = doors.open](const std::string& url, const store_options& how)
-                             -> result<std::unique_ptr<object_store>> {
+        archive_environment environment = store.environment();
+        one.set_archive({[this, open = environment.open](
+                             const std::string& url,
+                             const store_options& how) -> result<std::unique_ptr<object_store>> {
                              ++opened;
                              auto there = open(url, how);
                              if (!there || may_delete) return there;
                              return std::make_unique<lasting_store>(std::move(*there));
                          },
-                         doors.make_worker});
+                         environment.make_worker});
         start(one);
         add_to(one, "visits");
         BOOST_REQUIRE(one.stop().has_value());
@@ -99,7 +100,7 @@ BOOST_AUTO_TEST_CASE(one_that_a_wrong_clock_dated_ahead_delays_none_after_a_rest
 BOOST_AUTO_TEST_CASE(changes_that_a_silent_store_does_not_take_end_the_backup) {
     archived_world world;
     host& one = world.add("a", {});
-    one.set_archive(world.store.doors());
+    one.set_archive(world.store.environment());
     world.start(one);
     add_to(one, "visits");
     BOOST_REQUIRE(world.back_up(one).has_value());

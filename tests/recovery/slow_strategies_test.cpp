@@ -32,7 +32,7 @@ struct watched_world {
     test_loop run;
     sim_directory directory{directory_facts{"machine", 1, 2, 3}};
     sim_disk files{directory, run, run, [] { return 1; }};
-    env doors{time, random, files, run, events};
+    env environment{time, random, files, run, events};
     std::int64_t takes_ms = 0;
     bool throws = false;
     rules all;
@@ -49,7 +49,7 @@ struct watched_world {
                              if (throws) throw std::runtime_error("no idea");
                              return "no";
                          }};
-        all = watched(*rules::make({{.key = "k", .how = resolver({slow})}, checked}), doors);
+        all = watched(*rules::make({{.key = "k", .how = resolver({slow})}, checked}), environment);
     }
     decision decides(std::int64_t ms) {
         takes_ms = ms;

@@ -31,8 +31,8 @@ struct volume_world {
     result<void> open() {
         store.reset();
         real = std::make_unique<sim_disk>(directory, loop, loop, [] { return 5; });
-        env doors{loop, chance, *real, loop, events};
-        auto opened = open_volume(doors, options);
+        env environment{loop, chance, *real, loop, events};
+        auto opened = open_volume(environment, options);
         if (!opened) return fail(opened.error());
         store = std::move(*opened);
         return {};

@@ -12,8 +12,8 @@ namespace {
 constexpr voter_id new_voter{99};
 constexpr std::size_t slot_bytes = 32U << 10U;
 
-ballot vote(std::uint64_t term) {
-    ballot out{5, voter_id{7}, term, voter_id{term}, {}};
+hard_state vote(std::uint64_t term) {
+    hard_state out{5, voter_id{7}, term, voter_id{term}, {}};
     out.newest = {{term, 2}, {{voter_id{7}, "a"}}, std::string("\0x", 2)};
     return out;
 }
@@ -25,7 +25,7 @@ struct voting {
     [[nodiscard]] sim_disk disk() {
         return {directory, loop, loop, [] { return 5; }};
     }
-    ballot load(bool ours = true) {
+    hard_state load(bool ours = true) {
         sim_disk files = disk();
         return open_votes(files, new_voter, ours).value().on_disk;
     }
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(whatever_fails_what_was_confirmed_is_there_after_a_power_cu
         bool passed = v.directory.operations() <= at;
         v.directory.fail(std::nullopt);
         v.directory.crash(random);
-        ballot found = v.load();
+        hard_state found = v.load();
         BOOST_TEST(found.term >= 2 + stored, "operation " << at);
         BOOST_TEST((found == vote(found.term)), "operation " << at);
         if (passed) break;

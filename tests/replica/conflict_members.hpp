@@ -55,7 +55,7 @@ struct contender {
             } else if (auto* decided = std::get_if<record_audit>(&e)) {
                 trail.insert(trail.end(), decided->entries.begin(), decided->entries.end());
             } else if (auto* tells = std::get_if<notify_conflict>(&e)) {
-                (*tells->whom)(tells->what);
+                (*tells->callback)(tells->what);
             }
         }
     }

@@ -80,9 +80,10 @@ struct engine {
     // An operator changes the list of members.
     void lists(const std::vector<catalogue_write>& entries) {
         auto done = transacts([&](transaction&) {
-            std::vector<catalogue_write> all = decisions.links.enlisting.missing_entries(true);
+            std::vector<catalogue_write> all =
+                decisions.links.member_registration.missing_entries(true);
             all.insert(all.end(), entries.begin(), entries.end());
-            return decisions.links.enlisting.write_catalogue(all);
+            return decisions.links.member_registration.write_catalogue(all);
         });
         BOOST_REQUIRE_MESSAGE(done, (done ? "" : to_string(done.error())));
     }

@@ -28,10 +28,10 @@ change_event change_of(std::vector<std::string> keys) {
 }
 
 // What those who are told hear once the step has ended: a line for each event.
-std::vector<std::string> hear(turn& step, std::vector<std::string>& heard) {
+std::vector<std::string> hear(step_context& step, std::vector<std::string>& heard) {
     heard.clear();
     for (effect& e : step.end()) {
-        if (auto* told = std::get_if<notify>(&e)) told->whom->tell(told->what);
+        if (auto* told = std::get_if<notify>(&e)) told->callback->tell(told->what);
     }
     return heard;
 }
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_SUITE(subscribers_test)
 
 BOOST_AUTO_TEST_CASE(each_hears_of_the_keys_that_it_asked_for) {
     subscribers all;
-    turn step;
+    step_context step;
     std::vector<std::string> heard;
     auto as = [&heard](const std::string& name) {
         return [&heard, name](const change_event& what) {
@@ -81,11 +81,11 @@ BOOST_AUTO_TEST_CASE(each_hears_of_the_keys_that_it_asked_for) {
     auto one = all.add({"user:1", false}, as("one"));
     BOOST_REQUIRE(users && one);
     all.tell(step, change_of({"user:1", "user:10", "visits"}));
-    BOOST_TEST(step.untold_bytes > 0U);
+    BOOST_TEST(step.unnotified_bytes > 0U);
     BOOST_TEST(hear(step, heard) ==
                    (std::vector<std::string>{"users user:1 user:10", "one user:1"}),
                boost::test_tools::per_element());
-    BOOST_TEST(step.untold_bytes == 0U);
+    BOOST_TEST(step.unnotified_bytes == 0U);
 
     all.remove(*users);
     all.tell(step, change_of({"user:1"}));
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(each_hears_of_the_keys_that_it_asked_for) {
 
 BOOST_AUTO_TEST_CASE(keys_of_a_joined_state_come_in_slices_with_a_pause_behind_each) {
     subscribers all;
-    turn step;
+    step_context step;
     std::size_t keys = 0;
     auto added = all.add({"", true}, [&](const change_event& what) {
         BOOST_TEST(what.member == "b");
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(keys_of_a_joined_state_come_in_slices_with_a_pause_behind_e
 
 BOOST_AUTO_TEST_CASE(without_a_list_all_keys_of_a_joined_state_are_told) {
     subscribers all;
-    turn step;
+    step_context step;
     std::vector<std::string> heard;
     auto hears = [&](const change_event& what) {
         BOOST_TEST(what.member == "b");
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(there_is_a_bound_for_all_subscriptions_together) {
 // The application takes long: 100 bytes of events may wait for it.
 BOOST_AUTO_TEST_CASE(beyond_the_bound_subscribers_are_told_later_which_keys_changed) {
     subscribers all;
-    turn step;
+    step_context step;
     std::vector<std::string> heard;
     auto added = all.add({"a", true}, [&](const change_event& what) {
         for (const object_change& one : what.objects) heard.push_back(one.what + " " + one.key);
@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(beyond_the_bound_subscribers_are_told_later_which_keys_chan
 
 BOOST_AUTO_TEST_CASE(of_very_many_keys_the_removed_ones_are_named_and_all_others_told) {
     subscribers all;
-    turn step;
+    step_context step;
     std::set<std::string> heard;
     auto added = all.add({"", true}, [&](const change_event& what) {
         for (const object_change& one : what.objects) heard.insert(one.key);
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(of_very_many_keys_the_removed_ones_are_named_and_all_others
 
 BOOST_AUTO_TEST_CASE(of_each_conflict_the_newest_event_waits_for_an_application_that_takes_long) {
     subscribers all;
-    turn step;
+    step_context step;
     std::vector<std::string> heard;
     auto added = all.add([&](const conflict_event& what) {
         heard.push_back(what.now.what.path.front() + " " + std::string(to_string(what.happened)));
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(of_each_conflict_the_newest_event_waits_for_an_application_
     empty_state nothing;
     all.tell_states(step, nothing.view);
     for (effect& e : step.end()) {
-        if (auto* told = std::get_if<notify_conflict>(&e)) (*told->whom)(told->what);
+        if (auto* told = std::get_if<notify_conflict>(&e)) (*told->callback)(told->what);
     }
     BOOST_TEST(heard == (std::vector<std::string>{"a opened", "b closed"}),
                boost::test_tools::per_element());
@@ -316,7 +316,7 @@ BOOST_AUTO_TEST_CASE(subscribers_share_what_they_are_told) {
     a.happens(woken{});
     BOOST_TEST(a.decisions.unlogged_bytes() == 0U);
     for (effect& e : a.asked) {
-        if (auto* one = std::get_if<notify>(&e)) one->whom->tell(one->what);
+        if (auto* one = std::get_if<notify>(&e)) one->callback->tell(one->what);
     }
     BOOST_REQUIRE(told.size() == 3U);
     BOOST_TEST((told[0].shares(told[1]) && told[0].shares(told[2])));

@@ -375,7 +375,7 @@ BOOST_AUTO_TEST_CASE(others_bring_the_runs_of_a_member_that_does_not) {
 BOOST_AUTO_TEST_CASE(a_gap_in_the_archive_is_closed) {
     archived_world world;
     host& a = world.add("a", {});
-    a.set_archive(world.store.doors());
+    a.set_archive(world.store.environment());
     a.options().archive = {.url = "sim", .interval_ms = 200};
     a.options().snapshot_log_bytes = 4'000;
     a.options().log_segment_bytes = 1'000;

@@ -28,7 +28,7 @@ struct archived_world : story {
 
     host& open_archiving(const std::string& name, const std::vector<std::string>& peers) {
         host& fresh = add(name, peers);
-        fresh.set_archive(store.doors());
+        fresh.set_archive(store.environment());
         fresh.options().archive = {.url = "sim", .interval_ms = 200};
         start(fresh);
         return fresh;

@@ -28,7 +28,7 @@ struct archiving_office : member_story {
 
     explicit archiving_office(std::uint64_t seed = seeds::unit)
         : store(timeline(), seed), hub(add("hub", {})) {
-        hub.set_archive(store.doors());
+        hub.set_archive(store.environment());
         hub.options().archive = {.url = "sim", .interval_ms = 200};
         start(hub);
         run_ms(1'000);
@@ -36,7 +36,7 @@ struct archiving_office : member_story {
 
     host& gateway(const std::string& name, const std::string& area) {
         host& fresh = add(name, {});
-        fresh.set_archive(store.doors());
+        fresh.set_archive(store.environment());
         fresh.options().join = {"sim:hub"};
         fresh.options().hold = {area};
         start(fresh);
@@ -77,7 +77,7 @@ struct archiving_office : member_story {
 
     // Calls `use` with the doors of a process that works on a directory in which nothing runs.
     template <class Use>
-    auto with_doors(sim_directory& of, Use use) {
+    auto with_environment(sim_directory& of, Use use) {
         sim_time time(timeline(), 0, 0);
         sim_loop run(timeline(), time);
         sim_random chance(random().fork());
@@ -88,7 +88,8 @@ struct archiving_office : member_story {
         return use(env{time, chance, files, run, nobody});
     }
     result<restore_report> restore_to(sim_directory& into, const restore_options& how) {
-        return with_doors(into, [&](env doors) { return restore(*store.open(), doors, how); });
+        return with_environment(
+            into, [&](env environment) { return restore(*store.open(), environment, how); });
     }
     // A new cluster of one member on what was restored.
     host& restored(restore_options how, restore_report* told = nullptr) {

@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(an_area_that_came_as_a_state_gets_a_backup_and_has_no_past_
 BOOST_AUTO_TEST_CASE(two_offices_share_the_archive_and_the_scheduled_backups) {
     archiving_office s;
     host& second = s.add("second", {});
-    second.set_archive(s.store.doors());
+    second.set_archive(s.store.environment());
     second.options().archive = s.hub.options().archive;
     second.options().backups.every_ms = 20'000;
     second.options().join = {"sim:hub"};
@@ -339,9 +339,10 @@ BOOST_DATA_TEST_CASE(a_repair_keeps_what_is_good_in_a_volume,
     s.add_in(gw, "second");
     s.run_ms(100);
     must_be(gw.stop());
-    s.with_doors(gw.directory(), [&](env doors) {
-        auto names = must_be(doors.files.list());
-        auto segment = must_be(doors.files.open(*std::ranges::find_if(names, is_volume_file)));
+    s.with_environment(gw.directory(), [&](env environment) {
+        auto names = must_be(environment.files.list());
+        auto segment =
+            must_be(environment.files.open(*std::ranges::find_if(names, is_volume_file)));
         std::uint64_t at = must_be(segment->size()) * tenths / 11;
         bytes one = must_be(segment->read(at, 1));
         one[0] ^= std::byte{0x40};
@@ -380,8 +381,8 @@ BOOST_AUTO_TEST_CASE(a_removed_gateway_rejoins_with_what_only_its_areas_have) {
     BOOST_TEST(s.count_in(s.hub, "site") == 6);
 
     must_be(gw.stop()); // as if the note that all is done were lost
-    s.with_doors(gw.directory(), [](env doors) {
-        must_be(doors.files.rename("rejoin-identity.done", "rejoin-identity.weft"));
+    s.with_environment(gw.directory(), [](env environment) {
+        must_be(environment.files.rename("rejoin-identity.done", "rejoin-identity.weft"));
     });
     s.start(gw);
     s.run_ms(30'000);

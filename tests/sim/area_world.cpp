@@ -80,7 +80,7 @@ void area_world::build() {
         fresh.machine->set_skew_ms(random.between(-5'000, 5'000));
         if (store_ && fresh.full) {
             constexpr std::array<std::int64_t, 4> intervals_ms = {200, 2'000, 10'000, 30'000};
-            fresh.machine->set_archive(store_->doors());
+            fresh.machine->set_archive(store_->environment());
             fresh.machine->options().archive = {
                 .url = "sim", .interval_ms = intervals_ms[random.below(intervals_ms.size())]};
         }
@@ -192,7 +192,7 @@ void area_world::after_ms(std::int64_t ms, std::function<void()> then) {
 void area_world::run_ms(std::int64_t ms) {
     for (; ms > 0 && problems_.empty(); ms -= 1'000) {
         cluster_.run_ms(std::min<std::int64_t>(ms, 1'000));
-        tend();
+        tick();
     }
 }
 
@@ -203,7 +203,7 @@ void area_world::run() {
         instant then{begin_.ns + 1'000 * at_us};
         run_ms(then.ms_since(cluster_.timeline().now()) - 1);
         if (cluster_.timeline().now() < then) cluster_.timeline().run_until(then);
-        tend();
+        tick();
     };
     for (const area_step& step : drawn_.steps) {
         if (problems_.empty()) run_to(step.at_us);
@@ -437,7 +437,7 @@ void area_world::hold(std::size_t index, std::size_t area) {
         const holding& h = held(index, area);
         return members_[index].life == life && h.is == tenure::held && h.since == since;
     };
-    at(index)->when_here(model_.name(area), 20'000, [this, index, area, same](const auto& came) {
+    at(index)->when_synced(model_.name(area), 20'000, [this, index, area, same](const auto& came) {
         if (!came || !same() || !at(index).active()) return;
         held(index, area).here = true;
         (void)look(index, area);

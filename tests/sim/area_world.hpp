@@ -122,7 +122,7 @@ private:
     void take_down(std::size_t index, bool power_lost, std::int64_t for_ms);
     void stop(std::size_t index);
     void end_process(std::size_t index, bool clean);
-    void tend(); // a failed disk kills its process
+    void tick(); // a failed disk kills its process
     void on_news(std::size_t index);
     void lose_disk(std::size_t index, random_generator& random);
     void put_back(std::size_t index, std::int64_t after);

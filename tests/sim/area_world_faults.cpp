@@ -168,7 +168,7 @@ void area_world::end_process(std::size_t index, bool clean) {
     }
 }
 
-void area_world::tend() {
+void area_world::tick() {
     for (std::size_t i = 0; i < members_.size(); ++i) {
         if (at(i).up() && at(i).failed())
             take_down(i, random_.chance(0.5), random_.between(0, 3'000));

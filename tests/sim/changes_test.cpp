@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_copy_that_is_kept_by_events_reads_as_the_replica) {
                 for (const object_change& o : what.objects)
                     lost[one] += o.what == "write" && o.now != o.argument ? 1 : 0;
             },
-            told_first::state);
+            start_with::state);
         BOOST_REQUIRE(told.has_value());
     }
     for (int round = 0; round < 10; ++round) {

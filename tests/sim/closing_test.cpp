@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_closes_gives_up_the_role_first) {
 BOOST_AUTO_TEST_CASE(the_last_changes_come_to_the_archive) {
     archived_world told;
     host& a = told.add("a", {});
-    a.set_archive(told.store.doors());
+    a.set_archive(told.store.environment());
     a.options().archive = {.url = "sim", .interval_ms = 3'600'000};
     told.start(a);
     told.run_ms(2'000);

@@ -113,7 +113,7 @@ void life::start(host& one) {
     }
 }
 
-void life::tend() {
+void life::tick() {
     if (!a_.up() || !a_.failed()) return;
     a_.kill(true);
     start(a_);
@@ -121,7 +121,7 @@ void life::tend() {
 
 void life::write(host& where, int changes, std::int64_t gap_ms) {
     for (int i = 0; i < changes; ++i) {
-        tend();
+        tick();
         if (!where.active()) return;
         std::string element = where.name() + std::to_string(changes_++);
         auto done = where->transact([&](transaction& t) {
@@ -144,7 +144,7 @@ void life::write(host& where, int changes, std::int64_t gap_ms) {
         }
         if (gap_ms > 0) run_ms(gap_ms);
     }
-    tend();
+    tick();
 }
 
 void life::snapshot(host& of) {
@@ -155,7 +155,7 @@ void life::snapshot(host& of) {
 }
 
 void life::wait(const std::function<bool()>& reached, std::int64_t ms_max) {
-    (void)run_until([&] { return (tend(), reached()); }, ms_max);
+    (void)run_until([&] { return (tick(), reached()); }, ms_max);
 }
 
 } // namespace weft::sim

@@ -34,7 +34,7 @@ public:
 
 private:
     void start(host& one);
-    void tend(); // a replica whose disk failed stops, and starts again
+    void tick(); // a replica whose disk failed stops, and starts again
     void write(host& where, int changes, std::int64_t gap_ms);
     void snapshot(host& of);
     void wait(const std::function<bool()>& reached, std::int64_t ms_max);

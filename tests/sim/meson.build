@@ -38,7 +38,7 @@ sim_tests = files(
   'disk_fault_test.cpp',
   'election_test.cpp',
   'fork_test.cpp',
-  'founding_test.cpp',
+  'bootstrap_test.cpp',
   'full_disk_test.cpp',
   'links_test.cpp',
   'live_copy_test.cpp',

@@ -295,7 +295,7 @@ BOOST_AUTO_TEST_CASE(one_runs_at_a_time_in_a_cluster) {
 BOOST_AUTO_TEST_CASE(the_archive_knows_what_the_log_has_not_any_more) {
     reverting world;
     host& a = world.add("a", {});
-    a.set_archive(world.store.doors());
+    a.set_archive(world.store.environment());
     a.options().archive = {.url = "sim", .interval_ms = 200};
     a.options().snapshot_log_bytes = 4'000;
     a.options().log_segment_bytes = 1'000;

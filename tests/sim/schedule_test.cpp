@@ -16,7 +16,7 @@ struct scheduled_world : archived_world {
     void begin() {
         for (const std::string& name : names) {
             host& fresh = add(name, names);
-            fresh.set_archive(store.doors());
+            fresh.set_archive(store.environment());
             start(fresh);
         }
         run_ms(1'000); // until each knows that the others have nothing

@@ -361,11 +361,11 @@ void world::run_with_faults() {
         instant next_write{all.now().ns + 1'000 * random_.between(0, 2 * drawn_.write_gap_us)};
         while (next != drawn_.events.end() && begin.after_ms(next->at_ms) <= next_write) {
             all.run_until(begin.after_ms(next->at_ms));
-            tend();
+            tick();
             perform(*next++);
         }
         all.run_until(next_write);
-        tend();
+        tick();
         write();
         if (auto index = options_.presence ? pick_writer() : std::nullopt)
             chatter_.act(at(*index), "");
@@ -379,7 +379,7 @@ void world::run_with_faults() {
     auto paused = [](const auto& one) { return one->paused(); };
     while (std::any_of(cluster_.all().begin(), cluster_.all().end(), paused)) {
         cluster_.run_ms(1'000);
-        tend();
+        tick();
         try_writes();
     }
 }

@@ -83,7 +83,7 @@ private:
     void compare_all();
     void expect_equal(host& one, const std::string& peer, const std::shared_ptr<int>& open);
     void after_ms(std::int64_t ms, std::function<void()> then);
-    void tend(); // failed disks kill their process
+    void tick(); // failed disks kill their process
     void start(std::size_t index);
     void plan_start(std::size_t index, std::int64_t after_ms);
     void on_news(std::size_t index, const log_event& event);

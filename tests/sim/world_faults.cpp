@@ -117,7 +117,7 @@ void world::find_space(std::size_t index) {
         space_retry_ms_max + space_syncs_max * (drawn_.sync_ms_max + 1));
 }
 
-void world::tend() {
+void world::tick() {
     for (std::size_t i = 0; i < machines_.size(); ++i) {
         if (at(i).up() && at(i).failed()) {
             take_down(i, random_.chance(0.5), random_.between(0, 3'000), random_);

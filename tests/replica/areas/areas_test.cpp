@@ -233,7 +233,7 @@ BOOST_AUTO_TEST_CASE(a_new_member_waits_for_no_part_before_its_first_state) {
 BOOST_AUTO_TEST_CASE(the_last_commit_stands_for_earlier_changes) {
     auto gw = gateway("gw", {"a"});
     BOOST_REQUIRE(gw->wait_until_here("a"));
-    BOOST_CHECK(gw->area("a").check_whole());
+    BOOST_CHECK(gw->area("a").check_synced());
     BOOST_CHECK(office().area("a").last_commit()->wait(ack_level::replicated(9))); // there are none
     BOOST_REQUIRE(gw->pause_peer("hub"));
     wait_until([&] { return gw->status()->peers.front().state == peer_state::paused; });

@@ -9,8 +9,8 @@ namespace {
 
 struct arbiter_of_one {
     basic_parts basics{{.name = "a"}, 1};
-    own_ids ids{basics.turn, basics.readers};
-    arbiter judge{basics.options, basics.turn,        basics.readers,
+    own_ids ids{basics.step, basics.readers};
+    arbiter judge{basics.options, basics.step,        basics.readers,
                   basics.clocks,  basics.subscribers, ids};
     keyspace state;
 
@@ -30,7 +30,7 @@ struct arbiter_of_one {
     void settles(std::uint64_t run) { judge.settle(state, log_index{run}, 1'000); }
     std::vector<audit_entry> recorded() {
         judge.hand_out_audits();
-        for (effect& e : basics.turn.end()) {
+        for (effect& e : basics.step.end()) {
             if (auto* one = std::get_if<record_audit>(&e)) return one->entries;
         }
         return {};

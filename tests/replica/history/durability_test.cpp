@@ -22,7 +22,7 @@ BOOST_AUTO_TEST_CASE(one_disk_is_one_member_for_acknowledgements) {
     wait(3, three);
     auto answer = [&] {
         for (effect& e : a.asked) {
-            if (auto* due = std::get_if<weft::answer>(&e)) due->whom(due->outcome);
+            if (auto* due = std::get_if<weft::answer>(&e)) due->callback(due->outcome);
         }
     };
     ack_message has_it;

@@ -9,7 +9,7 @@ namespace {
 
 // A replica that wrote as 1 and as 2, and is 3 now.
 struct third_id {
-    turn step;
+    step_context step;
     read_gate readers;
     keyspace state;
     own_ids ids{step, readers};

@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_snapshot_under_way_does_not_answer_who_asks_meanwhile) {
     };
     auto answer = [&] {
         for (effect& e : a.asked) {
-            if (auto* one = std::get_if<weft::answer>(&e)) one->whom({});
+            if (auto* one = std::get_if<weft::answer>(&e)) one->callback({});
         }
     };
     (void)a.writes();

@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(the_peer_is_blamed_for_a_damaged_state_and_not_for_our_disk
         a.gets_all();
         auto blamed = a.decisions.data.transfer.on_joined({fail(why, "")});
         BOOST_TEST(blamed.has_value() == (why == errc::log_damaged));
-        if (blamed) BOOST_TEST((blamed->whom == a.newest));
+        if (blamed) BOOST_TEST((blamed->callback == a.newest));
         a.happens(woken{});
         BOOST_TEST(a.count<discard_staged>() == 1U);
     }

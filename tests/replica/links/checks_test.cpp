@@ -105,7 +105,7 @@ struct two_sides {
             } else if (auto* said = std::get_if<report>(&each)) {
                 to.reported.push_back(said->what.what);
             } else if (auto* due = std::get_if<answer>(&each)) {
-                due->whom(due->outcome);
+                due->callback(due->outcome);
             }
         }
     }
@@ -176,7 +176,7 @@ struct with_peer : engine {
     }
     void answer_all() {
         for (effect& e : asked) {
-            if (auto* due = std::get_if<weft::answer>(&e)) due->whom(due->outcome);
+            if (auto* due = std::get_if<weft::answer>(&e)) due->callback(due->outcome);
         }
     }
     // Lets so much time pass, in which the peer says nothing but that it lives.
@@ -308,12 +308,12 @@ BOOST_AUTO_TEST_CASE(who_is_not_linked_or_knows_no_checks_is_named_at_once) {
 
     engine alone({.name = "a", .peers = {"test:b"}});
     std::vector<peer_verification> all;
-    auto ask = [&](std::optional<peer_id> whom) {
-        alone.decisions.links.digests.verify(whom, instant::never(),
+    auto ask = [&](std::optional<peer_id> callback) {
+        alone.decisions.links.digests.verify(callback, instant::never(),
                                              [&](auto outcomes) { all = outcomes; });
         alone.happens(woken{});
         for (effect& e : alone.asked) {
-            if (auto* due = std::get_if<answer>(&e)) due->whom(due->outcome);
+            if (auto* due = std::get_if<answer>(&e)) due->callback(due->outcome);
         }
     };
     ask(std::nullopt);
@@ -537,7 +537,7 @@ BOOST_AUTO_TEST_CASE(only_so_many_are_compared_at_a_time) {
     std::map<session_id, std::uint64_t> begun;
     auto see = [&] {
         for (effect& e : a.asked) {
-            if (auto* due = std::get_if<answer>(&e)) due->whom(due->outcome);
+            if (auto* due = std::get_if<answer>(&e)) due->callback(due->outcome);
             const auto* sent = std::get_if<send_message>(&e);
             const auto* said = sent == nullptr ? nullptr : std::get_if<check_message>(&sent->what);
             if (said != nullptr && std::holds_alternative<check_begin>(said->step))

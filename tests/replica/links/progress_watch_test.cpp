@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(who_waits_for_all_that_a_peer_has_gets_what_it_had_then) {
     auto says = [&](const message& what) {
         a.happens(received{wire, what, 100});
         for (effect& e : a.asked) {
-            if (auto* told = std::get_if<answer>(&e)) told->whom(std::move(told->outcome));
+            if (auto* told = std::get_if<answer>(&e)) told->callback(std::move(told->outcome));
         }
     };
     heartbeat_message old;

@@ -37,7 +37,7 @@ struct with_present_peers : engine {
         tell();
     }
     void tell() {
-        for (const answer& one : effects<answer>()) one.whom({});
+        for (const answer& one : effects<answer>()) one.callback({});
     }
     template <class... Record>
     void hears(std::uint32_t peer, std::int64_t age_ms, const link_news& news,

@@ -4,14 +4,14 @@
 #include "replica/cluster/membership.hpp"
 #include "replica/formats.hpp"
 #include "replica/history/durability.hpp"
-#include "replica/history/first_state.hpp"
 #include "replica/history/history.hpp"
+#include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/addresses.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <span>
 #include <string>
@@ -21,18 +21,19 @@ namespace weft {
 
 // Owns what this replica states of itself in the list of members. Writes the list, and decides from when on
 // this replica may do so.
-class enlisting {
+class member_registration {
 public:
-    enlisting(const replica_options& options, random_generator& random, turn& turn,
-              const member_formats& formats, const own_ids& ids, const durability& durability,
-              history& history, const first_state& first_state, local_changes& changes,
-              membership& membership, const peers& peers, const sessions& sessions,
-              addresses& addresses);
+    member_registration(const replica_options& options, random_generator& random,
+                        step_context& step, const member_formats& formats, const own_ids& ids,
+                        const durability& durability, history& history,
+                        const initial_sync& initial_sync, local_changes& changes,
+                        membership& membership, const peers& peers, const sessions& sessions,
+                        addresses& addresses);
 
     // Where programs reach this replica by HTTP, which it tells all members.
     void is_served_at(std::string url);
     // Reads the list if it changed, and writes what the list lacks of this replica.
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
     // The time from which this replica may write changes that no caller asked for. Never, while no link has
@@ -59,12 +60,12 @@ private:
 
     const replica_options& options_;
     random_generator& random_;
-    turn& turn_;
+    step_context& step_;
     const member_formats& formats_;
     const own_ids& ids_;
     const durability& durability_;
     history& history_;
-    const first_state& first_state_;
+    const initial_sync& initial_sync_;
     local_changes& changes_;
     membership& membership_;
     const peers& peers_;

@@ -1,7 +1,7 @@
 #pragma once
 #include "election/primary_record.hpp"
 #include "replica/api/options.hpp"
-#include "replica/cluster/enlisting.hpp"
+#include "replica/cluster/member_registration.hpp"
 #include "replica/cluster/membership.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
@@ -19,11 +19,11 @@ namespace weft {
 
 // Owns nothing. Reads and writes what the election of a primary (replica/primary/elector) keeps in the
 // replicated state. Decides who has a say in the founding of a group of voters.
-class electoral_roll {
+class election_state {
 public:
-    electoral_roll(const replica_options& options, history& history, local_changes& changes,
+    election_state(const replica_options& options, history& history, local_changes& changes,
                    const membership& membership, const peers& peers, const sessions& sessions,
-                   const lags& lags, enlisting& enlisting);
+                   const lags& lags, member_registration& member_registration);
 
     [[nodiscard]] std::vector<linked_member> linked(instant now) const;
     // As it is replicated.
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] result<void> write_primary(const primary_record& what, std::uint64_t wall_ms);
     // Asks the primary for something, or takes the wish back.
     [[nodiscard]] result<void> wish_of_primary(const std::string& who,
-                                               const std::optional<primary_wish>& what,
+                                               const std::optional<primary_request>& what,
                                                std::uint64_t wall_ms);
     // An error unless a group of voters can be founded here. The links between voters need the list of
     // members.
@@ -52,7 +52,7 @@ private:
     const peers& peers_;
     const sessions& sessions_;
     const lags& lags_;
-    enlisting& enlisting_;
+    member_registration& registration_;
 };
 
 } // namespace weft

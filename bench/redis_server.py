@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The Redis door beside Redis, both under redis-benchmark. Redis syncs its log each second, weft each 20 ms.
 
-usage: bench/redis_door.py [--rounds N] [--weft PROGRAM] [part...]      parts: pipelined single second memory"""
+usage: bench/redis_server.py [--rounds N] [--weft PROGRAM] [part...]      parts: pipelined single second memory"""
 import argparse
 import contextlib
 import csv

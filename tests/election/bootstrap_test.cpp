@@ -1,5 +1,5 @@
 #include "base/random.hpp"
-#include "election/founding.hpp"
+#include "election/bootstrap.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "replica/history/way_back.hpp"
+#include "replica/history/undo_plan.hpp"
 
 #include "base/reserved_key.hpp"
 #include "replica/api/object_content.hpp"
@@ -9,10 +9,10 @@
 namespace weft {
 namespace {
 
-class way_back_finder {
+class undo_planner {
 public:
-    way_back_finder(std::vector<std::string> path, const version_vector& begun_at,
-                    const conflict_index& conflicts, way_back& out, bool only_adds)
+    undo_planner(std::vector<std::string> path, const version_vector& begun_at,
+                 const conflict_index& conflicts, undo_plan& out, bool only_adds)
         : path_(std::move(path)), begun_at_(begun_at), conflicts_(conflicts), only_adds_(only_adds),
           out_(out) {}
 
@@ -324,7 +324,7 @@ private:
     const version_vector& begun_at_;
     const conflict_index& conflicts_;
     bool only_adds_;
-    way_back& out_;
+    undo_plan& out_;
 };
 
 } // namespace
@@ -339,10 +339,10 @@ operation back_step::at(std::span<const std::string_view> views) const {
     return out;
 }
 
-void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,
-                   const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
-                   bool only_adds) {
-    way_back_finder(path, begun_at, conflicts, out, only_adds).go(type, of);
+void make_undo_plan(const std::vector<std::string>& path, type_id type, const object_times& of,
+                    const version_vector& begun_at, const conflict_index& conflicts, undo_plan& out,
+                    bool only_adds) {
+    undo_planner(path, begun_at, conflicts, out, only_adds).go(type, of);
 }
 
 std::string concurrent_reverts(const keyspace& state) {
@@ -357,7 +357,7 @@ std::string concurrent_reverts(const keyspace& state) {
 }
 
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
-                       const keyspace& now, std::size_t first, way_back& out) {
+                       const keyspace& now, std::size_t first, undo_plan& out) {
     auto has_object = [&](const keyspace& in) {
         const auto& all = in.root().children();
         auto at = all.lower_bound(child_ref{key, before_all_types});

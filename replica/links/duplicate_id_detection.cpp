@@ -1,4 +1,4 @@
-#include "replica/links/rivals.hpp"
+#include "replica/links/duplicate_id_detection.hpp"
 
 #include "base/limits.hpp"
 
@@ -14,7 +14,7 @@ constexpr std::int64_t rival_ms = 3 * std::int64_t{limits::backoff_ms_max};
 
 } // namespace
 
-void rivals::note_replaced(const session& gone, instant now) {
+void duplicate_id_detection::note_replaced(const session& gone, instant now) {
     auto old = [now](const process& p) { return now.ms_since(p.heard) >= rival_ms; };
     std::erase_if(replaced_, [&](const auto& e) {
         return std::all_of(e.second.begin(), e.second.end(), old);
@@ -30,8 +30,8 @@ void rivals::note_replaced(const session& gone, instant now) {
     }
 }
 
-bool rivals::found(const hello_message& hello, const std::map<session_id, session>& sessions,
-                   instant now) {
+bool duplicate_id_detection::found(const hello_message& hello,
+                                   const std::map<session_id, session>& sessions, instant now) {
     auto at = replaced_.find(hello.id);
     if (at == replaced_.end()) return false;
     std::vector<process>& of_id = at->second;

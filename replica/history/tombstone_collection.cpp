@@ -1,4 +1,4 @@
-#include "replica/history/leftovers.hpp"
+#include "replica/history/tombstone_collection.hpp"
 
 #include "base/limits.hpp"
 
@@ -24,13 +24,14 @@ const summed_register* sums_at(const map_store& root, const std::vector<std::str
 
 } // namespace
 
-leftovers::leftovers(const replica_options& options, turn& turn, const own_ids& ids,
-                     history& history, local_changes& changes, const membership& membership,
-                     const peers& peers, const sessions& sessions)
-    : options_(options), turn_(turn), ids_(ids), history_(history), changes_(changes),
+tombstone_collection::tombstone_collection(const replica_options& options, step_context& step,
+                                           const own_ids& ids, history& history,
+                                           local_changes& changes, const membership& membership,
+                                           const peers& peers, const sessions& sessions)
+    : options_(options), step_(step), ids_(ids), history_(history), changes_(changes),
       membership_(membership), peers_(peers), sessions_(sessions) {}
 
-void leftovers::find_all(const map_store& in, place& path) {
+void tombstone_collection::find_all(const map_store& in, place& path) {
     for (const auto& child : in.children()) {
         const object& one = child.value.unhidden();
         const auto* map = std::get_if<map_store>(&one.data());
@@ -44,7 +45,7 @@ void leftovers::find_all(const map_store& in, place& path) {
     }
 }
 
-std::set<replica_id> leftovers::ended_ids() const {
+std::set<replica_id> tombstone_collection::ended_ids() const {
     std::set<replica_id> out{ids_.predecessor()};
     for (const auto& [id, known] : history_.origins()) {
         out.insert(known.who.predecessor);
@@ -56,7 +57,7 @@ std::set<replica_id> leftovers::ended_ids() const {
 }
 
 // Of a complete mesh only the first member by name answers true.
-bool leftovers::has_all_of(replica_id ended) const {
+bool tombstone_collection::has_all_of(replica_id ended) const {
     return membership_.knows_members() && std::ranges::all_of(peers_, [&](const peer_entry& p) {
                if (!peers_.is_member(p)) return true;
                const session* s = p.session ? &sessions_.at(*p.session) : nullptr;
@@ -66,7 +67,7 @@ bool leftovers::has_all_of(replica_id ended) const {
            });
 }
 
-bool leftovers::look_at(const place& where, const std::set<replica_id>& ended) {
+bool tombstone_collection::look_at(const place& where, const std::set<replica_id>& ended) {
     const summed_register* sums = sums_at(history_.objects().root(), where);
     if (sums == nullptr) return true;
     std::vector<replica_id> forgotten;
@@ -81,19 +82,19 @@ bool leftovers::look_at(const place& where, const std::set<replica_id>& ended) {
     }
     for (replica_id whose : forgotten) {
         auto forget = [&] { return changes_.forget(path_views(where), whose); };
-        all = changes_.make(turn_.wall_ms, forget).has_value() && all;
+        all = changes_.make(step_.wall_ms, forget).has_value() && all;
     }
     return all;
 }
 
 // The first look searches the whole state, so it does not belong to the start.
-instant leftovers::next_look() const {
-    return std::max(next_look_, turn_.started.after_ms(limits::leftovers_look_ms));
+instant tombstone_collection::next_look() const {
+    return std::max(next_look_, step_.started.after_ms(limits::leftovers_look_ms));
 }
 
-void leftovers::tend() {
-    if (!history_.objects().may_hold_sums() || turn_.now < next_look()) return;
-    next_look_ = turn_.now.after_ms(limits::leftovers_look_ms);
+void tombstone_collection::tick() {
+    if (!history_.objects().may_hold_sums() || step_.now < next_look()) return;
+    next_look_ = step_.now.after_ms(limits::leftovers_look_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
     to_look_at_.merge(taken.at);
@@ -108,11 +109,11 @@ void leftovers::tend() {
         auto next = to_look_at_.extract(to_look_at_.begin());
         if (!look_at(next.value(), ended)) waiting_for_links_.insert(std::move(next));
     }
-    if (!to_look_at_.empty()) next_look_ = turn_.now.after_ms(1);
+    if (!to_look_at_.empty()) next_look_ = step_.now.after_ms(1);
 }
 
 // Leftovers of ended ids wait for links, and links bring steps.
-instant leftovers::due() const {
+instant tombstone_collection::due() const {
     bool waits =
         history_.objects().may_hold_sums() && (!to_look_at_.empty() || history_.has_taken_sums());
     return waits ? next_look() : instant::never();

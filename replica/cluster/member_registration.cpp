@@ -1,4 +1,4 @@
-#include "replica/cluster/enlisting.hpp"
+#include "replica/cluster/member_registration.hpp"
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
@@ -14,33 +14,35 @@ constexpr std::int64_t alone_ms = 3 * std::int64_t{limits::backoff_ms_max};
 
 } // namespace
 
-enlisting::enlisting(const replica_options& options, random_generator& random, turn& turn,
-                     const member_formats& formats, const own_ids& ids,
-                     const durability& durability, history& history, const first_state& first_state,
-                     local_changes& changes, membership& membership, const peers& peers,
-                     const sessions& sessions, addresses& addresses)
-    : options_(options), random_(random), turn_(turn), formats_(formats), ids_(ids),
-      durability_(durability), history_(history), first_state_(first_state), changes_(changes),
+member_registration::member_registration(const replica_options& options, random_generator& random,
+                                         step_context& step, const member_formats& formats,
+                                         const own_ids& ids, const durability& durability,
+                                         history& history, const initial_sync& initial_sync,
+                                         local_changes& changes, membership& membership,
+                                         const peers& peers, const sessions& sessions,
+                                         addresses& addresses)
+    : options_(options), random_(random), step_(step), formats_(formats), ids_(ids),
+      durability_(durability), history_(history), initial_sync_(initial_sync), changes_(changes),
       membership_(membership), peers_(peers), sessions_(sessions), addresses_(addresses) {}
 
-void enlisting::is_served_at(std::string url) {
+void member_registration::is_served_at(std::string url) {
     own_http_ = std::move(url);
     membership_.mark(stale::own_entry);
-    turn_.again();
+    step_.again();
 }
 
-void enlisting::tend() {
+void member_registration::tick() {
     if (history_.reserved_changed()) read_list();
-    if (turn_.now >= enlists_at_ && membership_.take(stale::own_entry) && enlist()) read_list();
+    if (step_.now >= enlists_at_ && membership_.take(stale::own_entry) && enlist()) read_list();
 }
 
-instant enlisting::due() const {
-    if (history_.reserved_changed()) return turn_.now;
+instant member_registration::due() const {
+    if (history_.reserved_changed()) return step_.now;
     bool enlists = membership_.is_stale(stale::own_entry) && membership_.follows_list();
-    return enlists ? std::max(turn_.now, enlists_at_) : instant::never();
+    return enlists ? std::max(step_.now, enlists_at_) : instant::never();
 }
 
-void enlisting::read_list() {
+void member_registration::read_list() {
     history_.take_reserved_change();
     membership_.read_list();
     addresses_.recall();
@@ -49,8 +51,8 @@ void enlisting::read_list() {
 // The directory may be a copy of one that is in use, and such a copy must not write. Two processes with one
 // replica id keep closing each other's links, so a long-lived link shows that there is no second one. A
 // replica that has written for a caller since its start need not wait: one more write does no more harm.
-instant enlisting::writes_from() const {
-    if (first_state_.awaits() || durability_.disk_full()) return instant::never();
+instant member_registration::writes_from() const {
+    if (initial_sync_.awaits() || durability_.disk_full()) return instant::never();
     if (peers_.empty()) return {};
     instant since = instant::never(); // when the oldest link opened
     for (const auto& [id, s] : sessions_) {
@@ -63,8 +65,8 @@ instant enlisting::writes_from() const {
 }
 
 // Writes what the list lacks of this replica, and of members that cannot do so yet. True if it did.
-bool enlisting::enlist() {
-    if (!membership_.follows_list() || first_state_.awaits() || durability_.disk_full())
+bool member_registration::enlist() {
+    if (!membership_.follows_list() || initial_sync_.awaits() || durability_.disk_full())
         return false;
     if (formats_.searches()) return false; // the end of the search brings us here again
     if (!membership_.listed().exists && !membership_.founds())
@@ -74,22 +76,22 @@ bool enlisting::enlist() {
         return false;
     std::vector<catalogue_write> writes = missing_entries(false);
     if (writes.empty()) return false;
-    if (turn_.now < from) {
+    if (step_.now < from) {
         membership_.mark(stale::own_entry);
         enlists_at_ = from;
         return false;
     }
     if (auto readable = check_catalogue_readable(); !readable) {
-        turn_.report_seldom(severity::warning, "member.not_listed", options_.name,
-                            readable.error().detail);
+        step_.report_rate_limited(severity::warning, "member.not_listed", options_.name,
+                                  readable.error().detail);
         return false;
     }
-    auto written = changes_.make(turn_.wall_ms, [&] { return write_catalogue(writes); });
+    auto written = changes_.make(step_.wall_ms, [&] { return write_catalogue(writes); });
     return written.has_value();
 }
 
 // What the list has to be told of this replica; nothing if it has that.
-std::vector<catalogue_write> enlisting::own_entry() {
+std::vector<catalogue_write> member_registration::own_entry() {
     const listed_member* own = membership_.listed().find(options_.name);
     member_settings known = own == nullptr ? member_settings{} : own->stated;
     member_settings states{addresses_.own().url(), options_.region};
@@ -114,14 +116,14 @@ std::vector<catalogue_write> enlisting::own_entry() {
 }
 
 // Whether that is a linked member that the list does not have yet.
-bool enlisting::lacks(const session& s) const {
+bool member_registration::lacks(const session& s) const {
     return s.caught_up && membership_.listed().find(s.name) == nullptr &&
            !membership_.listed().is_gone(s.name);
 }
 
 // A member that has written before does not enter itself at once: see writes_from. Meanwhile the members
 // linked with it enter it, with what its Hello stated.
-std::vector<catalogue_write> enlisting::missing_entries(bool by_command) {
+std::vector<catalogue_write> member_registration::missing_entries(bool by_command) {
     if (membership_.is_removed()) return {};
     std::vector<catalogue_write> out = own_entry();
     for (const auto& [id, s] : sessions_) {
@@ -140,18 +142,19 @@ std::vector<catalogue_write> enlisting::missing_entries(bool by_command) {
 
 // A member that was renamed takes over its old entry, with what an operator has set there. But its directory
 // may be a copy that is to be another member, while the old one lives on: then the old entry stays.
-void enlisting::replace_old_name(std::vector<catalogue_write>& writes) {
+void member_registration::replace_old_name(std::vector<catalogue_write>& writes) {
     auto before = history_.origins().find(ids_.predecessor());
     if (before == history_.origins().end() || before->second.who.member == options_.name) return;
     const listed_member* old = membership_.listed().find(before->second.who.member);
     if (old == nullptr) return;
     const std::string& name = old->what.name;
     if (!ids_.rights().spends(ids_.predecessor())) {
-        turn_.report_seldom(severity::warning, "member.renamed", options_.name,
-                            "the list of members still has '" + name +
-                                "', the earlier name of this directory: if no member of that name "
-                                "lives, 'weft member remove " +
-                                name + "' takes it out");
+        step_.report_rate_limited(
+            severity::warning, "member.renamed", options_.name,
+            "the list of members still has '" + name +
+                "', the earlier name of this directory: if no member of that name "
+                "lives, 'weft member remove " +
+                name + "' takes it out");
         return;
     }
     plan_shape shape = membership_.listed().shape;
@@ -169,7 +172,7 @@ void enlisting::replace_old_name(std::vector<catalogue_write>& writes) {
         writes.insert(writes.end(), more.begin(), more.end());
 }
 
-std::vector<member> enlisting::members_to_be() const {
+std::vector<member> member_registration::members_to_be() const {
     std::vector<member> out = membership_.planned_members();
     if (!membership_.is_removed() && membership_.listed().find(options_.name) == nullptr)
         out.push_back({.name = options_.name,
@@ -188,12 +191,12 @@ std::vector<member> enlisting::members_to_be() const {
     return out;
 }
 
-result<void> enlisting::check_catalogue_readable() const {
+result<void> member_registration::check_catalogue_readable() const {
     return changes_.check_readable(2, "the list of members");
 }
 
-result<void> enlisting::check_joined() const {
-    if (first_state_.awaits()) {
+result<void> member_registration::check_joined() const {
+    if (initial_sync_.awaits()) {
         return fail(
             errc::outdated,
             "this replica started empty and awaits the state of its peers, which may have a "
@@ -208,7 +211,7 @@ result<void> enlisting::check_joined() const {
                     options_.join.front() + ". 'weft status' says why");
 }
 
-result<void> enlisting::write_catalogue(std::span<const catalogue_write> writes) {
+result<void> member_registration::write_catalogue(std::span<const catalogue_write> writes) {
     if (auto good = check_catalogue_readable(); !good) return good;
     if (auto joined = check_joined(); !joined) return joined;
     if (membership_.listed().id == 0 && read_catalogue(history_.state()).id == 0) {

@@ -44,7 +44,7 @@ struct raft_entry {
 };
 
 // What a voter has on its disk before it answers.
-struct ballot {
+struct hard_state {
     // Names the group of voters: the term in which it was founded. 0: this is no voter yet.
     std::uint64_t group = 0;
     voter_id self{};
@@ -52,7 +52,7 @@ struct ballot {
     voter_id voted_for{}; // in that term
     raft_entry newest;
 
-    bool operator==(const ballot&) const = default;
+    bool operator==(const hard_state&) const = default;
 };
 
 enum class raft_step : std::uint8_t {
@@ -87,7 +87,16 @@ struct raft_message {
 [[nodiscard]] result<raft_entry> decode_entry(byte_view from);
 
 // The body of a vote file.
-[[nodiscard]] bytes encode_ballot(const ballot& what);
-[[nodiscard]] result<ballot> decode_ballot(byte_view from);
+[[nodiscard]] bytes encode_hard_state(const hard_state& what);
+[[nodiscard]] result<hard_state> decode_hard_state(byte_view from);
+
+// The name that hard_state had in 0.2.0.
+using ballot = hard_state;
+// The name that encode_hard_state had in 0.2.0.
+[[nodiscard]] inline bytes encode_ballot(const hard_state& what) { return encode_hard_state(what); }
+// The name that decode_hard_state had in 0.2.0.
+[[nodiscard]] inline result<hard_state> decode_ballot(byte_view from) {
+    return decode_hard_state(from);
+}
 
 } // namespace weft

@@ -14,12 +14,12 @@ namespace weft {
 //   time      moves when a step begins, and only then: two readings in one step are equal
 //   effects   are performed in the order in which they were asked for. What a call asks for between two steps
 //             goes out with the next one
-class turn {
+class step_context {
 public:
     instant started; // when the replica did
     instant now;
     std::uint64_t wall_ms = 0;
-    std::size_t untold_bytes = 0; // of the events for subscribers among the effects
+    std::size_t unnotified_bytes = 0; // of the events for subscribers among the effects
 
     void ask(effect what) { effects_.push_back(std::move(what)); }
     // Asks for the log's next run. Runs that follow each other are one append.
@@ -37,12 +37,12 @@ public:
     [[nodiscard]] bool wants_identity() const { return wants_identity_; }
     void give_identity(const replica_identity& who);
     // What effects hold that is not in the log, or that no subscriber was told yet.
-    [[nodiscard]] std::size_t waiting_bytes() const { return unlogged_bytes_ + untold_bytes; }
+    [[nodiscard]] std::size_t waiting_bytes() const { return unlogged_bytes_ + unnotified_bytes; }
 
     void report(severity level, std::string what, std::string text);
     // The same text is not reported again for ten minutes, wherever it comes from.
-    void report_seldom(severity level, std::string what, const std::string& where,
-                       const std::string& text);
+    void report_rate_limited(severity level, std::string what, const std::string& where,
+                             const std::string& text);
 
     // Ends the step, and gives what it asks for. `spare` is empty; its space goes to the next step.
     [[nodiscard]] std::vector<effect> end(std::vector<effect> spare = {});
@@ -54,7 +54,7 @@ private:
     bool again_ = false;
     bool wants_identity_ = false;
     std::size_t unlogged_bytes_ = 0;             // of runs in effects_
-    std::map<std::string, instant> reported_at_; // by report_seldom
+    std::map<std::string, instant> reported_at_; // by report_rate_limited
 };
 
 } // namespace weft

@@ -29,7 +29,7 @@ bool refuses_removes(engine& a) {
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(first_state_test)
+BOOST_AUTO_TEST_SUITE(initial_sync_test)
 
 BOOST_AUTO_TEST_CASE(
     an_empty_replica_refuses_removes_that_find_nothing_until_it_has_a_peers_state) {

@@ -1,4 +1,4 @@
-#include "election/ballot.hpp"
+#include "election/hard_state.hpp"
 
 #include "base/codec.hpp"
 #include "base/limits.hpp"
@@ -62,7 +62,7 @@ result<raft_entry> decode_entry(byte_view from) {
     return checked(in, std::move(out));
 }
 
-bytes encode_ballot(const ballot& what) {
+bytes encode_hard_state(const hard_state& what) {
     byte_writer out;
     out.u64(what.group);
     out.u64(static_cast<std::uint64_t>(what.self));
@@ -72,9 +72,9 @@ bytes encode_ballot(const ballot& what) {
     return out.take();
 }
 
-result<ballot> decode_ballot(byte_view from) {
+result<hard_state> decode_hard_state(byte_view from) {
     byte_reader in(from);
-    ballot out;
+    hard_state out;
     out.group = in.u64();
     out.self = voter_id{in.u64()};
     out.term = in.u64();

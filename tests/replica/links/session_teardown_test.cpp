@@ -4,14 +4,14 @@
 using namespace weft;
 using namespace weft::tests;
 
-BOOST_AUTO_TEST_SUITE(hangups_test)
+BOOST_AUTO_TEST_SUITE(session_teardown_test)
 
 BOOST_AUTO_TEST_CASE(a_session_is_dropped_once_and_its_peer_is_told_why_if_that_is_wanted) {
     for (bool tell : {true, false}) {
         engine a;
         a.meets("b", replica_id{20});
         for (int twice = 0; twice < 2; ++twice)
-            a.decisions.links.hangups.drop(wire, {errc::closed, "enough"}, tell);
+            a.decisions.links.session_teardown.drop(wire, {errc::closed, "enough"}, tell);
         a.happens(woken{});
         BOOST_TEST(a.count<close_link>() == 1U);
         auto notices = a.sent<notice_message>();

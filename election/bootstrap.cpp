@@ -1,4 +1,4 @@
-#include "election/founding.hpp"
+#include "election/bootstrap.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -11,7 +11,7 @@ namespace weft {
 // A restarted process replaces the link of its predecessor. A dead predecessor can leave only a Hello or two
 // in transit. If it comes back more often while the new process lives, both are alive. Then both are refused
 // until one has been silent for a while; otherwise they would replace each other for ever.
-class rivals {
+class duplicate_id_detection {
 public:
     // The link of that process was replaced by one of another process with the same replica id.
     void note_replaced(const session& gone, instant now);

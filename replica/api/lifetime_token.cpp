@@ -1,4 +1,4 @@
-#include "replica/api/life_mark.hpp"
+#include "replica/api/lifetime_token.hpp"
 
 #include <mutex>
 #include <vector>
@@ -9,21 +9,21 @@ namespace {
 // Each counter has a cache line of its own. A transaction's counter changes with every write, while readers
 // look at the replica's counter.
 struct alignas(64) lone_counter {
-    life_mark::counter number{0};
+    lifetime_token::counter number{0};
 };
 
 struct spare_counters {
     std::mutex lock;
-    std::vector<life_mark::counter*> all;
+    std::vector<lifetime_token::counter*> all;
 
-    life_mark::counter& take() {
+    lifetime_token::counter& take() {
         std::lock_guard hold(lock);
         if (all.empty()) return (new lone_counter)->number;
-        life_mark::counter* last = all.back();
+        lifetime_token::counter* last = all.back();
         all.pop_back();
         return *last;
     }
-    void give_back(life_mark::counter& unused) {
+    void give_back(lifetime_token::counter& unused) {
         std::lock_guard hold(lock);
         all.push_back(&unused);
     }
@@ -37,9 +37,9 @@ spare_counters& spares() {
 
 } // namespace
 
-life_mark::life_mark() : counter_(spares().take()) {}
+lifetime_token::lifetime_token() : counter_(spares().take()) {}
 
-life_mark::~life_mark() {
+lifetime_token::~lifetime_token() {
     renew();
     spares().give_back(counter_);
 }

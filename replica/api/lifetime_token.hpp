@@ -7,14 +7,14 @@ namespace weft {
 // Tells handles whether the replica or the transaction that they borrow still lives. The counter is never
 // freed, so a handle may read it at any time. Later marks reuse the counter and go on counting, so an old
 // handle finds a number other than its own.
-class life_mark {
+class lifetime_token {
 public:
     using counter = std::atomic<std::uint64_t>;
 
-    life_mark();
-    ~life_mark();
-    life_mark(const life_mark&) = delete;
-    life_mark& operator=(const life_mark&) = delete;
+    lifetime_token();
+    ~lifetime_token();
+    lifetime_token(const lifetime_token&) = delete;
+    lifetime_token& operator=(const lifetime_token&) = delete;
 
     // Invalidates all handles that noted the present number.
     void renew() { counter_.fetch_add(1, std::memory_order_release); }
@@ -23,5 +23,7 @@ public:
 private:
     counter& counter_;
 };
+// The name that lifetime_token had in 0.2.0.
+using life_mark = lifetime_token;
 
 } // namespace weft

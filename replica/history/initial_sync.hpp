@@ -1,7 +1,7 @@
 #pragma once
 #include "clock/version_vector.hpp"
 #include "replica/api/options.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <map>
 #include <string>
@@ -13,9 +13,9 @@ namespace weft {
 // Such a replica does not know yet what its cluster has. It waits until it has met a peer, and then until it
 // has all that its peers had when they met. If they had nothing, it goes on as the first of its cluster,
 // until a peer comes that has something.
-class first_state {
+class initial_sync {
 public:
-    explicit first_state(turn& turn);
+    explicit initial_sync(step_context& step);
 
     void start(bool started_empty) { awaits_ = looks_ = started_empty; }
     // The replica lacks a state, and was started without peers. It waits again at a start with peers.
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] bool is_on_its_way() const { return awaits_ && !of_peers_.empty(); }
 
 private:
-    turn& turn_;
+    step_context& step_;
 
     bool awaits_ = false;
     bool looks_ = false;

@@ -1,4 +1,4 @@
-#include "replica/primary/electoral_roll.hpp"
+#include "replica/primary/election_state.hpp"
 
 #include "base/reserved_key.hpp"
 
@@ -7,14 +7,14 @@
 
 namespace weft {
 
-electoral_roll::electoral_roll(const replica_options& options, history& history,
+election_state::election_state(const replica_options& options, history& history,
                                local_changes& changes, const membership& membership,
                                const peers& peers, const sessions& sessions, const lags& lags,
-                               enlisting& enlisting)
+                               member_registration& member_registration)
     : options_(options), history_(history), changes_(changes), membership_(membership),
-      peers_(peers), sessions_(sessions), lags_(lags), enlisting_(enlisting) {}
+      peers_(peers), sessions_(sessions), lags_(lags), registration_(member_registration) {}
 
-std::vector<linked_member> electoral_roll::linked(instant now) const {
+std::vector<linked_member> election_state::linked(instant now) const {
     std::vector<linked_member> out;
     for (const peer_entry& p : peers_) {
         if (!p.session) continue;
@@ -26,18 +26,18 @@ std::vector<linked_member> electoral_roll::linked(instant now) const {
     return out;
 }
 
-primary_record electoral_roll::primary() const { return read_primary(history_.objects()); }
+primary_record election_state::primary() const { return read_primary(history_.objects()); }
 
-result<void> electoral_roll::write_primary(const primary_record& what, std::uint64_t wall_ms) {
+result<void> election_state::write_primary(const primary_record& what, std::uint64_t wall_ms) {
     return changes_.make(wall_ms, [&]() -> result<void> {
         const primary_record there = read_primary(history_.state());
         if (there.group > what.group)
             return fail(errc::outdated, "a newer group of voters is there");
         if (std::tie(there.group, there.at) >= std::tie(what.group, what.at)) return {};
         // Voters are linked by the list of members, so a cluster without a list gets one.
-        auto done = enlisting_.write_catalogue(membership_.listed().exists
-                                                   ? std::vector<catalogue_write>()
-                                                   : enlisting_.missing_entries(true));
+        auto done = registration_.write_catalogue(membership_.listed().exists
+                                                      ? std::vector<catalogue_write>()
+                                                      : registration_.missing_entries(true));
         if (done)
             done = changes_.write_reserved(
                 primary_key, {{record_of_primary}, value::of_bytes(as_bytes(encode_record(what)))});
@@ -51,20 +51,20 @@ result<void> electoral_roll::write_primary(const primary_record& what, std::uint
     });
 }
 
-result<void> electoral_roll::wish_of_primary(const std::string& who,
-                                             const std::optional<primary_wish>& what,
+result<void> election_state::wish_of_primary(const std::string& who,
+                                             const std::optional<primary_request>& what,
                                              std::uint64_t wall_ms) {
     catalogue_write write{{wishes_of_members, who}, std::nullopt};
     if (what) write.content = value::of_bytes(as_bytes(encode_wish(*what)));
     return changes_.make(wall_ms, [&] { return changes_.write_reserved(primary_key, write); });
 }
 
-result<void> electoral_roll::check_may_found() const {
-    if (auto joined = enlisting_.check_joined(); !joined) return joined;
-    return enlisting_.check_catalogue_readable();
+result<void> election_state::check_may_found() const {
+    if (auto joined = registration_.check_joined(); !joined) return joined;
+    return registration_.check_catalogue_readable();
 }
 
-std::vector<std::string> electoral_roll::electorate() const {
+std::vector<std::string> election_state::electorate() const {
     std::set<std::string> out;
     for (const listed_member& one : membership_.listed().members) {
         if (!one.observer) out.insert(one.what.name);
@@ -79,14 +79,15 @@ std::vector<std::string> electoral_roll::electorate() const {
 
 // Under every sync policy a consent is sent only once it is durable, like a change that spends rights.
 // Otherwise it could be given twice.
-result<void> electoral_roll::state_consent(const std::optional<consent>& to,
+result<void> election_state::state_consent(const std::optional<consent>& to,
                                            std::uint64_t wall_ms) {
     catalogue_write write{{consents_of_members, options_.name}, std::nullopt};
     if (to) write.content = value::of_bytes(as_bytes(encode_consent(*to)));
     return changes_.make(wall_ms, [&]() -> result<void> {
         bool begins = !membership_.listed().exists && to && to->to == options_.name;
         if (begins) {
-            if (auto listed = enlisting_.write_catalogue(enlisting_.missing_entries(true)); !listed)
+            if (auto listed = registration_.write_catalogue(registration_.missing_entries(true));
+                !listed)
                 return listed;
         }
         history_.spends();

@@ -7,18 +7,18 @@
 #include "replica/links/interests.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <functional>
 
 namespace weft {
 
 // Owns nothing. Ends sessions, and tells each part that kept something for the link.
-class hangups {
+class session_teardown {
 public:
-    hangups(turn& turn, clocks& clocks, const history& history, membership& membership,
-            peers& peers, sessions& sessions, interests& interests, addresses& addresses,
-            digests& digests);
+    session_teardown(step_context& step, clocks& clocks, const history& history,
+                     membership& membership, peers& peers, sessions& sessions, interests& interests,
+                     addresses& addresses, digests& digests);
 
     // Closes a session from this side. With `tell`, the peer learns why first.
     void drop(session_id id, const error& why, bool tell);
@@ -32,7 +32,7 @@ public:
     void forget(session_id id, const error& why);
 
 private:
-    turn& turn_;
+    step_context& step_;
     clocks& clocks_;
     const history& history_;
     membership& membership_;

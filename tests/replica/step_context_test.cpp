@@ -1,14 +1,14 @@
 #include "base/limits.hpp"
-#include "replica/turn.hpp"
+#include "replica/step_context.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 using namespace weft;
 
-BOOST_AUTO_TEST_SUITE(turn_test)
+BOOST_AUTO_TEST_SUITE(step_context_test)
 
 BOOST_AUTO_TEST_CASE(runs_that_follow_each_other_are_one_append) {
-    turn step;
+    step_context step;
     shared_bytes run(bytes(10));
     step.append(run);
     step.append(run);
@@ -25,18 +25,19 @@ BOOST_AUTO_TEST_CASE(runs_that_follow_each_other_are_one_append) {
 }
 
 BOOST_AUTO_TEST_CASE(many_texts_do_not_bring_back_one_that_was_reported) {
-    turn step;
+    step_context step;
     for (std::size_t text = 0; text <= limits::peers_max; ++text)
-        step.report_seldom(severity::warning, "session.refused", "tcp://b:1", std::to_string(text));
+        step.report_rate_limited(severity::warning, "session.refused", "tcp://b:1",
+                                 std::to_string(text));
     BOOST_TEST(step.end().size() == limits::peers_max + 1);
-    step.report_seldom(severity::warning, "session.refused", "tcp://b:1", "0");
+    step.report_rate_limited(severity::warning, "session.refused", "tcp://b:1", "0");
     BOOST_TEST(step.end().empty());
 }
 
 BOOST_AUTO_TEST_CASE(one_text_is_reported_once_in_ten_minutes) {
-    turn step;
+    step_context step;
     auto say = [&](const std::string& text) {
-        step.report_seldom(severity::warning, "session.refused", "tcp://b:1", text);
+        step.report_rate_limited(severity::warning, "session.refused", "tcp://b:1", text);
         return step.end().size();
     };
     BOOST_TEST(say("no room") == 1U);
@@ -47,7 +48,7 @@ BOOST_AUTO_TEST_CASE(one_text_is_reported_once_in_ten_minutes) {
 }
 
 BOOST_AUTO_TEST_CASE(again_asks_for_one_more_step_and_for_no_effect) {
-    turn step;
+    step_context step;
     BOOST_TEST(!step.asks());
     step.again();
     BOOST_TEST(step.asks());
@@ -56,7 +57,7 @@ BOOST_AUTO_TEST_CASE(again_asks_for_one_more_step_and_for_no_effect) {
 }
 
 BOOST_AUTO_TEST_CASE(a_stored_identity_keeps_its_place_and_is_that_of_the_end_of_the_step) {
-    turn step;
+    step_context step;
     shared_bytes run(bytes(10));
     step.append(run);
     step.store_identity_before_runs();

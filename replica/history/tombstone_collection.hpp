@@ -15,13 +15,13 @@ namespace weft {
 //   ended ids    an id has ended if it has a successor, or if its member was removed. Its rows can grow only
 //                by runs that some member has already. A member that is linked with all others can rule that
 //                out
-class leftovers {
+class tombstone_collection {
 public:
-    leftovers(const replica_options& options, turn& turn, const own_ids& ids, history& history,
-              local_changes& changes, const membership& membership, const peers& peers,
-              const sessions& sessions);
+    tombstone_collection(const replica_options& options, step_context& step, const own_ids& ids,
+                         history& history, local_changes& changes, const membership& membership,
+                         const peers& peers, const sessions& sessions);
 
-    void tend();
+    void tick();
     [[nodiscard]] instant due() const;
 
 private:
@@ -35,7 +35,7 @@ private:
     [[nodiscard]] std::set<replica_id> ended_ids() const;
 
     const replica_options& options_;
-    turn& turn_;
+    step_context& step_;
     const own_ids& ids_;
     history& history_;
     local_changes& changes_;

@@ -5,12 +5,13 @@
 #include <algorithm>
 
 // How a group of voters begins. A member that is asked to enable a primary founds the group once most members
-// consent (election/founding.hpp). It is the primary once the group's record is in the data. If a step takes
+// consent (election/bootstrap.hpp). It is the primary once the group's record is in the data. If a step takes
 // too long, the caller is told the obstacle, and the attempt is undone.
 namespace weft {
 namespace {
 
-// A member that was used before may state nothing for the first 15 s of its links: enlisting::writes_from.
+// A member that was used before may state nothing for the first 15 s of its links:
+// member_registration::writes_from.
 constexpr std::int64_t founding_ms = 20'000;
 constexpr std::int64_t link_ms = 5'000;        // links that can be made are there by then
 constexpr std::int64_t record_ms = 5'000;      // to write the vote file and the record
@@ -48,7 +49,7 @@ void elector::enable(const primary_settings& how, bool again, answer done) {
                          "the voters are not lost: they have a leader, which is heard here. 'weft "
                          "primary transfer' moves the role"));
     }
-    auto possible = of_.with_core([](core& c) { return c.links.electoral_roll.check_may_found(); });
+    auto possible = of_.with_core([](core& c) { return c.links.election_state.check_may_found(); });
     if (!possible) return done(possible);
     consents others =
         again ? without_lost(seen_.consents, lost_founders(true), true) : seen_.consents;
@@ -64,12 +65,12 @@ void elector::enable(const primary_settings& how, bool again, answer done) {
     }
     // A number that this member never used before.
     constexpr std::uint64_t apart = 1'000;
-    std::uint64_t attempt = of_.wall_ms() * apart + of_.doors().random.draw() % apart;
+    std::uint64_t attempt = of_.wall_ms() * apart + of_.environment().random.draw() % apart;
     founding_ =
         founding{{self, attempt, again}, how, clock(), clock().after_ms(founding_ms), false, {},
                  std::move(done)};
     auto stated = of_.with_core([&](core& c) {
-        return c.links.electoral_roll.state_consent(founding_->attempt, of_.wall_ms());
+        return c.links.election_state.state_consent(founding_->attempt, of_.wall_ms());
     });
     if (!stated) return std::exchange(founding_, std::nullopt)->whom(stated);
     seen_.consents[self] = founding_->attempt;
@@ -161,7 +162,7 @@ void elector::found_group() {
     // The term must be above every earlier token. A random number below `apart` is added, so that two groups
     // that are founded at once hardly ever get the same number.
     constexpr std::uint64_t apart = 1'000;
-    std::uint64_t term = std::max({of_.wall_ms() + of_.doors().random.draw() % apart,
+    std::uint64_t term = std::max({of_.wall_ms() + of_.environment().random.draw() % apart,
                                    last.token + 1, last.at.term + 1, raft_.state().term + 1});
     reign_.founded = {};
     reign_.founded.next = self;
@@ -220,7 +221,7 @@ void elector::consent_to_others() {
         consent_again_at_ = {};
     } else if (clock() >= consent_again_at_) {
         instant from;
-        of_.on_loop([&] { from = of_.unlocked_core().links.enlisting.writes_from(); });
+        of_.on_loop([&] { from = of_.unlocked_core().links.member_registration.writes_from(); });
         if (clock() >= from) return state_consent(next);
         consent_again_at_ = clock().after_ms(consent_again_ms);
     }
@@ -228,7 +229,7 @@ void elector::consent_to_others() {
 
 void elector::state_consent(const std::optional<consent>& to) {
     auto done = of_.with_core(
-        [&](core& c) { return c.links.electoral_roll.state_consent(to, of_.wall_ms()); });
+        [&](core& c) { return c.links.election_state.state_consent(to, of_.wall_ms()); });
     if (!done) {
         consent_again_at_ = clock().after_ms(consent_again_ms);
         return;

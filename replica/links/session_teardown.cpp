@@ -1,4 +1,4 @@
-#include "replica/links/hangups.hpp"
+#include "replica/links/session_teardown.hpp"
 
 #include "base/limits.hpp"
 
@@ -10,22 +10,22 @@ constexpr std::int64_t forgiven_ms = 600'000;
 
 } // namespace
 
-hangups::hangups(turn& turn, clocks& clocks, const history& history, membership& membership,
-                 peers& peers, sessions& sessions, interests& interests, addresses& addresses,
-                 digests& digests)
-    : turn_(turn), clocks_(clocks), history_(history), membership_(membership), peers_(peers),
+session_teardown::session_teardown(step_context& step, clocks& clocks, const history& history,
+                                   membership& membership, peers& peers, sessions& sessions,
+                                   interests& interests, addresses& addresses, digests& digests)
+    : step_(step), clocks_(clocks), history_(history), membership_(membership), peers_(peers),
       sessions_(sessions), interests_(interests), addresses_(addresses), digests_(digests) {}
 
-void hangups::drop(session_id id, const error& why, bool tell) {
+void session_teardown::drop(session_id id, const error& why, bool tell) {
     session* s = sessions_.find(id);
     if (s == nullptr) return;
     if (tell) sessions_.send(*s, notice_message{why.code, why.detail, true});
-    turn_.ask(close_link{id});
+    step_.ask(close_link{id});
     forget(id, why);
 }
 
-void hangups::drop_those(const std::function<bool(const session&)>& chosen, const error& why,
-                         bool tell) {
+void session_teardown::drop_those(const std::function<bool(const session&)>& chosen,
+                                  const error& why, bool tell) {
     std::vector<session_id> all;
     for (const auto& [id, s] : sessions_) {
         if (chosen(s)) all.push_back(id);
@@ -33,22 +33,22 @@ void hangups::drop_those(const std::function<bool(const session&)>& chosen, cons
     for (session_id id : all) drop(id, why, tell);
 }
 
-void hangups::drop_all(const error& why) {
+void session_teardown::drop_all(const error& why) {
     drop_those([](const session&) { return true; }, why, false);
 }
 
-void hangups::keep_vectors_in_budget() {
+void session_teardown::keep_vectors_in_budget() {
     while (const session* large = sessions_.over_budget()) {
         error why{errc::over_limit,
                   large->shown_name() + ": its version vectors take " +
                       std::to_string(large->counted_bytes) +
                       " bytes, and those of all sessions are over the budget for buffers"};
-        turn_.report_seldom(severity::warning, "session.refused", large->url, why.detail);
+        step_.report_rate_limited(severity::warning, "session.refused", large->url, why.detail);
         drop(large->id, why, true);
     }
 }
 
-void hangups::forget(session_id id, const error& why) {
+void session_teardown::forget(session_id id, const error& why) {
     std::optional<session> removed = sessions_.remove(id);
     if (!removed) return;
     const session& gone = *removed;
@@ -62,9 +62,9 @@ void hangups::forget(session_id id, const error& why) {
         if (was_the_session) {
             entry->session.reset();
             entry->heard = gone.last_heard;
-            if (turn_.now.ms_since(gone.opened) >= limits::silence_ms_max)
+            if (step_.now.ms_since(gone.opened) >= limits::silence_ms_max)
                 entry->dialing.refusals = 0;
-            bool stood = turn_.now.ms_since(gone.opened) >= forgiven_ms;
+            bool stood = step_.now.ms_since(gone.opened) >= forgiven_ms;
             entry->plan.losses = stood ? 1 : entry->plan.losses + 1;
             bool joined = !entry->configured && !entry->counted_as.empty();
             if (joined) membership_.mark(stale::count);
@@ -76,13 +76,13 @@ void hangups::forget(session_id id, const error& why) {
                       gone.known.covers(history_.floor());
         if (gone.state.serving && !has_it) {
             entry->fetching = gone.state.serving;
-            entry->fetching_until = turn_.now.after_ms(limits::transfer_return_ms_max);
+            entry->fetching_until = step_.now.after_ms(limits::transfer_return_ms_max);
         }
         if (!entry->session) {
             peers_.note_away(*entry, true);
             if (!entry->paused) entry->last_error = why;
             // A session that ended soon after it began may do so again: wait longer each time.
-            peers_.schedule_dial(*entry, !gone.open || turn_.now.ms_since(gone.opened) <
+            peers_.schedule_dial(*entry, !gone.open || step_.now.ms_since(gone.opened) <
                                                            limits::silence_ms_max);
         }
     }
@@ -90,7 +90,7 @@ void hangups::forget(session_id id, const error& why) {
         membership_.note_news();
         clocks_.forget(gone.name);
         if (!gone.too_old)
-            turn_.report(severity::info, "session.closed",
+            step_.report(severity::info, "session.closed",
                          gone.name + " (" + gone.url + "): " + why.detail);
         interests_.refresh();
         addresses_.lost_link(gone.url);

@@ -27,7 +27,7 @@ struct back_step {
 
 // The operations that restore objects to an earlier state. Whatever was written after the way back began
 // stays.
-struct way_back {
+struct undo_plan {
     std::vector<back_step> steps;
     std::uint64_t kept = 0;              // parts that stay because they were written since
     std::vector<std::string> impossible; // objects whose type cannot go back, for people
@@ -46,15 +46,15 @@ struct object_times {
 // that increments alone began anew.
 //
 //   cost   O(size of what is there then and now)
-void find_way_back(const std::vector<std::string>& path, type_id type, const object_times& of,
-                   const version_vector& begun_at, const conflict_index& conflicts, way_back& out,
-                   bool only_adds = false);
+void make_undo_plan(const std::vector<std::string>& path, type_id type, const object_times& of,
+                    const version_vector& begun_at, const conflict_index& conflicts, undo_plan& out,
+                    bool only_adds = false);
 
 // Adds the steps that give `key` the expiry that it had in `then`. The key's other steps begin at the index
 // `first`. An expiry that was set after the way back began stays. Hidden objects are shown before the other
 // steps change them.
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
-                       const keyspace& now, std::size_t first, way_back& out);
+                       const keyspace& now, std::size_t first, undo_plan& out);
 
 // A register below archive_key, which each revert writes that has steps which add up.
 inline constexpr std::string_view counting_revert_field = "counted";

@@ -20,10 +20,10 @@ namespace weft {
 // nothing that its writer had not seen. A change is refused if it cannot be written so, or if it breaks a
 // limit now, as one does that spends rights on a bounded counter. A change waits for the void changes of
 // other members that it has seen in its keys, so that they keep their order.
-class second_writing {
+class rejoin_replay {
 public:
-    second_writing(const replica_options& options, const own_ids& ids, history& history,
-                   local_changes& changes);
+    rejoin_replay(const replica_options& options, const own_ids& ids, history& history,
+                  local_changes& changes);
 
     struct outcome {
         std::uint64_t written = 0;

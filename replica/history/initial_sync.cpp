@@ -1,20 +1,20 @@
-#include "replica/history/first_state.hpp"
+#include "replica/history/initial_sync.hpp"
 
 #include <algorithm>
 
 namespace weft {
 
-first_state::first_state(turn& turn) : turn_(turn) {}
+initial_sync::initial_sync(step_context& step) : step_(step) {}
 
-void first_state::meet(const std::string& peer, const version_vector& has) {
-    if (std::exchange(is_put_off_, false)) turn_.store_identity();
+void initial_sync::meet(const std::string& peer, const version_vector& has) {
+    if (std::exchange(is_put_off_, false)) step_.store_identity();
     if (!looks_) return;
     auto known = of_peers_.find(peer);
     if (known != of_peers_.end()) {
         known->second = has; // what it lost since is awaited no more
     } else if (!has.empty()) {
         if (of_peers_.empty()) {
-            turn_.report(
+            step_.report(
                 severity::info, "state.awaited",
                 "this replica started empty and gets the state of '" + peer +
                     "': until it is here, reads miss some of it, and removes that find nothing "
@@ -24,13 +24,13 @@ void first_state::meet(const std::string& peer, const version_vector& has) {
     }
 }
 
-void first_state::end_waiting() {
+void initial_sync::end_waiting() {
     awaits_ = looks_ = false;
     of_peers_.clear();
-    turn_.store_identity();
+    step_.store_identity();
 }
 
-bool first_state::look(const version_vector& applied, dialed_peers dialed) {
+bool initial_sync::look(const version_vector& applied, dialed_peers dialed) {
     bool lacks =
         dialed.unanswered || std::any_of(of_peers_.begin(), of_peers_.end(),
                                          [&](const auto& e) { return !applied.covers(e.second); });
@@ -40,12 +40,12 @@ bool first_state::look(const version_vector& applied, dialed_peers dialed) {
         std::string text = alone ? "no peer that was reached has anything: it goes on as the first"
                                  : "has the state of its peers";
         if (is_unsure) text += ". A peer that has not answered may have data that is missing here";
-        turn_.report(is_unsure ? severity::warning : severity::info,
+        step_.report(is_unsure ? severity::warning : severity::info,
                      alone ? "state.none" : "state.here",
                      "this replica started empty, and " + text);
     }
     bool changed = std::exchange(awaits_, lacks) != lacks;
-    if (changed) turn_.store_identity();
+    if (changed) step_.store_identity();
     looks_ = lacks || (of_peers_.empty() && !dialed.all_linked);
     if (!looks_) of_peers_.clear();
     return changed;

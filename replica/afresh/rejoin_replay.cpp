@@ -1,4 +1,4 @@
-#include "replica/afresh/second_writing.hpp"
+#include "replica/afresh/rejoin_replay.hpp"
 
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
@@ -82,21 +82,21 @@ std::vector<object_change> described(std::span<const operation> all, bool of_rem
 
 } // namespace
 
-second_writing::second_writing(const replica_options& options, const own_ids& ids, history& history,
-                               local_changes& changes)
+rejoin_replay::rejoin_replay(const replica_options& options, const own_ids& ids, history& history,
+                             local_changes& changes)
     : options_(options), ids_(ids), history_(history), changes_(changes) {}
 
-second_writing::outcome second_writing::write_own(set_aside& all, std::uint64_t wall_ms) {
+rejoin_replay::outcome rejoin_replay::write_own(set_aside& all, std::uint64_t wall_ms) {
     return write_some(all, nullptr, wall_ms);
 }
 
-second_writing::outcome second_writing::retry(set_aside& all, const std::set<dot>& which,
-                                              std::uint64_t wall_ms) {
+rejoin_replay::outcome rejoin_replay::retry(set_aside& all, const std::set<dot>& which,
+                                            std::uint64_t wall_ms) {
     return write_some(all, &which, wall_ms);
 }
 
-second_writing::outcome second_writing::write_some(set_aside& all, const std::set<dot>* which,
-                                                   std::uint64_t wall_ms) {
+rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<dot>* which,
+                                                 std::uint64_t wall_ms) {
     outcome out;
     void_order order(all, history_.state());
     std::set<std::string, std::less<>> held_keys; // of changes that wait
@@ -138,7 +138,7 @@ second_writing::outcome second_writing::write_some(set_aside& all, const std::se
     return out;
 }
 
-std::vector<void_change> second_writing::listed(const set_aside& all) {
+std::vector<void_change> rejoin_replay::listed(const set_aside& all) {
     std::vector<void_change> out;
     for (const shared_bytes& run : all.valid) {
         auto decoded = decode_run(run.view);
@@ -168,7 +168,7 @@ std::vector<void_change> second_writing::listed(const set_aside& all) {
 
 // ---- one change
 
-result<void> second_writing::write_again(const attempt& at) {
+result<void> rejoin_replay::write_again(const attempt& at) {
     const old_change& old = at.old;
     for (std::size_t i = 0; i < old.change.operations.size(); ++i) {
         if (std::size_t end = behind_expired(old.change.operations, i); end > i) {
@@ -191,7 +191,7 @@ result<void> second_writing::write_again(const attempt& at) {
                                                             old.branch.first, old.change.end - 1));
 }
 
-bool second_writing::was_seen(const attempt& at, std::string_view key, dot operation) const {
+bool rejoin_replay::was_seen(const attempt& at, std::string_view key, dot operation) const {
     return at.old.seen.covers(operation) ||
            (operation.replica == at.first.replica && operation.counter >= at.first.counter) ||
            at.order.of(operation, key, at.old) == void_order::standing::seen;
@@ -199,8 +199,8 @@ bool second_writing::was_seen(const attempt& at, std::string_view key, dot opera
 
 // A new write replaces all that a register holds. False if a later write stays instead. An error if a merge
 // would have kept both.
-result<bool> second_writing::may_replace(const attempt& at, const operation& op,
-                                         const object* there) const {
+result<bool> rejoin_replay::may_replace(const attempt& at, const operation& op,
+                                        const object* there) const {
     if (there == nullptr) return true;
     auto is_unseen = [&](dot one) { return !was_seen(at, op.path.front(), one); };
     const summed_register* sums = there->summed();
@@ -222,15 +222,15 @@ result<bool> second_writing::may_replace(const attempt& at, const operation& op,
 }
 
 // An object must not expire between two changes that are written again, if a later one renews it.
-std::int64_t second_writing::moment_again(const attempt& at, std::string_view key,
-                                          std::int64_t moment_ms) const {
+std::int64_t rejoin_replay::moment_again(const attempt& at, std::string_view key,
+                                         std::int64_t moment_ms) const {
     auto last = at.moments.find(key);
     bool has_come = moment_ms <= history_.now_ms();
     return has_come && last != at.moments.end() ? std::max(moment_ms, last->second) : moment_ms;
 }
 
 // Of two expiries the later one stays.
-result<void> second_writing::expire_again(const attempt& at, const operation& op) {
+result<void> rejoin_replay::expire_again(const attempt& at, const operation& op) {
     const keyspace& state = history_.state();
     std::string_view key = op.path.front();
     expiry_store moments = state.moments_of(key);
@@ -253,7 +253,7 @@ result<void> second_writing::expire_again(const attempt& at, const operation& op
 }
 
 // Weft's own keys hold only registers.
-result<void> second_writing::apply_reserved(const attempt& at, const operation& op) {
+result<void> rejoin_replay::apply_reserved(const attempt& at, const operation& op) {
     const object* there = history_.state().find(op.path, op.type);
     const auto* writes = there == nullptr ? nullptr : there->writes();
     const auto* newest = writes == nullptr ? nullptr : latest(*writes);
@@ -267,7 +267,7 @@ result<void> second_writing::apply_reserved(const attempt& at, const operation& 
     return changes_.write_reserved(op.path.front(), again);
 }
 
-result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
+result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
     const operation& op = at.old.change.operations[index];
     auto refuse = [&](const std::string& why) {
         return fail(errc::outdated, shown(op.path.first(1)) + ": " + why);
@@ -376,7 +376,7 @@ result<void> second_writing::apply_again(const attempt& at, std::size_t index) {
 
 // ---- texts and lists
 
-edits_again second_writing::edits_at(const set_aside& all, const std::string& where) {
+edits_again rejoin_replay::edits_at(const set_aside& all, const std::string& where) {
     edits_again out;
     for (const void_branch& one : all.branches) {
         auto first = all.first_clocks.find({where, author_of(one.origin)});
@@ -388,7 +388,7 @@ edits_again second_writing::edits_at(const set_aside& all, const std::string& wh
 }
 
 // Gives `again` the edit that names the items as they are now.
-result<void> second_writing::edit_again(const attempt& at, std::size_t index, operation& again) {
+result<void> rejoin_replay::edit_again(const attempt& at, std::size_t index, operation& again) {
     const operation& op = at.old.change.operations[index];
     std::string where = place_of(op.path, op.type);
     edits_again edits = edits_at(at.all, where);
