@@ -88,6 +88,12 @@ using result = tl::expected<T, error>;
 [[noreturn]] void throw_failure(const error& why);
 [[noreturn]] void throw_no_failure();
 
+// Whether T is a tl::expected, with any type of error.
+template <class T>
+inline constexpr bool is_expected = false;
+template <class T, class E>
+inline constexpr bool is_expected<tl::expected<T, E>> = true;
+
 } // namespace weft
 
 namespace tl {
@@ -118,7 +124,7 @@ class expected<T, weft::error> {
     using content = std::conditional_t<std::is_void_v<T>, nothing, T>;
     template <class U>
     static constexpr bool is_content =
-        !std::is_void_v<T> && !detail::is_expected<std::remove_cvref_t<U>>::value &&
+        !std::is_void_v<T> && !weft::is_expected<std::remove_cvref_t<U>> &&
         !std::same_as<std::remove_cvref_t<U>, in_place_t> &&
         !std::same_as<std::remove_cvref_t<U>, unexpected<weft::error>>;
 
@@ -198,27 +204,27 @@ public:
     // As of tl::expected.
     template <class Next>
     auto and_then(Next&& next) & {
-        return detail::and_then_impl(*this, std::forward<Next>(next));
+        return chain(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto and_then(Next&& next) const& {
-        return detail::and_then_impl(*this, std::forward<Next>(next));
+        return chain(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto and_then(Next&& next) && {
-        return detail::and_then_impl(std::move(*this), std::forward<Next>(next));
+        return chain(std::move(*this), std::forward<Next>(next));
     }
     template <class Next>
     auto map(Next&& next) & {
-        return detail::expected_map_impl(*this, std::forward<Next>(next));
+        return convert(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto map(Next&& next) const& {
-        return detail::expected_map_impl(*this, std::forward<Next>(next));
+        return convert(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto map(Next&& next) && {
-        return detail::expected_map_impl(std::move(*this), std::forward<Next>(next));
+        return convert(std::move(*this), std::forward<Next>(next));
     }
     template <class Next>
     auto transform(Next&& next) & {
@@ -234,15 +240,15 @@ public:
     }
     template <class Next>
     auto map_error(Next&& next) & {
-        return detail::map_error_impl(*this, std::forward<Next>(next));
+        return convert_error(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto map_error(Next&& next) const& {
-        return detail::map_error_impl(*this, std::forward<Next>(next));
+        return convert_error(*this, std::forward<Next>(next));
     }
     template <class Next>
     auto map_error(Next&& next) && {
-        return detail::map_error_impl(std::move(*this), std::forward<Next>(next));
+        return convert_error(std::move(*this), std::forward<Next>(next));
     }
     template <class Next>
     auto transform_error(Next&& next) & {
@@ -258,18 +264,75 @@ public:
     }
     template <class Next>
     expected or_else(Next&& next) & {
-        return detail::or_else_impl(*this, std::forward<Next>(next));
+        return recover(*this, std::forward<Next>(next));
     }
     template <class Next>
     expected or_else(Next&& next) const& {
-        return detail::or_else_impl(*this, std::forward<Next>(next));
+        return recover(*this, std::forward<Next>(next));
     }
     template <class Next>
     expected or_else(Next&& next) && {
-        return detail::or_else_impl(std::move(*this), std::forward<Next>(next));
+        return recover(std::move(*this), std::forward<Next>(next));
     }
 
 private:
+    // Calls `next` with the content of `self`, or without an argument if T is void.
+    template <class Self, class Next>
+    static decltype(auto) call(Self&& self, Next&& next) {
+        if constexpr (std::is_void_v<T>)
+            return std::invoke(std::forward<Next>(next));
+        else
+            return std::invoke(std::forward<Next>(next), *std::forward<Self>(self));
+    }
+    template <class Self, class Next>
+    static auto chain(Self&& self, Next&& next) {
+        using out = std::remove_cvref_t<decltype(call(std::forward<Self>(self), next))>;
+        if (!self) return out(unexpect, std::forward<Self>(self).error());
+        return out(call(std::forward<Self>(self), next));
+    }
+    template <class Self, class Next>
+    static auto convert(Self&& self, Next&& next) {
+        using made = std::decay_t<decltype(call(std::forward<Self>(self), next))>;
+        using out = expected<made, weft::error>;
+        if (!self) return out(unexpect, std::forward<Self>(self).error());
+        if constexpr (std::is_void_v<made>) {
+            call(std::forward<Self>(self), next);
+            return out();
+        } else {
+            return out(in_place, call(std::forward<Self>(self), next));
+        }
+    }
+    template <class Self, class Next>
+    static auto convert_error(Self&& self, Next&& next) {
+        using made = std::decay_t<decltype(std::invoke(next, std::forward<Self>(self).error()))>;
+        using out = expected<T, std::conditional_t<std::is_void_v<made>, monostate, made>>;
+        if (self) {
+            if constexpr (std::is_void_v<T>)
+                return out();
+            else
+                return out(in_place, *std::forward<Self>(self));
+        } else if constexpr (std::is_void_v<made>) {
+            std::invoke(next, std::forward<Self>(self).error());
+            return out(unexpect, monostate{});
+        } else {
+            return out(unexpect, std::invoke(next, std::forward<Self>(self).error()));
+        }
+    }
+    template <class Self, class Next>
+    static expected recover(Self&& self, Next&& next) {
+        if (self) return std::forward<Self>(self);
+        if constexpr (std::is_void_v<decltype(std::invoke(next,
+                                                          std::forward<Self>(self).error()))>) {
+            // The error of a temporary is passed as a copy, because it is returned afterwards.
+            using passed = std::conditional_t<std::is_lvalue_reference_v<Self>,
+                                              decltype(self.error()), weft::error>;
+            std::invoke(next, static_cast<passed>(self.error()));
+            return std::forward<Self>(self);
+        } else {
+            return std::invoke(next, std::forward<Self>(self).error());
+        }
+    }
+
     [[nodiscard]] const content& held() const {
         if (!content_) weft::throw_failure(error_);
         return *content_;

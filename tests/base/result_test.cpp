@@ -140,6 +140,18 @@ BOOST_AUTO_TEST_CASE(a_named_result_lends_what_it_holds_to_the_next_function) {
     BOOST_TEST(failed.error().detail == "abcd");
 }
 
+BOOST_AUTO_TEST_CASE(a_function_in_a_chain_may_take_or_return_nothing) {
+    static_assert(std::is_same_v<decltype(number().map([](auto) {})), result<void>>);
+    BOOST_TEST(*result<void>().map([] { return 3; }) == 3);
+    BOOST_TEST(**result<void>().and_then(number) == 5);
+    BOOST_TEST(**number().map_error([](const error&) {}).map([](auto n) { return n; }) == 5);
+    BOOST_TEST(!late().map_error([](const error&) {}).has_value());
+    std::string taken;
+    auto still = late().or_else([&](error&& why) { taken = std::move(why.detail); });
+    BOOST_TEST(taken == "no disk for 5 s");
+    BOOST_TEST(still.error().detail == taken);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace
