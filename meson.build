@@ -89,6 +89,8 @@ needs = [
   dependency('liblz4'),
   dependency('zlib'),
   dependency('libxxhash'),
+  dependency('fmt', version: '>=9'),
+  dependency('expat'),
   dependency('openssl', version: '>=3.0'),
 ]
 
@@ -148,7 +150,7 @@ import('pkgconfig').generate(
   libraries: ['-L${libdir}', '-lweft'],
   # By name: what stands in Requires.private must be installed even where only the shared library is used.
   libraries_private: ['-lboost_url', '-lcapnp', '-lkj', '-lzstd', '-llz4', '-lz', '-lxxhash', '-lssl', '-lcrypto',
-                      '-pthread'] + (sqlite.found() ? ['-lsqlite3'] : []))
+                      '-lfmt', '-lexpat', '-pthread'] + (sqlite.found() ? ['-lsqlite3'] : []))
 subdir('include/weft/cmake')
 
 if not alone

@@ -80,6 +80,8 @@ FOREIGN = [
                  "topology/*.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
                    "node/token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
+    (r"fmt/", ["*.cpp"]),
+    (r"expat", ["recovery/stores/s3_document.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
     (r"editline/", ["node/prompt.cpp"]),
     (r"tl/expected", ["base/result.hpp"]),
