@@ -10,7 +10,7 @@
 #include <vector>
 
 // An object as 'weft export' writes it and 'weft import' reads it back: with the type of each part, and with
-// values that plain JSON does not have. docs/formats.md, "Exported objects".
+// values that plain JSON does not have. docs/internals/formats.md, "Exported objects".
 //
 //   {"weft":1,"key":"tags","type":"set<string>","value":["green","red"]}
 //   {"weft":1,"key":"user:1","type":"map","fields":[{"field":"name","value":"Ada"}]}

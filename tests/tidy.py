@@ -21,7 +21,7 @@ FILE_LINES_MAX = 700
 LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp"]
 
 # Who may include whom, by folder; an entry also allows what its own entries allow. A path names
-# single headers. docs/architecture.md draws the same.
+# single headers. docs/internals/architecture.md draws the same.
 LAYERS = {
     "base": [],
     "clock": ["base"],

@@ -4,7 +4,7 @@
 # A frame is a length, a CRC-32C and a body (base/frame.hpp); the body is one Message in Cap'n
 # Proto's stream form: a segment table, then the segments, unpacked.  A reader checks the segment
 # table itself before it hands anything to Cap'n Proto, and it sets a traversal limit and a nesting
-# limit.  Every bound named here is in base/limits.hpp.  docs/protocol.md walks through a session.
+# limit.  Every bound named here is in base/limits.hpp.  docs/internals/protocol.md walks through a session.
 #
 # How this page may change:
 #   - Fields and members are only ever added, with the next number.  Their default means "as before".
@@ -116,7 +116,8 @@ struct Hello {
   # Bit n: the sender has optional behaviour n.  Bit 0: it knows Check, and answers Digests.  Bit 1: it knows
   # Raft.  Bit 2: it reads bare runs (see `run`).  Nobody sends these to who does not say so.  Bit 3: it
   # consents to who founds a group of voters, in the replicated data.  Bit 4: it knows Address.
-  # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas (docs/protocol.md) and no
+  # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas
+  # (docs/internals/protocol.md) and no
   # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
   # Bit 8: it knows Fork.
 
@@ -412,7 +413,8 @@ struct StateChunk {
 # The election of a primary
 
 struct Raft {
-  # Between two voters.  election/raft.hpp says when which is sent, and docs/protocol.md what it means.
+  # Between two voters.  election/raft.hpp says when which is sent, and docs/internals/protocol.md what it
+  # means.
 
   what @0 :UInt8;
   # 0 announce, 1 ask, 2 vote, 3 append, 4 takeOver.  A reader passes another one over.
@@ -467,7 +469,8 @@ struct Presence {
   # bit 7 of `features` gets this, and only once some member has entries or publishes.
 
   records @0 :Data;
-  # Records back to back, as docs/protocol.md describes them; at most presence_frame_bytes_max bytes.  A
+  # Records back to back, as docs/internals/protocol.md describes them; at most presence_frame_bytes_max
+  # bytes.  A
   # relay passes the content of a record on as it came.  Empty if the frame only returns credit.
 
   sent @1 :UInt64;
@@ -479,7 +482,8 @@ struct Presence {
 }
 
 struct Fork {
-  # About two histories under one replica id: docs/protocol.md, "Forks".  Only a peer whose Hello has bit 8
+  # About two histories under one replica id: docs/internals/protocol.md, "Forks".  Only a peer whose Hello
+  # has bit 8
   # of `features` gets this.
 
   what @0 :UInt8;

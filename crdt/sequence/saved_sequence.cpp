@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-// A sequence as bytes: docs/formats.md, "Texts and lists". A part holds runs in the order that readers see,
-// in columns, so that it compresses well. Most runs need not say between which items they were written: it
-// follows from their clocks, because whoever writes alone puts new items next to older ones.
+// A sequence as bytes: docs/internals/formats.md, "Texts and lists". A part holds runs in the order that
+// readers see, in columns, so that it compresses well. Most runs need not say between which items they were
+// written: it follows from their clocks, because whoever writes alone puts new items next to older ones.
 namespace weft {
 namespace {
 

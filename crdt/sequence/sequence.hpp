@@ -162,7 +162,7 @@ public:
     bool operator==(const sequence& other) const;
 
     // Writes one part of about `bytes_target` bytes: runs in order, from the beginning or from `from`. Gives
-    // the `from` of the next part; nothing after the last part. docs/formats.md, "Texts and lists".
+    // the `from` of the next part; nothing after the last part. docs/internals/formats.md, "Texts and lists".
     [[nodiscard]] std::optional<item_id> encode_part(byte_writer& out, std::optional<item_id> from,
                                                      std::size_t bytes_target) const;
     void encode_to(byte_writer& out) const { (void)encode_part(out, {}, SIZE_MAX); }

@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
-// The encoding of one operation on a text or list: docs/formats.md, "Edits of texts and lists". The bytes
-// hold neither the author nor the clock of the first item, because the reader knows both.
+// The encoding of one operation on a text or list: docs/internals/formats.md, "Edits of texts and lists". The
+// bytes hold neither the author nor the clock of the first item, because the reader knows both.
 namespace weft {
 
 struct insertion {

@@ -9,7 +9,7 @@
 #include <vector>
 
 // What the Redis doors of a cluster tell each other in weft's messages, on a topic that no channel has.
-// docs/protocol.md, "Between Redis doors". Nothing here knows a replica or a client.
+// docs/internals/protocol.md, "Between Redis doors". Nothing here knows a replica or a client.
 namespace weft {
 
 inline constexpr std::string_view redis_server_topic = "\x7Fweft-redis";

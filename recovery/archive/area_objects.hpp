@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-// Where a repository keeps the areas: docs/formats.md, "Repository". Each area has a repository of its own
-// below a prefix. Release 0.1.0 ignores all of these objects, and deletes none of them.
+// Where a repository keeps the areas: docs/internals/formats.md, "Repository". Each area has a repository of
+// its own below a prefix. Release 0.1.0 ignores all of these objects, and deletes none of them.
 namespace weft {
 
 inline constexpr std::string_view areas_prefix = "areas/";

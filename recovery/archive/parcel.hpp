@@ -10,7 +10,7 @@
 #include <vector>
 
 // A parcel is one object that holds many small ones: all that a member archives in one round, of all areas.
-// docs/formats.md, "Repository". parcel_store.hpp reads parcels, and merge.hpp unpacks them later.
+// docs/internals/formats.md, "Repository". parcel_store.hpp reads parcels, and merge.hpp unpacks them later.
 namespace weft {
 
 inline constexpr std::string_view parcels_prefix = "parcels/";

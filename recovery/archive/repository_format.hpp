@@ -12,8 +12,8 @@
 #include <vector>
 
 // The names and bytes of the objects in a repository, where a cluster keeps its archive and its backups:
-// docs/formats.md, "Repository". Objects never change. Each decoder checks the whole object, and answers
-// log_damaged if it is not intact.
+// docs/internals/formats.md, "Repository". Objects never change. Each decoder checks the whole object, and
+// answers log_damaged if it is not intact.
 namespace weft {
 
 inline constexpr std::string_view repository_object = "repository.weft";

@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-// How the files of a replica are replaced when it starts afresh: docs/formats.md, "Starting afresh". The new
-// snapshot, log and void changes are written under names that begin with `afresh-`. They count from the
-// moment at which the identity names that snapshot as its base. Then the old files go, and the new ones get
-// their names, the snapshot last.
+// How the files of a replica are replaced when it starts afresh: docs/internals/formats.md, "Starting
+// afresh". The new snapshot, log and void changes are written under names that begin with `afresh-`. They
+// count from the moment at which the identity names that snapshot as its base. Then the old files go, and the
+// new ones get their names, the snapshot last.
 namespace weft {
 
 // For a start, before snapshots and log are read. Finishes a replacement that the identity has committed

@@ -20,7 +20,8 @@ struct audit_log_options {
     std::uint64_t segment_bytes = limits::audit_segment_bytes;
 };
 
-// The audit trail on a disk: segments of entries, `audit-<position>.weft`; docs/formats.md, "Audit trail".
+// The audit trail on a disk: segments of entries, `audit-<position>.weft`; docs/internals/formats.md, "Audit
+// trail".
 //
 //   damage     never stops a start, and never gives a wrong entry. It is reported by file and offset. Entries
 //              behind it are still found, also behind a damaged header. Only a torn tail is cut, with a

@@ -16,7 +16,7 @@ namespace weft {
 
 inline constexpr std::string_view identity_file = "identity.weft";
 
-// Who writes in a directory. Kept in `identity.weft`, docs/formats.md.
+// Who writes in a directory. Kept in `identity.weft`, docs/internals/formats.md.
 struct identity {
     replica_id id{};
     replica_id predecessor{}; // the last incarnation before that wrote, if it is known; else 0

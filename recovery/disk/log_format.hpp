@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-// The bytes of a log segment: a header, then records. docs/formats.md, "Log".
+// The bytes of a log segment: a header, then records. docs/internals/formats.md, "Log".
 namespace weft {
 
 inline constexpr std::uint32_t segment_version = 1;

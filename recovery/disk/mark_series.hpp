@@ -7,7 +7,7 @@
 namespace weft {
 
 // Writes marks one after the other, each as its difference to the one before, and reads them again.
-// docs/formats.md, "Marks".
+// docs/internals/formats.md, "Marks".
 class mark_series {
 public:
     void write(byte_writer& out, const time_mark& mark);

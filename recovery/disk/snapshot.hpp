@@ -10,8 +10,9 @@
 
 namespace weft {
 
-// Snapshots on a disk: files `snapshot-<log index>.weft`, docs/formats.md, "Snapshot". A file has that name
-// only when it is whole and durable; what is being written, or was left over by a crash, ends in `.new`.
+// Snapshots on a disk: files `snapshot-<log index>.weft`, docs/internals/formats.md, "Snapshot". A file has
+// that name only when it is whole and durable; what is being written, or was left over by a crash, ends in
+// `.new`.
 
 // Lists the snapshots by their file names, without reading them; oldest first.
 [[nodiscard]] result<std::vector<snapshot_info>> list_snapshots(disk& files);

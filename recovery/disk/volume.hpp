@@ -16,8 +16,9 @@ struct volume_options {
     std::uint64_t segment_bytes = 32U << 20U;
 };
 
-// Opens the files `areas-<number>.weft` of a replica's directory: docs/formats.md, "Areas". Blocks. All that
-// it finds is durable when it returns. Where there is no such file, it makes none before the first write.
+// Opens the files `areas-<number>.weft` of a replica's directory: docs/internals/formats.md, "Areas". Blocks.
+// All that it finds is durable when it returns. Where there is no such file, it makes none before the first
+// write.
 //
 //   log_damaged    what had been durable is unreadable; names file, offset and remedy
 //   wrong_cluster, incompatible

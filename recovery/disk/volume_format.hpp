@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-// The bytes of a volume's segment: a header, then records of entries. docs/formats.md, "Areas".
+// The bytes of a volume's segment: a header, then records of entries. docs/internals/formats.md, "Areas".
 //
 // A position counts the bytes of all segments that the volume ever had, up to some place.
 namespace weft {

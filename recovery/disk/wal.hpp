@@ -54,8 +54,8 @@ struct log_report {
 // Takes the runs in log order; the view stays valid while its owner is held. An error ends opening.
 using run_sink = std::function<result<void>(log_index, const shared_bytes& run)>;
 
-// The log on a disk: segment files of checksummed records, docs/formats.md. Each record has a mark: the
-// position up to which the log was durable when the record was written. If a mark behind a damaged place
+// The log on a disk: segment files of checksummed records, docs/internals/formats.md. Each record has a mark:
+// the position up to which the log was durable when the record was written. If a mark behind a damaged place
 // proves that the lost bytes were durable, the log is refused. Otherwise the damage is a torn tail.
 //
 //   append     one write; survives the process. After disk_full the log is as before and works

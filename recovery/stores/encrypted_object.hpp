@@ -8,9 +8,9 @@
 #include <optional>
 #include <string_view>
 
-// Encrypted objects (docs/formats.md): a header with a random salt, then blocks encrypted with AES-256-GCM,
-// so that a part can be read alone. A block decrypts only under its object's name and at its own position.
-// Whether it is the last block is authenticated too.
+// Encrypted objects (docs/internals/formats.md): a header with a random salt, then blocks encrypted with
+// AES-256-GCM, so that a part can be read alone. A block decrypts only under its object's name and at its own
+// position. Whether it is the last block is authenticated too.
 namespace weft {
 
 using store_key = std::array<std::byte, 32>;

@@ -8,7 +8,7 @@
 #include <vector>
 
 // What all holders of an area know of its forks. It is replicated like any other data, below `forks_key`:
-// docs/formats.md, "Notes on forks". A *branch* names the void runs of one replica id.
+// docs/internals/formats.md, "Notes on forks". A *branch* names the void runs of one replica id.
 namespace weft {
 
 // A verdict says that a run is void, and so all later ones of that side. It is written on top of the side

@@ -69,7 +69,7 @@ struct old_change {
 void for_each_void_change(const set_aside& all,
                           const std::function<void(const old_change&)>& visit);
 
-// docs/formats.md, "Void changes".
+// docs/internals/formats.md, "Void changes".
 [[nodiscard]] bytes encode(const set_aside& all);
 [[nodiscard]] result<set_aside> decode_set_aside(const shared_bytes& content);
 

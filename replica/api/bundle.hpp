@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-// Changes as bytes, for couriers, message queues and links of the application's own. docs/formats.md,
-// "Bundles".
+// Changes as bytes, for couriers, message queues and links of the application's own.
+// docs/internals/formats.md, "Bundles".
 namespace weft {
 
 class driver;

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-// What two members say about areas, inside of their link: docs/protocol.md, "Areas". A frame that names an
-// area goes only to a member that holds the area.
+// What two members say about areas, inside of their link: docs/internals/protocol.md, "Areas". A frame that
+// names an area goes only to a member that holds the area.
 namespace weft {
 
 // How far a member has come in an area. Two members with equal hashes have nothing to tell each other.

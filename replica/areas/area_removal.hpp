@@ -4,7 +4,7 @@
 #include <string_view>
 
 // An area is removed by deleting its objects and leaving a mark in it. Its history stays, so that a member
-// that was away brings nothing back but what it wrote meanwhile. docs/formats.md, "Removed areas".
+// that was away brings nothing back but what it wrote meanwhile. docs/internals/formats.md, "Removed areas".
 namespace weft {
 
 class core;

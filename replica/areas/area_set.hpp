@@ -31,7 +31,7 @@ struct area_opening {
     const std::atomic<std::uint64_t>* clock_behind_ms = nullptr;
 };
 
-// Owns the areas of a member beside the common one: docs/decisions/0014-an-engine-for-each-area.md.
+// Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
 //
 //   open      an area in use has a core and a driver of its own. Its files lie in the area_store, and its
 //             links are channels in the member's links

@@ -10,7 +10,7 @@
 namespace weft {
 
 // What a member knows of an area without opening it. Kept in the file `area.weft` of the area's directory:
-// docs/formats.md.
+// docs/internals/formats.md.
 struct area_summary {
     // The area was closed cleanly. Otherwise its files may hold more than the numbers below say.
     bool closed = false;

@@ -11,7 +11,7 @@
 namespace weft {
 
 // Decides when this member reports what has expired, and when it removes expired objects. Hiding them is the
-// history's part, at every member. docs/decisions/0017-expiry-by-reports.md.
+// history's part, at every member. docs/internals/decisions/0017-expiry-by-reports.md.
 //
 //   reports  a holder reports when it has hidden keys, if linked members confirm its clock
 //   removal  a key goes once every other holder has reported that it has hidden it. Then nobody can renew it,

@@ -6,7 +6,7 @@
 
 // What the holders of an area tell each other of expiry. A report is a register under `expiry_reports_key`.
 // So it is durable, reaches every holder over any plan of links, and arrives only after all earlier changes
-// of its member. docs/formats.md, "Reserved keys".
+// of its member. docs/internals/formats.md, "Reserved keys".
 namespace weft {
 
 struct holder_report {

@@ -14,7 +14,7 @@ namespace weft {
 using comparison_callback = std::function<void(result<comparison>)>;
 
 // One side of a check. It holds a copy of the state, which is advanced to the version vector at which both
-// sides compare, and the results found there. docs/protocol.md, "Check".
+// sides compare, and the results found there. docs/internals/protocol.md, "Check".
 struct state_check {
     std::uint64_t number = 0; // chosen by the side that began the check
     bool began = false;       // this side began the check

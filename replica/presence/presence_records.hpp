@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-// The records inside a Presence message: docs/protocol.md, "Presence and messages". The member that makes a
-// step or a message encodes it once. Relays pass these bytes on.
+// The records inside a Presence message: docs/internals/protocol.md, "Presence and messages". The member that
+// makes a step or a message encodes it once. Relays pass these bytes on.
 namespace weft {
 
 // The last change that a sender had made in an area. Its record is told only where that change is applied.

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <optional>
 
-// A run: consecutive changes of one origin, encoded once, by that origin. docs/formats.md, "Runs".
+// A run: consecutive changes of one origin, encoded once, by that origin. docs/internals/formats.md, "Runs".
 namespace weft {
 
 // Marks a run as one part of a change in several areas. Such a run holds only that change.

@@ -9,7 +9,7 @@
 #include <vector>
 
 // The state at a version vector as bytes: a header and chunks of objects in order. The same bytes are in a
-// snapshot and in a state transfer. docs/formats.md, "State image".
+// snapshot and in a state transfer. docs/internals/formats.md, "State image".
 namespace weft {
 
 struct image_origin { // what a replica knows of one replica id, beside its objects

@@ -23,7 +23,7 @@ def crc32c(data):
 
 
 def sealed(magic, version, body):
-    """An identity file (docs/formats.md) of those contents."""
+    """An identity file (docs/internals/formats.md) of those contents."""
     counted = struct.pack("<II", version, len(body))
     return magic + counted + struct.pack("<I", crc32c(counted + body)) + body
 

@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_key_file_turns_encryption_on) {
     BOOST_TEST(!open_store(root.path + "/store", {.key_file = root.path + "/none"}).has_value());
 }
 
-// Made with Python's cryptography after docs/formats.md.
+// Made with Python's cryptography after docs/internals/formats.md.
 BOOST_AUTO_TEST_CASE(the_format_is_that_of_the_documentation) {
     constexpr std::string_view stored = "776566746f626a313b6768596ea6469d000102030405060708090a0b0c"
                                         "0d0e0f101112131415161718191a1b1c1d1e1f"
