@@ -47,6 +47,16 @@ void member_clocks::forget(const std::string& member) {
     if (linked_.erase(member) > 0) agree();
 }
 
+void member_clocks::wall_clock_was_set(std::int64_t by_ms) {
+    for (auto& [member, its] : linked_) {
+        its.wall -= by_ms;
+        its.newest -= by_ms;
+        its.agreed -= by_ms;
+    }
+    agreed_ -= by_ms; // without links it is what is_at_least said
+    if (!linked_.empty()) agree();
+}
+
 void member_clocks::agree() {
     std::vector<std::int64_t> all{0};
     for (const auto& [member, its] : linked_) all.push_back(its.wall);

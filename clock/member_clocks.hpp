@@ -55,6 +55,8 @@ public:
     void hear(const std::string& member, const clock_report& said, std::uint64_t wall_ms,
               instant now);
     void forget(const std::string& member); // its link ended
+    // The wall clock of this replica jumped by `by_ms`. The other clocks did not.
+    void wall_clock_was_set(std::int64_t by_ms);
 
     // States that the time is `time_ms` or later. Holds until the next clock is heard.
     void is_at_least(std::uint64_t time_ms, std::uint64_t wall_ms);

@@ -26,11 +26,11 @@ class area_environment final : public time_source, public event_sink {
 public:
     area_environment(const env& member, area_opening& how)
         : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
-          clock_behind_ms_(*how.clock_behind_ms) {}
+          clock_behind_(*how.clock_behind) {}
 
     instant now() override { return time_.now(); }
     // Only the common area compares its clock with those of other members.
-    std::uint64_t wall_ms() override { return time_.wall_ms() + clock_behind_ms_; }
+    std::uint64_t wall_ms() override { return clock_behind_.corrected_ms(time_); }
 
     // Areas open, link and take snapshots all the time: that is not worth telling.
     void on(const log_event& event) override {
@@ -49,7 +49,7 @@ private:
     time_source& time_;
     event_sink& events_;
     std::string name_;
-    const std::atomic<std::uint64_t>& clock_behind_ms_;
+    const wall_correction& clock_behind_;
 };
 
 // What all areas have of the member's options. The member's core links and votes.

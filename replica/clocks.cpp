@@ -34,6 +34,27 @@ void clocks::start(bool behind) {
     fault_.since = step_.now;
 }
 
+void clocks::follow_wall_clock() {
+    if (std::int64_t by_ms = correction_.made_up_ms(step_.wall_ms, step_.now); by_ms != 0) {
+        members_.wall_clock_was_set(by_ms);
+        if (offset_ms() != 0)
+            offset_ms_ = std::abs(offset_ms() - by_ms) < offset_ms_min ? 0 : offset_ms() - by_ms;
+    }
+    note_correction();
+}
+
+// The offset is of the wall clock as it runs now. The next step notes how that is.
+void clocks::follow_offset(std::int64_t offset_ms) {
+    if (offset_ms_.exchange(offset_ms) == offset_ms) return;
+    correction_.set(0, 0, {});
+    if (offset_ms != 0) step_.again();
+}
+
+void clocks::note_correction() {
+    auto of_stamps_ms = static_cast<std::int64_t>(members_.time_ms(step_.wall_ms) - step_.wall_ms);
+    correction_.set(offset_ms() != 0 ? offset_ms() : of_stamps_ms, step_.wall_ms, step_.now);
+}
+
 clock_report clocks::report() {
     return members_.report(options_.name, own_.last(), step_.wall_ms, step_.now);
 }
@@ -43,6 +64,7 @@ clock_report clocks::report() {
 void clocks::hear(const std::string& member, const clock_report& said) {
     members_.hear(member, said, step_.wall_ms, step_.now);
     follow_median();
+    note_correction();
     auto all = members_.ahead(options_.name, own_.last(), step_.wall_ms, step_.now);
     auto here = std::find_if(all.begin(), all.end(), [this](const clock_ahead& one) {
         return one.member == options_.name;
@@ -81,6 +103,7 @@ void clocks::hear(const std::string& member, const clock_report& said) {
 void clocks::forget(const std::string& member) {
     members_.forget(member);
     follow_median();
+    note_correction();
 }
 
 void clocks::follow_median() {

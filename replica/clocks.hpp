@@ -1,6 +1,7 @@
 #pragma once
 #include "clock/hlc.hpp"
 #include "clock/member_clocks.hpp"
+#include "clock/wall_correction.hpp"
 #include "replica/api/options.hpp"
 #include "replica/api/status.hpp"
 #include "replica/step_context.hpp"
@@ -32,6 +33,16 @@ public:
     // `behind` is as in replica_identity.
     void start(bool behind);
 
+    // Called when a step begins. If the wall clock was set towards the others' time, the offsets shrink.
+    void follow_wall_clock();
+    // The wall clock for a call between two steps: without a jump that `follow_wall_clock` has not seen yet.
+    // From any thread.
+    [[nodiscard]] std::uint64_t read_wall_ms(time_source& time) const {
+        std::uint64_t wall_ms = time.wall_ms();
+        if (correction_.offset_ms() == 0) return wall_ms;
+        return wall_ms - static_cast<std::uint64_t>(correction_.made_up_ms(wall_ms, time.now()));
+    }
+
     [[nodiscard]] hlc stamp(std::uint64_t wall_ms) { return own_.stamp(members_.time_ms(wall_ms)); }
     [[nodiscard]] hlc last() const { return own_.last(); }
     // Advances the clock past a stamp of another member. False if the stamp is too far ahead for that.
@@ -55,7 +66,7 @@ public:
         return offset_ms_.load(std::memory_order_relaxed);
     }
     // In an area: takes the offset of the member's core.
-    void follow_offset(std::int64_t offset_ms) { offset_ms_ = offset_ms; }
+    void follow_offset(std::int64_t offset_ms);
     [[nodiscard]] const member_clocks& of_members() const { return members_; }
 
     // Whether most others say that this machine's clock is wrong, or that it may be.
@@ -68,6 +79,7 @@ public:
 
 private:
     void follow_median();
+    void note_correction();
 
     const replica_options& options_;
     step_context& step_;
@@ -75,6 +87,7 @@ private:
     hybrid_clock own_;
     member_clocks members_;
     std::atomic<std::int64_t> offset_ms_{0};
+    wall_correction correction_; // `offset_ms_`, or else what is added for stamps
     std::atomic<std::int64_t> promised_ms_{0};
     // Since when the median has been a little earlier than `offset_ms_` says.
     instant earlier_since_ = instant::never();

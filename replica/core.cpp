@@ -77,6 +77,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     WEFT_CHECK(!data.history.own().is_open() && spare.empty());
     basics.step.now = happened.now;
     basics.step.wall_ms = happened.wall_ms;
+    basics.clocks.follow_wall_clock();
     links.sender.trim_tail(happened.logged);
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);

@@ -177,7 +177,7 @@ result<void> area_set::open_area(held_area& area) {
     area_store::doubts doubted = store_->doubted();
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
-    how.clock_behind_ms = &clock_behind_ms_;
+    how.clock_behind = &clock_behind_;
     auto engine = open_area_(std::move(how));
     if (!engine) {
         std::unique_lock hold(mutex_);
@@ -311,7 +311,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         if (!awaiting_writes_.empty()) tick_soon();
         if (before == glance) return;
         is_removed_ = glance.is_removed;
-        clock_behind_ms_ = glance.clock_behind_ms;
+        clock_behind_.set(static_cast<std::int64_t>(glance.clock_behind_ms),
+                          member_->environment().time.wall_ms(), now());
         followed_.is_stale = true;
         if (in_use()) tick_soon();
         return;

@@ -1,4 +1,5 @@
 #pragma once
+#include "clock/wall_correction.hpp"
 #include "replica/api/area_status.hpp"
 #include "replica/api/peer_progress.hpp"
 #include "replica/areas/area_channels.hpp"
@@ -28,7 +29,7 @@ struct area_opening {
     bool copied = false;
     bool cut = false;
     // As in core_glance. It lives as long as `ties`.
-    const std::atomic<std::uint64_t>* clock_behind_ms = nullptr;
+    const wall_correction* clock_behind = nullptr;
 };
 
 // Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
@@ -189,7 +190,7 @@ private:
     std::atomic<bool> finishing_{false};
     std::atomic<bool> is_removed_{false};
     std::atomic<std::int64_t> removal_warned_s_{-1};
-    std::atomic<std::uint64_t> clock_behind_ms_{0};
+    wall_correction clock_behind_;
 
     std::mutex mutex_; // guards the next three against readers on other threads
     std::map<std::string, held_area, std::less<>> held_;

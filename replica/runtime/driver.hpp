@@ -314,7 +314,9 @@ public:
     [[nodiscard]] const archive_environment& archive() const { return *parts_.archive; }
     [[nodiscard]] const replica_options& options() const { return options_; }
     [[nodiscard]] instant now() { return parts_.environment.time.now(); }
-    [[nodiscard]] std::uint64_t wall_ms() { return parts_.environment.time.wall_ms(); }
+    [[nodiscard]] std::uint64_t wall_ms() {
+        return core_->basics.clocks.read_wall_ms(parts_.environment.time);
+    }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::vector<std::string> listening() const { return listening_; }
     // Waits while callers write faster than the loop appends to the log. over_budget on the loop, which

@@ -119,6 +119,38 @@ BOOST_AUTO_TEST_CASE(one_slow_clock_makes_nobody_else_warn_and_stamps_by_the_tim
     s.expect_sound();
 }
 
+BOOST_AUTO_TEST_CASE(a_clock_that_is_set_right_is_corrected_no_longer) {
+    for (std::int64_t skew_ms : {-hour_ms, std::int64_t{-40'000}, std::int64_t{40'000}}) {
+        for (std::string area : {"", "site"}) {
+            sim::story s;
+            auto& a = s.open("a", {"b", "wrong"});
+            s.open("b", {"a", "wrong"});
+            auto& wrong = s.add("wrong", {"a", "b"});
+            wrong.set_skew_ms(skew_ms);
+            s.start(wrong);
+            s.run_ms(3'000);
+            replica there = a->area(area);
+            replica here = wrong->area(area);
+            for (auto [key, life_ms] : {std::pair{"lease", 50'000}, std::pair{"over", 19'000}}) {
+                BOOST_REQUIRE(there.lww_register(key).set("held"));
+                BOOST_REQUIRE(
+                    there.lww_register(key).expire_after(std::chrono::milliseconds(life_ms)));
+            }
+            s.run_ms(20'000);
+            wrong.set_skew_ms(0);
+            for (int step = 0; step < 30;
+                 ++step) { // the first time before the member has made any step
+                BOOST_TEST(here.keys("lease")->size() == 1U, skew_ms << " " << area << " " << step);
+                BOOST_TEST(here.keys("over")->empty(), skew_ms << " " << area << " " << step);
+                BOOST_REQUIRE(here.counter("visits").increment());
+                s.run_ms(50);
+            }
+            s.run_ms(5'000);
+            BOOST_TEST(a.count("clock.ahead") == 0U, skew_ms << " " << area);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(of_two_nodes_whose_clocks_differ_neither_is_blamed) {
     sim::story s;
     auto& a = s.open("a", {"b"});
