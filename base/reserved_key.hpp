@@ -30,6 +30,9 @@ inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 // Verdicts on forks, and which void changes were written again: replica/afresh/fork_notes.hpp.
 inline constexpr std::string_view forks_key{"\0weft-forks", 11};
 
+// Where each replica id went on after a start: replica/state/start_marks.hpp.
+inline constexpr std::string_view starts_key{"\0weft-starts", 12};
+
 // The area was removed: replica/areas/area_removal.hpp.
 inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};
 

@@ -80,6 +80,9 @@ public:
 
     // In the common area: whether the format level of every member is known.
     [[nodiscard]] bool knows_levels() const;
+    // In the common area: the number for start marks (state/start_marks.hpp). 0 once this process has been
+    // linked with all members at one time, because a fork then shows by its hashes.
+    [[nodiscard]] std::int64_t unconfirmed_start() const { return unconfirmed_start_; }
 
     // What most callers read.
     [[nodiscard]] const std::string& name() const { return basics.options.name; }
@@ -115,6 +118,10 @@ private:
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;
     [[nodiscard]] std::vector<effect> end_turn(std::vector<effect> spare);
+    [[nodiscard]] bool is_linked_with_all() const;
+
+    std::int64_t unconfirmed_start_ = 0;
+    std::uint64_t checked_news_ = 0; // membership::news at the last `is_linked_with_all`
 };
 
 } // namespace weft

@@ -139,6 +139,7 @@ replica_sources = files(
   'state/object_path.cpp',
   'state/score_orders.cpp',
   'state/stamp_check.cpp',
+  'state/start_marks.cpp',
   'state/state_digest.cpp',
   'state/state_image.cpp',
   'state/state_join.cpp',

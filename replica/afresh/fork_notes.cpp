@@ -96,6 +96,22 @@ catalogue_write write_of_span(const std::string& branch, dot first, std::uint64_
             value::of_bytes(out.view())};
 }
 
+std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp) {
+    const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
+    if (all == nullptr) return std::nullopt;
+    auto holds = [&](const new_span& one) {
+        return one.first.replica == write.replica && one.first.counter <= write.counter &&
+               write.counter <= one.last;
+    };
+    for (const auto& one : all->as<map_store>().children()) {
+        std::string branch(one.key.name());
+        if (std::ranges::none_of(new_spans(state, branch), holds)) continue;
+        written_changes written(state, branch);
+        if (!written.has(stamp)) return written.oldest();
+    }
+    return std::nullopt;
+}
+
 bool was_given_twice(const keyspace& state, dot operation) {
     const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
     if (all == nullptr) return false;
@@ -128,6 +144,11 @@ bool written_changes::has(hlc stamp) const {
 
 bool written_changes::has_later_than(hlc stamp) const {
     return std::ranges::any_of(ranges_, [&](const auto& one) { return one.second > stamp; });
+}
+
+std::optional<hlc> written_changes::oldest() const {
+    if (ranges_.empty()) return std::nullopt;
+    return std::ranges::min(ranges_).first;
 }
 
 void written_changes::add(hlc before, hlc stamp) {

@@ -3,6 +3,7 @@
 #include "replica/cluster/catalogue.hpp"
 #include "replica/state/keyspace.hpp"
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +31,8 @@ public:
 
     [[nodiscard]] bool has(hlc stamp) const;
     [[nodiscard]] bool has_later_than(hlc stamp) const;
+    // The stamp of the oldest of them; nothing if there is none.
+    [[nodiscard]] std::optional<hlc> oldest() const;
     // `before` is the stamp of the branch's previous change.
     void add(hlc before, hlc stamp);
     [[nodiscard]] catalogue_write write_of(const std::string& branch,
@@ -52,6 +55,9 @@ struct new_span {
 // span stands for.
 [[nodiscard]] catalogue_write write_of_span(const std::string& branch, dot first,
                                             std::uint64_t old_first, std::uint64_t old_last);
+// If that write stands for a void change and has a later stamp than this one had: the earliest stamp that the
+// void change can have had.
+[[nodiscard]] std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp);
 // Whether a void change, too, may have had that dot.
 [[nodiscard]] bool was_given_twice(const keyspace& state, dot operation);
 

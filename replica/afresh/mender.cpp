@@ -203,6 +203,8 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
 void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary) {
     std::uint64_t wall_ms = engine_.wall_ms();
     apply_valid(c, all);
+    // Before the verdicts, so that the changes can keep their stamps.
+    rejoin_replay::outcome done = c.links.rejoin_replay.write_own(all, wall_ms);
     std::vector<dot> own;
     for (const void_branch& one : all.branches) {
         if (one.own) own.push_back({one.origin, one.first});
@@ -212,7 +214,6 @@ void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& s
                 forks_key, write_of_verdict({one.origin, one.proved_last, one.hash}, one.verdict));
         });
     }
-    rejoin_replay::outcome done = c.links.rejoin_replay.write_own(all, wall_ms);
     summary.written_again = done.written + done.waiting;
     summary.listed = c.links.rejoin_replay.listed(all).size() - done.waiting;
     c.data.history.seal();

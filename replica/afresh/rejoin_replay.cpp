@@ -122,10 +122,14 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             ++out.waiting;
         } else if (wanted) {
             dot first{ids_.id(), history_.own().next_counter()};
-            auto done = changes_.make(wall_ms, [&] {
-                return write_again({all, old, moments, order, first, which != nullptr});
-            });
+            bool keeps_stamp = which == nullptr && may_keep(old.change.stamp);
+            open_change::made made;
+            auto done = changes_.make(
+                wall_ms,
+                [&] { return write_again({all, old, moments, order, first, which != nullptr}); },
+                &made, keeps_stamp ? old.change.stamp : any_stamp);
             if (done) {
+                newest_ = {history_.last_operation(), made.stamp};
                 order.note_span(old.branch, {order.span_for(old.branch, first),
                                              history_.last_operation().counter});
                 return (void)++out.written;
@@ -136,6 +140,12 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
         out.left_own = out.left_own || old.branch.own;
     });
     return out;
+}
+
+// The stamps of one replica id must grow.
+bool rejoin_replay::may_keep(hlc stamp) const {
+    dot last = history_.last_operation();
+    return last.counter == 0 || (last == newest_.at && newest_.stamp < stamp);
 }
 
 std::vector<void_change> rejoin_replay::listed(const set_aside& all) {

@@ -20,6 +20,9 @@ namespace weft {
 // nothing that its writer had not seen. A change is refused if it cannot be written so, or if it breaks a
 // limit now, as one does that spends rights on a bounded counter. A change waits for the void changes of
 // other members that it has seen in its keys, so that they keep their order.
+//
+// A change keeps its stamp while the new replica id has written nothing else, so that a later write of a
+// member that is away still wins. Otherwise the `arbiter` reports each such write that loses.
 class rejoin_replay {
 public:
     rejoin_replay(const replica_options& options, const own_ids& ids, history& history,
@@ -49,6 +52,7 @@ private:
         bool is_retry = false;
     };
     outcome write_some(set_aside& all, const std::set<dot>* which, std::uint64_t wall_ms);
+    [[nodiscard]] bool may_keep(hlc stamp) const;
     [[nodiscard]] result<void> write_again(const attempt& at);
     [[nodiscard]] bool was_seen(const attempt& at, std::string_view key, dot operation) const;
     [[nodiscard]] result<bool> may_replace(const attempt& at, const operation& op,
@@ -65,6 +69,7 @@ private:
     const own_ids& ids_;
     history& history_;
     local_changes& changes_;
+    stamped_dot newest_; // the end of the change that was written last
 };
 
 } // namespace weft

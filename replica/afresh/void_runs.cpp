@@ -67,7 +67,7 @@ void find_first_clocks(set_aside& all, const keyspace& state, bool has_them) {
 bool matters(const operation& op, bool of_removed_member) {
     std::string_view key = op.path.front();
     if (!is_reserved(key)) return op.what != action::forget;
-    if (key == expiry_reports_key) return false;
+    if (key == expiry_reports_key || key == starts_key) return false;
     if (key == forks_key) return written_changes::is_at(op.path);
     // What a removed member decided for the cluster does not count.
     return !of_removed_member && key != holders_key && key != primary_key && key != archive_key;

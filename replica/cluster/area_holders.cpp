@@ -20,6 +20,7 @@ void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expect
     expected_ = expected;
     formats_.follow(circle_->older);
     changes_.write_moments(circle_->knows_levels && circle_->older.empty());
+    changes_.mark_start(circle_->unconfirmed_start);
     read_partial();
     count_holders();
     check_initial_sync();

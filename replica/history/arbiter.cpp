@@ -1,6 +1,11 @@
 #include "replica/history/arbiter.hpp"
 
+#include "base/reserved_key.hpp"
 #include "base/reused.hpp"
+#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/object_path.hpp"
+
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <tuple>
@@ -113,12 +118,14 @@ void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) 
     std::size_t before = begin_decisions();
     conflicts_.update(state, touched_, at_ms, decided_);
     empty_for_reuse(touched_);
+    report_overtaken(state, before);
     end_decisions(before, run, hlc::at_ms(at_ms));
 }
 
 void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms) {
     std::size_t before = begin_decisions();
     conflicts_.rebuild(state, at_ms, decided_);
+    report_overtaken(state, before);
     end_decisions(before, run, hlc::at_ms(at_ms));
 }
 
@@ -128,6 +135,31 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms)
 std::size_t arbiter::begin_decisions() {
     decided_.tells = subscribers_.of_conflicts();
     return decided_.entries.size();
+}
+
+// A void change that was written again with a new stamp wins over writes that were later than the void one.
+void arbiter::report_overtaken(const keyspace& state, std::size_t before) {
+    if (before == decided_.entries.size() ||
+        state.find_record({&forks_key, 1}, {type_kind::map}) == nullptr)
+        return;
+    for (const audit_entry& entry : std::span(decided_.entries).subspan(before)) {
+        if (entry.outcome != audit_outcome::resolved || !is_register(entry.type.kind) ||
+            entry.siblings.empty())
+            continue;
+        const audited_sibling& newest =
+            *std::ranges::max_element(entry.siblings, {}, &audited_sibling::stamp);
+        auto earliest = earliest_former_stamp(state, newest.at, newest.stamp);
+        for (const audited_sibling& other : entry.siblings) {
+            if (!earliest || other.at == newest.at || other.stamp < *earliest) continue;
+            step_.report(
+                severity::warning, "reset.overtook",
+                fmt::format(
+                    "{}: a forked write of {} was written again with a new timestamp, and counts "
+                    "as later than a write of {} "
+                    "that may be the newer one. 'weft audit' shows both values; set the right one",
+                    shown(path_views(entry.path)), newest.member, other.member));
+        }
+    }
 }
 
 void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {

@@ -18,6 +18,7 @@
 #include "replica/step_context.hpp"
 #include "replica/subscribers.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -44,6 +45,8 @@ struct taken_run {
     dot missing = {};   // with missing_causes: an operation that the run waits for
     bool ahead = false; // the origin is to be told that its clock is ahead
 };
+
+inline constexpr hlc any_stamp{UINT64_MAX}; // as a bound: none
 
 // Ends each message about two histories under one replica id.
 inline constexpr std::string_view fork_remedy =
@@ -83,10 +86,12 @@ public:
     }
     [[nodiscard]] std::int64_t now_ms() const { return now_ms_; } // as in state_view
 
-    // An own change; local_changes says which operations it may have.
-    void begin_change(std::uint64_t wall_ms) {
+    // An own change; local_changes says which operations it may have. Its stamp is `stamp_max` at most, which
+    // must be later than all stamps of this replica id.
+    void begin_change(std::uint64_t wall_ms, hlc stamp_max = any_stamp) {
         see_time(wall_ms);
-        own_.begin(clocks_.stamp(wall_ms), applied_, subscribers_.of_changes());
+        own_.begin(std::min(clocks_.stamp(wall_ms), stamp_max), applied_,
+                   subscribers_.of_changes());
     }
     // Adds an operation that needs no read. The state holds it after apply_pending.
     void add_pending(operation&& op) {

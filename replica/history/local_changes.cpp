@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/start_marks.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -164,7 +165,7 @@ void local_changes::count_memory() {
         options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
 }
 
-result<void> local_changes::begin(std::uint64_t wall_ms) {
+result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     if (history_.own().is_open())
         return fail(errc::nested_transaction, "a transaction is already open");
     if (durability_.disk_full()) {
@@ -183,13 +184,19 @@ result<void> local_changes::begin(std::uint64_t wall_ms) {
         std::uint64_t limit = all->limit_bytes();
         allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
     }
-    history_.begin_change(wall_ms);
+    // A new replica id has no other history yet.
+    if (unmarked_start_ != 0 && (history_.own().next_counter() == 1 ||
+                                 has_start_mark(history_.state(), ids_.id(), unmarked_start_)))
+        [[unlikely]]
+        unmarked_start_ = 0;
+    marks_start_ = unmarked_start_ != 0 && formats_.all_read(types_level);
+    history_.begin_change(wall_ms, stamp_max);
     return {};
 }
 
 result<void> local_changes::make(std::uint64_t wall_ms, const std::function<result<void>()>& write,
-                                 open_change::made* made) {
-    if (auto begun = begin(wall_ms); !begun) return begun;
+                                 open_change::made* made, hlc stamp_max) {
+    if (auto begun = begin(wall_ms, stamp_max); !begun) return begun;
     auto written = write();
     if (!written) {
         history_.roll_back_change();
@@ -202,6 +209,9 @@ result<void> local_changes::make(std::uint64_t wall_ms, const std::function<resu
 
 result<void> local_changes::apply(operation&& op) {
     WEFT_CHECK(history_.own().is_open() && !op.path.empty());
+    if (marks_start_) [[unlikely]] {
+        if (auto marked = write_start_mark(); !marked) return marked;
+    }
     auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
     if (op.type.kind == type_kind::expiry) [[unlikely]] {
         if (op.amount != 0) { // a lifetime in place of a moment
@@ -518,10 +528,20 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     op.type = {type_kind::lww_register};
     op.what = what.content ? action::write : action::remove;
     if (what.content) op.argument = *what.content;
-    writes_reserved_ = true;
+    bool outer = std::exchange(writes_reserved_, true);
     result<void> done = apply(std::move(op));
-    writes_reserved_ = false;
+    writes_reserved_ = outer;
     return done;
+}
+
+// The mark is a part of the first change. So a process that only reads still writes nothing.
+result<void> local_changes::write_start_mark() {
+    marks_start_ = false;
+    dot first{ids_.id(), history_.own().next_counter()};
+    auto marked = write_reserved(starts_key, {fields_of_start_mark(first), value(unmarked_start_)});
+    if (!marked) return marked;
+    std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), ids_.id());
+    return oldest.empty() ? marked : write_reserved(starts_key, {std::move(oldest), {}});
 }
 
 // Who never answered may be of an older release, too.

@@ -32,7 +32,7 @@ public:
     // Tells the member's memory budget what the state takes.
     void count_memory();
     // Begins a change. `apply` adds operations, and history::end_change or history::roll_back_change ends it.
-    [[nodiscard]] result<void> begin(std::uint64_t wall_ms);
+    [[nodiscard]] result<void> begin(std::uint64_t wall_ms, hlc stamp_max = any_stamp);
     // Limits and budgets are checked here. The state shows the operation at once.
     [[nodiscard]] result<void> apply(operation&& op);
     // An error if the open change, as it is now, must not be committed.
@@ -42,13 +42,15 @@ public:
     // A change of its own: all that `write` does, or nothing where that fails.
     [[nodiscard]] result<void> make(std::uint64_t wall_ms,
                                     const std::function<result<void>()>& write,
-                                    open_change::made* made = nullptr);
+                                    open_change::made* made = nullptr, hlc stamp_max = any_stamp);
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
     // In the open change, whether the objects are hidden or not.
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
+    // The next change is to write a start mark with this number (state/start_marks.hpp); 0: none.
+    void mark_start(std::int64_t start) { unmarked_start_ = start; }
     // Whether all members read moments that come with a write. The core says so after each step.
     void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
@@ -65,6 +67,7 @@ private:
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
     [[nodiscard]] result<void> make_room();
+    [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
     [[nodiscard]] result<void> check_listed();
 
@@ -109,6 +112,8 @@ private:
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
+    std::int64_t unmarked_start_ = 0;
+    bool marks_start_ = false; // the open change, before its first operation
     bool writes_reserved_ = false;
     bool writes_moments_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later

@@ -3,7 +3,10 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
@@ -258,6 +261,27 @@ std::optional<state_transfer::blame> state_transfer::catch_up() {
     return std::nullopt;
 }
 
+// Hashes show every fork, start marks and stamps only most.
+void state_transfer::report_unhashed(const incoming_state& done) {
+    std::string members;
+    std::set<std::string> named;
+    for (const image_origin& one : done.joined.image.header.origins) {
+        std::uint64_t here = history_.applied().at(one.id);
+        if (here == 0 || here == one.counter || !named.insert(history_.name_of(one.id)).second)
+            continue;
+        members += (members.empty() ? "" : ", ") + history_.name_of(one.id);
+    }
+    if (members.empty()) return;
+    step_.report(
+        severity::info, "fork.unchecked",
+        fmt::format(
+            "the state of '{}' was checked for forks by start marks and timestamps, not by hashes. "
+            "These can miss a virtual machine that was resumed from an older snapshot of its "
+            "memory. "
+            "If that happened to {}, some of its changes may be missing: compare with a backup",
+            done.peer, members));
+}
+
 bool state_transfer::stand_on_joined() {
     if (!catches_up() || incoming_->next != history_.tail().end()) return false;
     read_gate::change meanwhile(readers_);
@@ -267,6 +291,7 @@ bool state_transfer::stand_on_joined() {
     snapshots_.end_join();
     std::uint64_t operations =
         done.joined.image.header.vector().operations_beyond(history_.applied());
+    report_unhashed(done);
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();

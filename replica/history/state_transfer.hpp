@@ -72,6 +72,7 @@ public:
     [[nodiscard]] instant due() const;
 
 private:
+    void report_unhashed(const incoming_state& done);
     void give_up(const error& why);
     [[nodiscard]] std::optional<blame> refuse(const error& why);
     [[nodiscard]] bool catches_up() const;

@@ -1,5 +1,7 @@
 #include "replica/state/stamp_check.hpp"
 
+#include "replica/state/start_marks.hpp"
+
 namespace weft {
 
 stamp_check::stamp_check(const state_image& mine, const state_image& theirs)
@@ -9,6 +11,7 @@ stamp_check::stamp_check(const state_image& mine, const state_image& theirs)
         if (seen.at(one.id) > 0 && seen.at(one.id) != one.counter) newest_[one.id] = {};
     }
     if (newest_.empty()) pass_ = passes;
+    forked_ = forked_by_start_marks(mine, theirs);
 }
 
 void stamp_check::step(std::size_t entries) {

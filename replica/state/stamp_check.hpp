@@ -10,7 +10,7 @@ namespace weft {
 // Looks whether two states have two histories of a replica id, where no hash can tell: they end at different
 // operations of it, and no log reaches back. The stamps of one id grow with its op counter, and a machine
 // that was rolled back writes the same counters again, later. So a register of one state is out of order with
-// the newest register of the other.
+// the newest register of the other. Start marks are compared first (start_marks.hpp).
 //
 //   cost    two passes over the registers of both states; none if they end alike in all ids that both know
 class stamp_check {

@@ -91,7 +91,8 @@ struct put_back : story {
 
 // a was rolled back and is gone. b has its first history and c its second; the two have not met since.
 struct third_parties : story {
-    third_parties(int first, int second, const std::string& forgetful) {
+    third_parties(int first, int second, const std::string& forgetful, bool only_sets = false)
+        : writes_sets(only_sets) {
         auto begin = [&](const std::string& name, const std::vector<std::string>& peers) {
             return name == forgetful ? &open_forgetful(*this, name, peers) : &open(name, peers);
         };
@@ -112,11 +113,14 @@ struct third_parties : story {
     }
     void write(host& where, const std::string& prefix, int times) {
         for (int i = 0; i < times; ++i) {
-            BOOST_REQUIRE(where->lww_register<std::string>(prefix + std::to_string(i)).set("x"));
+            std::string key = prefix + std::to_string(i);
+            BOOST_REQUIRE(writes_sets ? where->set<std::string>(key).add("x")
+                                      : where->lww_register<std::string>(key).set("x"));
             run_ms(1'000);
         }
     }
 
+    bool writes_sets; // which have no stamps
     host* b = nullptr;
     host* c = nullptr;
 };
@@ -633,9 +637,10 @@ BOOST_AUTO_TEST_CASE(a_state_takes_nothing_of_the_other_history) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(stamps_show_a_fork_that_no_log_reaches) {
-    for (std::string giver : {"b", "c"}) {
-        third_parties s(giver == "b" ? 6 : 3, giver == "b" ? 3 : 6, giver);
+BOOST_AUTO_TEST_CASE(stamps_and_start_marks_show_a_fork_that_no_log_reaches) {
+    for (int round = 0; round < 4; ++round) {
+        std::string giver = round % 2 == 0 ? "b" : "c";
+        third_parties s(giver == "b" ? 6 : 3, giver == "b" ? 3 : 6, giver, round >= 2);
         host& taker = giver == "b" ? *s.c : *s.b;
         fill(s, s.at(giver));
         s.run_ms(5'000);

@@ -37,6 +37,7 @@ sim_tests = files(
   'damage_test.cpp',
   'disk_fault_test.cpp',
   'election_test.cpp',
+  'fork_stamps_test.cpp',
   'fork_test.cpp',
   'bootstrap_test.cpp',
   'full_disk_test.cpp',

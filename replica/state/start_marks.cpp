@@ -1,0 +1,75 @@
+#include "replica/state/start_marks.hpp"
+
+#include "base/reserved_key.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+struct start_mark {
+    std::uint64_t counter = 0;
+    hlc stamp;
+    std::int64_t start = 0;
+
+    bool operator==(const start_mark&) const = default;
+};
+
+// Oldest first.
+std::vector<start_mark> start_marks_of(const keyspace& state, replica_id origin) {
+    std::vector<start_mark> out;
+    std::string id = to_string(origin);
+    const object* all =
+        state.find(std::array<std::string_view, 2>{starts_key, id}, {type_kind::map});
+    if (all == nullptr) return out;
+    for (const auto& one : all->as<map_store>().children()) {
+        const auto* writes = one.value.writes();
+        const auto* write = writes == nullptr ? nullptr : latest(*writes);
+        if (write == nullptr) continue;
+        out.push_back(
+            {write->at.counter, write->payload.at, write->payload.content.as_int().value_or(0)});
+    }
+    return out;
+}
+
+// Whether `theirs` lacks one of `marks`, up to the op counter `seen`, that it cannot have dropped for its
+// age.
+bool lacks_start_mark(const std::vector<start_mark>& theirs, std::uint64_t seen,
+                      const std::vector<start_mark>& marks) {
+    std::uint64_t kept_from = theirs.size() < start_marks_max ? 0 : theirs.front().counter;
+    return std::ranges::any_of(marks, [&](const start_mark& one) {
+        return kept_from <= one.counter && one.counter <= seen &&
+               std::ranges::find(theirs, one) == theirs.end();
+    });
+}
+
+} // namespace
+
+std::vector<std::string> fields_of_start_mark(dot first) {
+    return {to_string(first.replica), to_hex(first.counter)};
+}
+
+std::vector<std::string> fields_of_surplus_mark(const keyspace& state, replica_id of) {
+    std::vector<start_mark> all = start_marks_of(state, of);
+    if (all.size() <= start_marks_max) return {};
+    return fields_of_start_mark({of, all.front().counter});
+}
+
+bool has_start_mark(const keyspace& state, replica_id of, std::int64_t start) {
+    return std::ranges::count(start_marks_of(state, of), start, &start_mark::start) > 0;
+}
+
+std::optional<replica_id> forked_by_start_marks(const state_image& a, const state_image& b) {
+    version_vector seen_by_b = b.header.vector();
+    for (const image_origin& one : a.header.origins) {
+        std::vector<start_mark> of_a = start_marks_of(a.objects, one.id);
+        std::vector<start_mark> of_b = start_marks_of(b.objects, one.id);
+        if (lacks_start_mark(of_a, one.counter, of_b) ||
+            lacks_start_mark(of_b, seen_by_b.at(one.id), of_a))
+            return one.id;
+    }
+    return std::nullopt;
+}
+
+} // namespace weft
