@@ -60,13 +60,16 @@ def tally(build):
 
 
 def slowest(build):
-    """The cases of Boost.Test, and the other programs, that took longest: seconds and name."""
+    """The cases, and the programs that name none, that took longest: seconds and name."""
     out = []
     log = build / "meson-logs" / "testlog.json"
     for test in map(json.loads, log.read_text().splitlines() if log.exists() else []):
         name = test["name"].split("/")[-1].split(" ")[-1]
-        cases = re.findall(r'Leaving test case "([^"]+)"; testing time: (\d+)us', test.get("stdout") or "")
-        out += [(int(us) / 1e6, f"{name}: {case}") for case, us in cases] or [(test["duration"], name)]
+        output = test.get("stdout") or ""
+        cases = [(case, int(us) / 1e6)
+                 for case, us in re.findall(r'Leaving test case "([^"]+)"; testing time: (\d+)us', output)]
+        cases += [(case, float(seconds)) for case, seconds in re.findall(r"^    (\S+) took ([\d.]+) s$", output, re.M)]
+        out += [(seconds, f"{name}: {case}") for case, seconds in cases] or [(test["duration"], name)]
     return sorted(out, reverse=True)[:SLOWEST_SHOWN]
 
 

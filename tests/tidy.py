@@ -4,7 +4,7 @@ headers that stand alone, files that nothing builds, and size. Prints file:line:
 
 usage: tests/tidy.py [--no-compile | --turn=N] [root]
 
-Compiling each header by itself takes minutes: with --turn=0, 1 or 2 it is done for a third of them."""
+Compiling each header by itself takes minutes: with --turn=0 to 19 it is done for a twentieth of them."""
 import concurrent.futures
 import fnmatch
 import hashlib
@@ -199,9 +199,22 @@ def without_comments_and_strings(text):
     return re.sub(pattern, lambda m: re.sub(r"[^\n]", " ", m.group(0)), text, flags=re.S)
 
 
+def unwrapped(text):
+    """Blanks out the wrapping of `struct { ... } name;`, so that its fields count as those of the class around it."""
+    for head in reversed(list(re.finditer(r"\bstruct(?: \w+)? \{", text))):
+        depth, end = 1, head.end()
+        while depth > 0 and end < len(text):
+            depth += {"{": 1, "}": -1}.get(text[end], 0)
+            end += 1
+        if member := re.match(r" *\w+(\{\})?;", text[end:]):
+            text = (text[:head.start()] + " " * len(head.group(0)) + text[head.end():end - 1] +
+                    " " * (member.end() + 1) + text[end + member.end():])
+    return text
+
+
 def classes(text):
     """The name and line of each class or struct, and the declarations of its data members."""
-    text = without_comments_and_strings(text)
+    text = unwrapped(without_comments_and_strings(text))
     for head in re.finditer(r"^[ \t]*(?:class|struct) (\w+)[^;{()]*\{", text, re.M):
         depth, flat = 1, ""
         for letter in text[head.end():]:
@@ -388,7 +401,7 @@ def main(arguments):
     for check in CHECKS:
         check(tree)
     if compiling:
-        check_headers_alone(tree, slice(turns[0], None, 3) if turns else slice(None))
+        check_headers_alone(tree, slice(turns[0], None, 20) if turns else slice(None))
     for path, line, rule in sorted(set(tree.found)):
         print(f"{path}:{line}: {rule}")
     print(f"tidy: {len(tree.text)} files, {len(tree.found)} problems")

@@ -85,6 +85,10 @@ class TidyTest(unittest.TestCase):
         self.assertEqual(self.check(engine("large", 30)), [])
         self.finds("replica/large.cpp", 2, "large has 31 members", engine("large", 31))
         self.assertEqual(self.check(engine("replica_status", 31)), [])
+        grouped = engine("large", 30)
+        grouped["replica/large.cpp"] = grouped["replica/large.cpp"].replace(
+            "inner one_ = make();", "struct {\n        int a = 0;\n        struct { int b; int c; } more;\n    } one_;")
+        self.finds("replica/large.cpp", 2, "large has 32 members", grouped)
 
     def test_an_include_is_a_path_in_the_repository(self):
         self.finds("crdt/set.cpp", 2, "not a path", self.set_with('#include "set.hpp"\n'))
@@ -103,7 +107,7 @@ class TidyTest(unittest.TestCase):
         self.finds("transport/tcp.hpp", 2, "only in transport/*.cpp", planted)
 
     def test_unknown_libraries_are_named(self):
-        self.finds("crdt/set.cpp", 2, "not a library", self.set_with("#include <fmt/core>\n"))
+        self.finds("crdt/set.cpp", 2, "not a library", self.set_with("#include <absl/strings>\n"))
 
     def test_nothing_goes_past_the_doors(self):
         for text in (

@@ -97,8 +97,8 @@ result<void> read_primary_settings(const json::value& given, primary_settings& h
     return read ? check(how) : read;
 }
 
-result<primary_request> read_primary_request(std::string_view body) {
-    primary_request out;
+result<primary_args> read_primary_request(std::string_view body) {
+    primary_args out;
     auto settings = [&](const json::value& given) -> result<void> {
         if (!given.is_object()) return fail(wrong_field("settings", "an object"));
         out.settings = given;

@@ -17,13 +17,13 @@ namespace weft {
                                                  primary_settings& how);
 
 // The body of POST /v1/primary.
-struct primary_request {
+struct primary_args {
     bool enable = false;
     bool again = false;
     std::string transfer; // to whom
     std::int64_t drain_ms = 5'000;
     boost::json::value settings; // an object, or null
 };
-[[nodiscard]] result<primary_request> read_primary_request(std::string_view body);
+[[nodiscard]] result<primary_args> read_primary_request(std::string_view body);
 
 } // namespace weft

@@ -153,9 +153,22 @@ class Case(unittest.TestCase):
             self.assertIn(word, outcome.err)
 
 
+class TimedResult(unittest.TextTestResult):
+    """Prints how long each case took, for tests/tally.py."""
+
+    def startTest(self, test):
+        self.started = time.monotonic()
+        super().startTest(test)
+
+    def stopTest(self, test):
+        super().stopTest(test)
+        self.stream.writeln(f"    {test.id().removeprefix('__main__.')} took {time.monotonic() - self.started:.1f} s")
+
+
 def main():
     """Runs the tests of the file that calls it; ends with the counts and the exit status."""
-    program = unittest.main(exit=False, testRunner=unittest.TextTestRunner(sys.stdout, verbosity=2))
+    runner = unittest.TextTestRunner(sys.stdout, verbosity=2, resultclass=TimedResult)
+    program = unittest.main(exit=False, testRunner=runner)
     failed = {test.id() for test, _ in program.result.failures + program.result.errors}
     print(f"{program.result.testsRun - len(failed)} passed, {len(failed)} failed")
     sys.exit(1 if failed else 0)
