@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Runs the benchmarks, Redis among them, in interleaved rounds, and makes the tables of docs/benchmarks.md and its
-plots of the medians. A ratio is the median of the ratios of the rounds.
+plots of the medians. A ratio is the median of the ratios of the rounds. It also prints whether each target is met;
+the page has no targets.
 
-usage: bench/report.py [--rounds N] [--peers] [--again]
+usage: bench/report.py [--rounds N] [--peers [--write]] [--again]
   --rounds N   5 if not given
-  --peers      runs only what is compared with Redis, and prints that table; writes nothing
+  --peers      runs only what is compared with Redis, and prints that table
+  --write      with --peers: also puts that table into the page
   --again      runs nothing: makes the page of what ran last"""
 import argparse
 import datetime
@@ -20,7 +22,6 @@ import plot
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build/release/bench"
 PAGE = ROOT / "docs/benchmarks.md"
-BEGIN, END = "<!-- made by ./dev bench report: begin -->", "<!-- made by ./dev bench report: end -->"
 
 # What runs in a round, in order: a program and which of its benchmarks. What is compared stands side by side, so
 # that what slows the machine for a while slows both.
@@ -108,7 +109,7 @@ def transfer_limit(r):
 
 
 # What the library must reach. `must` and `aim` bound the figure, or what `bound` makes of it; the sign says which
-# way is better.
+# way is better. A row with `published` is in the page under that name; PEERS has most of the others.
 ROWS = [
     dict(what="two replicas, 100 operations a transaction, until the receiver has applied and logged all",
          ref=BATCH, show=rate, must=600e3, aim=1e6, limit=("hash-map upsert of the same values", UPSERT)),
@@ -120,11 +121,14 @@ ROWS = [
          show=plain("times", 2), must=2, aim=2.5),
     dict(what="three replicas in a mesh, all writing, until all are equal; in sum",
          ref="sync/three_replicas/operations/s", show=rate, must=250e3, aim=400e3,
-         limit=("a third of hash-map upsert: each value goes into three", lambda r: r[UPSERT] / 3)),
+         limit=("a third of hash-map upsert: each value goes into three", lambda r: r[UPSERT] / 3),
+         published="three replicas in a mesh, all writing, until all are equal; in sum"),
     dict(what="runs of these that arrived twice", ref="sync/three_replicas/duplicate_runs_percent",
-         show=plain("%", 1), must=-5),
+         show=plain("%", 1), must=-5,
+         published="share of their runs that arrived twice"),
     dict(what="`transact` called at A to callback at B, idle link, p50", ref=VISIBLE, show=US, bound="limit",
-         must=-4, aim=-2.5, limit=("ping-pong through the same loop", LOOP)),
+         must=-4, aim=-2.5, limit=("ping-pong through the same loop", LOOP),
+         published="a write until the callback at the other replica, idle link, p50"),
     dict(what="the same, against Redis in the same run", ref=lambda r: r[VISIBLE] / r["redis/write_to_visible/p50_us"],
          show=plain("times", 2), must=-1),
     dict(what="bytes of one `counter` increment alone", ref="codec/bytes_per_change/counter/1/bytes_per_change",
@@ -147,50 +151,56 @@ ROWS = [
          show=plain("times", 2), must=-1.1, aim=-1),
     dict(what="`commit` acknowledgement, 64 concurrent writers, p99", ref="log/group_commit/callbacks/p99_ms", show=MS,
          bound="limit", must=-1.5, aim=-1.2,
-         limit=("p99 of two fdatasyncs of the same bytes", "log/group_commit/callbacks/two_syncs_p99_ms")),
+         limit=("p99 of two fdatasyncs of the same bytes", "log/group_commit/callbacks/two_syncs_p99_ms"),
+         published="64 writers wait for the disk by callbacks, p99"),
     dict(what="the same, each writer a thread that is put to sleep and woken", ref="log/group_commit/threads/p99_ms",
          show=MS, bound="limit", must=-1.5, aim=-1.2,
-         limit=("p99 of two fdatasyncs of the same bytes", "log/group_commit/threads/two_syncs_p99_ms")),
+         limit=("p99 of two fdatasyncs of the same bytes", "log/group_commit/threads/two_syncs_p99_ms"),
+         published="64 threads wait for the disk, p99"),
     dict(what="wait added to writers by a running snapshot, p99.9", ref="snapshot/wait_added_to_writers/p99.9_added_ms",
          show=MS, must=-5, aim=-1,
-         limit=("without a snapshot", "snapshot/wait_added_to_writers/p99.9_without_ms")),
+         limit=("without a snapshot", "snapshot/wait_added_to_writers/p99.9_without_ms"),
+         published="the wait that a snapshot adds to a write, p99.9"),
     dict(what="state transfer of 1,000,000 registers over loopback, end to end", ref=f"{TRANSFER}/seconds",
-         show=S, must=-6, aim=-4, limit=("growing a hash map to them, and writing the bytes twice", transfer_limit)),
+         show=S, must=-6, aim=-4, limit=("growing a hash map to them, and writing the bytes twice", transfer_limit),
+         published="a new replica gets a state of 1,000,000 registers"),
 ]
 
+UPSERTS, KEY_AND_VALUE = ("hash-map upsert", UPSERT), ("key and value", lambda r: 108)
 PEERS = [
-    dict(what="throughput until the replica has all: 100 operations a transaction (Redis: MSET of 100)", ref=BATCH,
-         redis=REDIS_MSET, show=rate, limit=UPSERT),
-    dict(what="one operation a transaction (Redis: pipelined SET)", ref=SINGLE, redis=REDIS_SET, show=rate,
-         limit=UPSERT),
-    dict(what="100 operations a transaction against pipelined SET", ref=BATCH, redis=REDIS_SET, show=rate,
-         limit=UPSERT),
-    dict(what="100 a transaction, durable before they leave: `commit` sync (Redis: `appendfsync always`, MSET of 100)",
-         ref="sync/two_replicas/durable/100/100/operations/s", redis="redis/two_replicas/durable/100/100/operations/s",
-         show=rate, limit=UPSERT),
-    dict(what="the same, one operation a transaction (Redis: `appendfsync always`, pipelined SET)",
+    dict(what="writes until the replica has all, 100 a transaction (Redis: `MSET` of 100)", ref=BATCH,
+         redis=REDIS_MSET, show=rate, limit=UPSERTS),
+    dict(what="the same, one a transaction (Redis: pipelined `SET`)", ref=SINGLE, redis=REDIS_SET, show=rate,
+         limit=UPSERTS),
+    dict(what="the same, 100 a transaction (Redis: pipelined `SET`)", ref=BATCH, redis=REDIS_SET, show=rate,
+         limit=UPSERTS),
+    dict(what="writes that are on disk before they are sent, 100 a transaction (Redis: `MSET` of 100)",
+         ref="sync/two_replicas/durable/100/100/operations/s",
+         redis="redis/two_replicas/durable/100/100/operations/s", show=rate, limit=UPSERTS),
+    dict(what="the same, one a transaction (Redis: pipelined `SET`)",
          ref="sync/two_replicas/durable/1/100/operations/s", redis="redis/two_replicas/durable/1/100/operations/s",
-         show=rate, limit=UPSERT),
-    dict(what="an increment until it is on disk, one writer (Redis: `appendfsync always`; limit: write and fdatasync)",
-         ref=f"{ON_DISK}/real_time", redis="redis/acknowledged_write/real_time",
-         show=micros, limit="log/raw_write/128/1/real_time"),
-    dict(what="bytes of a 100-byte set with an 8-byte key, in runs of 100",
+         show=rate, limit=UPSERTS),
+    dict(what="one increment until it is on disk, one writer", ref=f"{ON_DISK}/real_time",
+         redis="redis/acknowledged_write/real_time", show=micros,
+         limit=("write and fdatasync", "log/raw_write/128/1/real_time")),
+    dict(what="bytes sent for a write, in runs of 100",
          ref="codec/bytes_per_change/register_100/100/bytes_per_change", redis="redis/bytes_per_operation/set",
-         show=BYTES, limit=lambda r: 108),
-    dict(what="bytes of an increment, in runs of 100", ref="codec/bytes_per_change/counter/100/bytes_per_change",
+         show=BYTES, limit=KEY_AND_VALUE),
+    dict(what="bytes sent for an increment, in runs of 100",
+         ref="codec/bytes_per_change/counter/100/bytes_per_change", redis="redis/bytes_per_operation/increment",
+         show=BYTES),
+    dict(what="bytes sent for a single increment", ref="codec/bytes_per_change/counter/1/bytes_per_change",
          redis="redis/bytes_per_operation/increment", show=BYTES),
-    dict(what="bytes of an increment alone", ref="codec/bytes_per_change/counter/1/bytes_per_change",
-         redis="redis/bytes_per_operation/increment", show=BYTES),
-    dict(what="a single write visible at the replica, p50 (limit: raw TCP ping-pong)", ref=VISIBLE,
-         redis="redis/write_to_visible/p50_us", show=US, limit="latency/raw_ping_pong/p50_us"),
-    dict(what="memory of a key: 8 bytes, value of 100", ref="memory/registers/bytes_each",
-         redis="redis/registers/bytes_each", show=BYTES, limit=lambda r: 108),
-    dict(what="memory of a member of one large set, 8 bytes", ref="memory/set_members/bytes_each",
-         redis="redis/set_members/bytes_each", show=BYTES, limit=lambda r: 8),
-    dict(what="start: 1,000,000 operations of the log over 100,000 keys (Redis: append-only file)",
-         ref="restart/replay_log/operations/s", redis="redis/replay_log/operations/s", show=rate, limit=UPSERT),
-    dict(what="start: a snapshot of 1,000,000 keys (Redis: RDB)", ref="restart/load_snapshot/operations/s",
-         redis="redis/load_snapshot/operations/s", show=rate, limit=GROW),
+    dict(what="one write until it is visible at the replica, p50", ref=VISIBLE,
+         redis="redis/write_to_visible/p50_us", show=US, limit=("TCP ping-pong", "latency/raw_ping_pong/p50_us")),
+    dict(what="memory of a key with its value", ref="memory/registers/bytes_each",
+         redis="redis/registers/bytes_each", show=BYTES, limit=KEY_AND_VALUE),
+    dict(what="memory of an 8-byte element of a large set", ref="memory/set_members/bytes_each",
+         redis="redis/set_members/bytes_each", show=BYTES, limit=("the element", lambda r: 8)),
+    dict(what="start from a log of 1,000,000 writes to 100,000 keys (Redis: append-only file)",
+         ref="restart/replay_log/operations/s", redis="redis/replay_log/operations/s", show=rate, limit=UPSERTS),
+    dict(what="start from a snapshot of 1,000,000 keys (Redis: RDB)", ref="restart/load_snapshot/operations/s",
+         redis="redis/load_snapshot/operations/s", show=rate, limit=("filling a hash map", GROW)),
 ]
 
 PIECES = [
@@ -239,15 +249,24 @@ def must_table(figures):
     return table(["measure", "measured", "must", "", "aim", "the limit beside it", "times the limit"], rows)
 
 
+def limit_cells(figures, row):
+    """The limit with its name, and the ratio of the figure to it."""
+    if not row.get("limit"):
+        return ["", ""]
+    label, ref = row["limit"]
+    return [f"{label}: {row['show'](figures.median(ref))}", f"{figures.ratio(row['ref'], ref):.2f}"]
+
+
 def peers_table(figures):
-    rows = []
-    for row in PEERS:
-        limit = row.get("limit")
-        rows.append([row["what"], row["show"](figures.median(row["ref"])), row["show"](figures.median(row["redis"])),
-                     f"{figures.ratio(row['ref'], row['redis']):.2f}",
-                     row["show"](figures.median(limit)) if limit else "",
-                     f"{figures.ratio(row['ref'], limit):.2f}" if limit else ""])
-    return table(["measure", "weft", "Redis", "weft / Redis", "the limit", "weft / limit"], rows)
+    rows = [[row["what"], row["show"](figures.median(row["ref"])), row["show"](figures.median(row["redis"])),
+             f"{figures.ratio(row['ref'], row['redis']):.2f}", *limit_cells(figures, row)] for row in PEERS]
+    return table(["measure", "weft", "Redis", "weft / Redis", "limit", "weft / limit"], rows)
+
+
+def limits_table(figures):
+    rows = [[row["published"], row["show"](figures.median(row["ref"])), *limit_cells(figures, row)]
+            for row in ROWS if "published" in row]
+    return table(["measure", "weft", "limit", "weft / limit"], rows)
 
 
 def pieces_table(figures):
@@ -255,7 +274,7 @@ def pieces_table(figures):
     for what, *names in PIECES:
         times = [figures.median(lambda r, n=n: r[f"{n}/real_time"]) for n in names]
         rows.append([what, "; ".join(f"{t / 1e3:,.2f} µs" for t in times)])
-    return table(["what it is", "time"], rows)
+    return table(["step", "time"], rows)
 
 
 def curve(figures, pattern, xs):
@@ -310,63 +329,53 @@ def output(*command):
 def conditions():
     """The machine and the versions, in one sentence each."""
     cpu = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text()).group(1)
-    changed = output("git", "status", "--porcelain", "-uno", "--", ".", ":!docs")
-    commit = output("git", "rev-parse", "--short", "HEAD") + (" with changes" if changed else "")
+    version = re.search(r"^  version: '([\d.]+)'", (ROOT / "meson.build").read_text(), re.M).group(1)
+    if "## Not released yet" in (ROOT / "CHANGELOG.md").read_text():
+        version = f"a development version after {version}"
     redis = re.search(r"v=(\S+)", output("redis-server", "--version")).group(1)
     compiler = output("c++", "--version").split("\n")[0]
-    return (f"Measured {datetime.date.today()}: {commit}; {os.cpu_count()} virtual cores ({cpu}), "
-            f"Linux {os.uname().release}, {compiler}; Redis {redis}. "
-            f"Load of the machine when it began {os.getloadavg()[0]:.1f}.")
+    return (f"Measured on {datetime.date.today()} with weft ({version}) and Redis {redis}; "
+            f"{os.cpu_count()} virtual cores ({cpu}), Linux {os.uname().release}, {compiler}. "
+            f"The load average was {os.getloadavg()[0]:.1f} at the start.")
 
 
-def page(figures, when):
-    return f"""{when} Medians of {len(figures.rounds)} interleaved rounds.
+def caption(figures, when):
+    count = len(figures.rounds)
+    return f"{when} " + ("One round." if count == 1 else f"Medians of {count} interleaved rounds.")
 
-### What it must reach
 
-{must_table(figures)}
-
-### Beside Redis
-
-{peers_table(figures)}
-
-### Shapes
-
-![Throughput by batch size](benchmarks-batch.svg)
-
-![Throughput by value size](benchmarks-value.svg)
-
-![Latency under load](benchmarks-load.svg)
-
-### The pieces
-
-{pieces_table(figures)}
-"""
+def write_part(name, *paragraphs):
+    """Replaces what stands between the two markers of that part of the page."""
+    begin, end = (f"<!-- made by ./dev bench report, {name}: {edge} -->" for edge in ("begin", "end"))
+    before, rest = PAGE.read_text().split(begin)
+    PAGE.write_text(f"{before}{begin}\n" + "\n\n".join(paragraphs) + f"\n{end}{rest.split(end)[1]}")
 
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__.split("usage: ")[1])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--peers", action="store_true")
+    parser.add_argument("--write", action="store_true")
     parser.add_argument("--again", action="store_true")
-    asked = parser.parse_args()
+    args = parser.parse_args()
     kept = BUILD / "rounds.json"
-    if asked.peers:
+    if args.peers:
         when = conditions()
-        figures = Figures(list(run_rounds(COMPARED, asked.rounds)))
-        print(f"\n{when} Medians of {asked.rounds} rounds.\n\n{peers_table(figures)}")
+        figures = Figures(list(run_rounds(COMPARED, args.rounds)))
+        print(f"\n{caption(figures, when)}\n\n{peers_table(figures)}")
+        if args.write:
+            write_part("peers", peers_table(figures), caption(figures, when))
         return
-    if not asked.again:
+    if not args.again:
         began = conditions()
         done = []
-        for figures in run_rounds(COMPARED + REST, asked.rounds):
+        for figures in run_rounds(COMPARED + REST, args.rounds):
             done.append(figures)
             kept.write_text(json.dumps({"when": began, "rounds": done}))  # --again makes do with fewer
     last = json.loads(kept.read_text())
     figures = Figures(last["rounds"])
-    before, rest = PAGE.read_text().split(BEGIN)
-    after = rest.split(END)[1]
-    PAGE.write_text(f"{before}{BEGIN}\n{page(figures, last['when'])}{END}{after}")
+    write_part("peers", peers_table(figures), caption(figures, last["when"]))
+    write_part("limits", limits_table(figures), pieces_table(figures), caption(figures, last["when"]))
     for name, drawn in plots(figures):
         (PAGE.parent / f"benchmarks-{name}.svg").write_text(drawn)
     print(must_table(figures) + "\n\n" + peers_table(figures))

@@ -13,7 +13,7 @@ example_programs += executable('example_robots', 'robots/robots.cpp', dependenci
 
 example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, install: false)
 
-# The twenty lines of the README, as they stand there but for the directory of their data.
+# The program of the README, as it stands there but for the directory of its data.
 example_programs += executable('example_readme',
   custom_target('readme_cpp',
     command: [import('python').find_installation('python3'), files('readme.py'), '@INPUT@', '@OUTPUT@'],

@@ -58,6 +58,8 @@ test('yjs', import('python').find_installation(),
 test('compiler_messages', import('python').find_installation(),
   args: [files('compiler_messages_test.py'), meson.get_compiler('cpp').cmd_array()], timeout: 600)
 
+test('docs', import('python').find_installation(), args: files('docs/docs_test.py'), suite: 'docs')
+
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.
 # A sixth of a simulated second is small allocations; mimalloc takes half the time for them.
 executable('sim_main', 'sim/sim_main.cpp', link_with: sim_world, dependencies: [weft, mimalloc],

@@ -4,7 +4,8 @@
 usage: extract.py page.md out.cpp
 
 A line `expression;  // -> result` becomes a check that the expression prints as `result`. Lines of
-#include move to the top. Every block must state at least one result.
+#include move to the top. Every block must state at least one result. A block without #include
+continues the page's first block that has one: that block's lines run before its own.
 """
 
 import re
@@ -67,14 +68,18 @@ def name_of(heading, start):
     return f"{words or 'page'}_at_line_{start}"
 
 
-def case_of(source, heading, start, lines):
-    body, checks = [], 0
+def is_whole(lines):
+    return any(line.startswith("#include") for line in lines)
+
+
+def body_of(source, start, lines):
+    body, checks = [f'#line {start} "{source}"'], 0
     for number, line in enumerate(lines, start):
         stated = STATED.match(line)
         if not stated:
             if "->" in line and "//" in line and re.search(r"//\s*->", line):
                 sys.exit(f"{source}:{number}: a result must stand behind one whole expression;")
-            body.append(line)
+            body.append("" if line.startswith("#include") else line)
             continue
         if STARTS.match(line):
             sys.exit(f"{source}:{number}: a result behind something that is no expression")
@@ -84,8 +89,7 @@ def case_of(source, heading, start, lines):
         body.append(f'BOOST_TEST(shown({stated["expression"]}) == "{expected}");')
     if checks == 0:
         sys.exit(f"{source}:{start}: a block without a result")
-    first = f'#line {start} "{source}"'
-    return "\n".join([f"BOOST_AUTO_TEST_CASE({name_of(heading, start)}) {{", first, *body, "}"])
+    return body
 
 
 def main():
@@ -94,10 +98,11 @@ def main():
     with open(page_path, encoding="utf-8") as file:
         page = file.read()
     includes, cases = set(), []
+    setup = next((body_of(source, start, lines) for _, start, lines in blocks(page) if is_whole(lines)), [])
     for heading, start, lines in blocks(page):
         includes.update(line.strip() for line in lines if line.startswith("#include"))
-        kept = ["" if line.startswith("#include") else line for line in lines]
-        cases.append(case_of(source, heading, start, kept))
+        body = ([] if is_whole(lines) else setup) + body_of(source, start, lines)
+        cases.append("\n".join([f"BOOST_AUTO_TEST_CASE({name_of(heading, start)}) {{", *body, "}"]))
     if not cases:
         sys.exit(f"{source}: no ```cpp block")
     with open(out_path, "w", encoding="utf-8") as file:

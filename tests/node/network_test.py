@@ -117,11 +117,11 @@ class Names(Spaces):
         self.assertEqual(a.stop(), 0)
 
 
-class Readme(Spaces):
-    """Two machines. The README has both on one, and says what the second one says elsewhere."""
+class Tour(Spaces):
+    """Two machines. The tour has both on one, and says what the second one says elsewhere."""
 
     def test_its_lines_link_two_machines_over_tls(self):
-        text = (pathlib.Path(__file__).resolve().parents[2] / "README.md").read_text()
+        text = (pathlib.Path(__file__).resolve().parents[2] / "docs/tour.md").read_text()
         lines = re.search(r"```sh\n(weft secret new .*?)```", text, re.S).group(1).splitlines()
         self.assertIn("elsewhere: tls://rome:7413", lines[2])
         lines = [line.partition("#")[0].rstrip(" &").replace("//127.0.0.1", "//rome") for line in lines]
