@@ -100,7 +100,7 @@ if(weft_kind STREQUAL SHARED_LIBRARY)
     OUTPUT ${weft_exports}
     COMMAND ${CMAKE_COMMAND} -E env NM=${CMAKE_NM}
             ${PROJECT_SOURCE_DIR}/include/weft/public_symbols ${weft_exports} $<TARGET_OBJECTS:weft_objects>
-    DEPENDS weft_objects $<TARGET_OBJECTS:weft_objects> include/weft/public_symbols
+    DEPENDS weft_objects $<TARGET_OBJECTS:weft_objects> include/weft/public_symbols ${weft_public}
     COMMAND_EXPAND_LISTS VERBATIM)
   target_sources(weft PRIVATE ${weft_exports})
   target_link_options(weft PRIVATE -Wl,--version-script=${weft_exports})

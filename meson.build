@@ -129,6 +129,7 @@ weft_static = static_library('weft',
 exports = custom_target('exports',
   input: weft_static,
   output: 'libweft.map',
+  depend_files: header_files,
   command: [find_program('include/weft/public_symbols'), '@OUTPUT@', '@INPUT@'])
 weft_shared = shared_library('weft',
   link_whole: weft_static,

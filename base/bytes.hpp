@@ -22,7 +22,7 @@ struct shared_bytes {
     byte_view view; // into *owner
 
     shared_bytes() = default;
-    explicit shared_bytes(bytes whole);
+    explicit shared_bytes(bytes whole); // takes over a whole buffer
 
     // The part [first, first + size) of the same buffer.
     [[nodiscard]] shared_bytes part(std::size_t first, std::size_t size) const;
@@ -31,10 +31,12 @@ struct shared_bytes {
     [[nodiscard]] shared_bytes compact() const;
 };
 
+// A view of the same memory. Nothing is copied.
 [[nodiscard]] inline byte_view as_bytes(std::string_view text) {
     return {reinterpret_cast<const std::byte*>(text.data()), text.size()};
 }
 
+// A view of the same memory. It does not check that the bytes are UTF-8.
 [[nodiscard]] inline std::string_view as_text(byte_view data) {
     return {reinterpret_cast<const char*>(data.data()), data.size()};
 }
@@ -68,6 +70,7 @@ struct shared_bytes {
     mix(first_bytes(text));
     return hash * odd;
 }
+// The best eight bits of hash_of: the tag by which an ordered_map searches a leaf.
 [[nodiscard]] inline std::uint8_t tag_of(std::string_view text) {
     return static_cast<std::uint8_t>(hash_of(text) >> 56U);
 }
@@ -91,6 +94,7 @@ struct shared_bytes {
     return !differ(last);
 }
 
+// Compares the contents, not the addresses.
 [[nodiscard]] inline bool equal(byte_view a, byte_view b) { return as_text(a) == as_text(b); }
 
 // Lower-case hexadecimal, two digits a byte.

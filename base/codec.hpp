@@ -28,6 +28,7 @@ template <std::unsigned_integral Number>
     std::memcpy(&number, from, sizeof number);
     return little_endian(number);
 }
+// Writes four bytes, as load_u32 reads them.
 inline void store_u32(std::byte* to, std::uint32_t number) {
     number = little_endian(number);
     std::memcpy(to, &number, sizeof number);
@@ -37,11 +38,13 @@ inline void store_u32(std::byte* to, std::uint32_t number) {
 // zigzag, strings as varint length and bytes.
 class byte_writer {
 public:
+    // `u8`, `u32` and `u64` append a number of fixed size.
     [[gnu::flatten]] void u8(std::uint8_t number) {
         out_.push_back(static_cast<std::byte>(number));
     }
     void u32(std::uint32_t number);
     void u64(std::uint64_t number);
+    // Appends 1 to 10 bytes, seven bits in each.
     void varint(std::uint64_t number) {
         if (number < 0x80) {
             u8(static_cast<std::uint8_t>(number));
@@ -49,15 +52,18 @@ public:
             long_varint(number);
         }
     }
-    void zigzag(std::int64_t number);
-    void raw(byte_view data);
-    void text(std::string_view data);
+    void zigzag(std::int64_t number); // a varint that is short for small numbers of either sign
+    void raw(byte_view data);         // without a length
+    void text(std::string_view data); // its length as a varint, then its bytes
 
     [[nodiscard]] std::size_t size() const { return out_.size(); }
+    // What was written so far. The next write invalidates the view.
     [[nodiscard]] byte_view view() const { return out_; }
+    // Moves the bytes out, and leaves the writer empty.
     [[nodiscard]] bytes take() { return std::move(out_); }
     void shrink_to(std::size_t size) { out_.resize(size); } // rolls back to an earlier size
     void clear() { out_.clear(); }
+    // Makes room for `size` bytes in all.
     void reserve(std::size_t size) { out_.reserve(size); }
 
 private:
@@ -72,6 +78,7 @@ class byte_reader {
 public:
     explicit byte_reader(byte_view data) : data_(data) {}
 
+    // `u8`, `u32`, `u64` and `zigzag` read what the writer's functions of these names append.
     [[nodiscard]] std::uint8_t u8() {
         if (at_ == data_.size()) { // also after an error
             (void)raw(1);
@@ -87,6 +94,7 @@ public:
         return long_varint();
     }
     [[nodiscard]] std::int64_t zigzag();
+    // The next `size` bytes, as a view into the data. It is an error if fewer are left.
     [[nodiscard]] byte_view raw(std::uint64_t size) {
         if (size > left()) { // also after an error
             reject("ends inside a field");
@@ -96,6 +104,7 @@ public:
         at_ += out.size();
         return out;
     }
+    // A view into the data. It is an error if the text is longer than `bytes_max`, or is not UTF-8.
     [[nodiscard]] std::string_view text(std::size_t bytes_max);
     // Reads a count of things that take at least `bytes_each` bytes each. It is an error if so many cannot
     // fit into the rest of the data.
@@ -104,9 +113,11 @@ public:
     // Records a decoding error at the current place, unless there is one already.
     void reject(std::string_view why);
 
-    [[nodiscard]] bool good() const { return why_.empty(); }
-    [[nodiscard]] bool at_end() const { return at_ == data_.size(); }
+    [[nodiscard]] bool good() const { return why_.empty(); }          // no error so far
+    [[nodiscard]] bool at_end() const { return at_ == data_.size(); } // also true after an error
+    // The number of bytes that were read.
     [[nodiscard]] std::size_t position() const { return at_; }
+    // The number of bytes that were not read yet.
     [[nodiscard]] std::size_t left() const { return data_.size() - at_; }
     // Why and at which byte; only meaningful if not good().
     [[nodiscard]] std::string problem() const;

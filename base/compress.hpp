@@ -12,6 +12,7 @@ namespace weft {
 enum class codec : std::uint8_t { none = 0, lz4 = 1, zstd = 2, gzip = 3 };
 
 [[nodiscard]] std::string_view to_string(codec which);
+// Reads what to_string writes. Nothing for any other text.
 [[nodiscard]] std::optional<codec> parse_codec(std::string_view name);
 
 // `data` in that codec, at its fast level.

@@ -26,7 +26,7 @@ public:
     explicit operator bool() const { return to_ != nullptr; }
     Node* operator->() const { return to_; }
     friend bool operator==(const counted_pointer&, const counted_pointer&) = default;
-    Node* get() const { return to_; }
+    Node* get() const { return to_; } // does not count as an owner
     // Whether another pointer owns the node, too. If not, the caller may change the node: the acquire orders
     // the reads of earlier owners before the caller's writes.
     [[nodiscard]] bool shared() const { return to_->owners.load(std::memory_order_acquire) != 1; }

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-// The doors: everything outside a replica, as five narrow interfaces that are borrowed for its
+// The environment: everything outside a replica, as five narrow interfaces that are borrowed for its
 // lifetime. Above them nothing reads a clock, draws a number, touches a file or waits. The real
 // ones live with their topic (clock/system_time, recovery/disk/posix_disk, transport/asio_loop),
 // simulated ones in tests/sim.
@@ -31,12 +31,15 @@ struct instant {
                          __builtin_add_overflow(ns, out.ns, &out.ns);
         return !overflows ? out : ms > 0 ? never() : *this;
     }
+    // Whole milliseconds, rounded toward zero. Negative if `earlier` is later.
     [[nodiscard]] std::int64_t ms_since(instant earlier) const {
         return (ns - earlier.ns) / 1'000'000;
     }
+    // Later than every reading of the clock.
     static constexpr instant never() { return {INT64_MAX}; }
 };
 
+// The two clocks. clock/system_time.hpp has the machine's.
 class time_source {
 public:
     virtual ~time_source() = default;
@@ -44,6 +47,7 @@ public:
     [[nodiscard]] virtual std::uint64_t wall_ms() = 0; // Unix milliseconds; may jump
 };
 
+// Random numbers. clock/system_time.hpp has the operating system's.
 class random_source {
 public:
     virtual ~random_source() = default;
@@ -82,9 +86,11 @@ public:
         return read(offset, size);
     }
     [[nodiscard]] virtual result<std::uint64_t> size() = 0;
+    // The identity and the times of the file, as they are now.
     [[nodiscard]] virtual result<file_stat> facts() = 0;
     // Sets `written_ns`; the next write changes it again. A disk whose files have no times does nothing.
     [[nodiscard]] virtual result<void> set_written(std::int64_t) { return {}; }
+    // Cuts the file to `size` bytes. That is durable after the next sync.
     [[nodiscard]] virtual result<void> truncate(std::uint64_t size) = 0;
     // Returns when all that was written before is durable. After a sync has failed, every later one fails,
     // too, because nobody knows what was lost. If the file is opened again, syncs may succeed. They say
@@ -110,7 +116,7 @@ struct directory_facts {
     std::uint64_t device = 0;     // of the file system; a reboot may change it
     std::uint64_t inode = 0;      // of the directory
     std::int64_t birth_ns = 0;    // of the directory; 0 if the file system keeps none
-    std::uint64_t filesystem = 0; // made from the file system's UUID; 0 if it tells none
+    std::uint64_t filesystem = 0; // made from the file system's UUID; 0 if it has none
     std::string boot = {};        // a random name of the machine's present boot; empty if unknown
 
     bool operator==(const directory_facts&) const = default;
@@ -126,7 +132,9 @@ struct disk_space {
 class disk {
 public:
     virtual ~disk() = default;
+    // Takes the directory for this process. `locked` if another process has it.
     [[nodiscard]] virtual result<std::unique_ptr<directory_lock>> lock() = 0;
+    // Where the directory lies now. A start finds out by this whether it was copied or moved.
     [[nodiscard]] virtual result<directory_facts> facts() = 0;
     [[nodiscard]] virtual result<std::vector<std::string>> list() = 0; // sorted
     [[nodiscard]] virtual result<std::unique_ptr<file>>
@@ -135,11 +143,13 @@ public:
     open(std::string_view name) = 0; // must exist
     [[nodiscard]] virtual result<void> rename(std::string_view from,
                                               std::string_view to) = 0; // replaces
+    // Deletes a file. That is durable after sync_directory.
     [[nodiscard]] virtual result<void> remove(std::string_view name) = 0;
     // Makes create, rename and remove durable.
     [[nodiscard]] virtual result<void> sync_directory() = 0;
     // The same without waiting; `done` is called once, on the loop.
     virtual void sync_directory_later(std::function<void(result<void>)> done) = 0;
+    // The size and the free space of the file system. The default says that they are unknown.
     [[nodiscard]] virtual disk_space space() { return {}; }
     [[nodiscard]] virtual std::string place() const = 0; // the directory's path, for messages
     // Offers the disk a thread that waits for a sync anyway; the disk may run one sync on it. With `next`
@@ -155,14 +165,17 @@ class timer { // calls its function once per `set`, on the loop; destroying it c
 public:
     virtual ~timer() = default;
     virtual void set(instant when) = 0; // replaces an earlier time
-    virtual void cancel() = 0;
+    virtual void cancel() = 0;          // the function is not called until the next `set`
 };
 
+// An event loop: it runs tasks and timers one after the other. transport/asio_loop.hpp has the real one.
 class loop {
 public:
     virtual ~loop() = default;
     virtual void post(std::function<void()> task) = 0; // from any thread; tasks run in order
+    // A timer that is not set yet. It must be destroyed before the loop.
     [[nodiscard]] virtual std::unique_ptr<timer> make_timer(std::function<void()> task) = 0;
+    // Whether the caller runs on the loop. There it must not wait for the loop.
     [[nodiscard]] virtual bool in_loop_thread() const = 0;
     // Calls the application, which may take as long as it likes: the loop does not wait. Such calls run one
     // after the other, in order. A loop that has one thread only runs them at once. From any thread.
@@ -171,8 +184,10 @@ public:
     [[nodiscard]] virtual bool in_application_call() const { return false; }
 };
 
+// How much a log_event matters, in ascending order.
 enum class severity : std::uint8_t { debug, info, warning, error };
 
+// One entry of a replica's operational log.
 struct log_event {
     severity level = severity::info;
     std::string what; // stable, for programs: "session.blocked"
@@ -182,9 +197,11 @@ struct log_event {
 class event_sink { // one stream for logs, metrics and the traces that tests compare
 public:
     virtual ~event_sink() = default;
+    // Takes one event. The reference is valid only during the call.
     virtual void on(const log_event& event) = 0;
 };
 
+// The environment of one replica. All five must outlive the replica.
 struct env {
     time_source& time;
     random_source& random;

@@ -146,14 +146,14 @@ std::string owner_of(const std::string& path) {
 void give_to_owner_of(int directory, int made) {
     struct stat found{};
     if (!is_root() || ::fstat(directory, &found) != 0 || found.st_uid == 0) return;
-    [[maybe_unused]] int given = ::fchown(made, found.st_uid, found.st_gid);
+    [[maybe_unused]] int changed = ::fchown(made, found.st_uid, found.st_gid);
 }
 
 void give_to_owner_of_folder(const std::string& path, int made) {
     if (!is_root()) return;
     auto found = facts_of(folder_of(path));
     if (!found || found->st_uid == 0) return;
-    [[maybe_unused]] int given = ::fchown(made, found->st_uid, found->st_gid);
+    [[maybe_unused]] int changed = ::fchown(made, found->st_uid, found->st_gid);
 }
 
 void give_to_owner_of(const std::string& directory, const std::string& made) {
@@ -167,7 +167,7 @@ void give_to_owner_of(const std::string& directory, const std::string& made) {
     struct stat there{};
     bool is_fresh = ::fstat(place, &there) == 0 && (S_ISDIR(there.st_mode) || there.st_nlink == 1);
     if (is_fresh) {
-        [[maybe_unused]] int given =
+        [[maybe_unused]] int changed =
             ::fchownat(place, "", found->st_uid, found->st_gid, AT_EMPTY_PATH);
     }
     keep_in_children(place);

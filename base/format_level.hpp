@@ -6,7 +6,7 @@ namespace weft {
 
 // What a release can read, as one number: every release reads all levels up to its own.
 //
-//   level 1   what 0.1 development snapshots read before levels were told
+//   level 1   what 0.1 development snapshots read before levels were announced
 //   level 2   values that are unsigned integers or JSON; snapshot format 2
 //   level 3   texts and lists
 //   level 4   run format 3: changes with parts in several areas, increments of registers, remove_wins_map,

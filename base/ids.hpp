@@ -16,9 +16,11 @@ enum class peer_id : std::uint32_t {};    // index of a peer in the peer table, 
 enum class log_index : std::uint64_t {};  // place of a run in one replica's log: 0, 1, 2 …
 enum class run_hash : std::uint64_t {};   // XXH3-64 of an encoded run; 0 before the first
 
+// The index of the run that follows.
 [[nodiscard]] inline log_index next(log_index index) {
     return log_index{static_cast<std::uint64_t>(index) + 1};
 }
+// The index of the run before. `index` must not be 0.
 [[nodiscard]] inline log_index previous(log_index index) {
     return log_index{static_cast<std::uint64_t>(index) - 1};
 }

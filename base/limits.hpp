@@ -8,7 +8,7 @@ namespace weft::limits {
 
 // One operation, at the writer.
 inline constexpr std::size_t key_bytes_max = 1024;
-inline constexpr std::size_t field_bytes_max = 1024;
+inline constexpr std::size_t field_bytes_max = 1024;      // of one field name
 inline constexpr std::size_t value_bytes_max = 1U << 20U; // 1 MiB
 inline constexpr std::size_t map_depth_max = 16;          // fields in a path, below its key
 inline constexpr std::size_t json_depth_max = 64;  // arrays and objects inside one JSON value
@@ -17,21 +17,21 @@ inline constexpr std::size_t url_bytes_max = 1024; // of a member, as it says in
 
 // One transaction.
 inline constexpr std::size_t change_operations_max = 100'000;
-inline constexpr std::size_t change_bytes_max = 8U << 20U;
+inline constexpr std::size_t change_bytes_max = 8U << 20U; // encoded
 
 // One run: closed at the first of these, but always holds at least one change.
 inline constexpr std::size_t run_bytes_target = 256U << 10U;
-inline constexpr std::uint64_t run_operations_target = 65'536;
-inline constexpr std::uint64_t run_operations_max = 200'000;
-inline constexpr std::size_t run_bytes_max = 16U << 20U; // encoded or decoded
+inline constexpr std::uint64_t run_operations_target = 65'536; // when a run is closed
+inline constexpr std::uint64_t run_operations_max = 200'000;   // in a run that is read
+inline constexpr std::size_t run_bytes_max = 16U << 20U;       // encoded or decoded
 
 // Frames and messages.
 inline constexpr std::size_t frame_header_bytes = 8;
-inline constexpr std::size_t frame_bytes_max = 20U << 20U; // body
-inline constexpr std::size_t batch_bytes_target = 256U << 10U;
+inline constexpr std::size_t frame_bytes_max = 20U << 20U;     // body
+inline constexpr std::size_t batch_bytes_target = 256U << 10U; // of the runs in one message
 inline constexpr std::uint64_t message_words_max = frame_bytes_max / 8 + 1024; // traversal limit
-inline constexpr int message_nesting_max = 16;
-inline constexpr std::uint32_t message_segments_max = 64;
+inline constexpr int message_nesting_max = 16;            // depth of Cap'n Proto pointers
+inline constexpr std::uint32_t message_segments_max = 64; // Cap'n Proto segments
 inline constexpr std::size_t vector_entries_max = 65'536; // replica ids in one vector
 
 // Bundles (replica/api/bundle.hpp).
@@ -42,21 +42,25 @@ inline constexpr std::size_t bundle_bytes_target = 4U << 20U;
 // Sessions.
 inline constexpr std::size_t peers_max = 1'000;        // sessions at once, dialed and accepted
 inline constexpr std::size_t credit_bytes = 4U << 20U; // sent and not yet taken by the peer
+// A link closes when more than this is queued for it.
 inline constexpr std::size_t link_queue_bytes_max = 2 * credit_bytes + frame_bytes_max;
+// Runs that wait in memory for their causes.
 inline constexpr std::size_t held_back_runs_max = 100'000;
 // Runs that a linked peer still lacks stay in memory, up to log_tail_bytes_max. Of the other runs the newest
 // stay, up to log_tail_bytes_kept.
 inline constexpr std::size_t log_tail_bytes_max = 32U << 20U;
 inline constexpr std::size_t log_tail_bytes_kept = 4U << 20U;
-inline constexpr std::uint32_t handshake_ms_max = 5'000;
+inline constexpr std::uint32_t handshake_ms_max = 5'000; // to open a link and a session
 // A listener with TLS or WebSockets closes a connection that sends nothing for this long.
 inline constexpr std::uint32_t first_byte_ms_max = 3'000;
-inline constexpr std::size_t greetings_max = 32; // connections that agree on keys at the same time
+inline constexpr std::size_t listener_handshakes_max =
+    32; // connections that agree on keys at the same time
 // A link is given up when the peer takes nothing of what it was sent for this long.
 inline constexpr std::uint32_t stall_ms_max = 30'000;
 // A link is given up when a frame arrives more slowly than this. Otherwise the frame could hold its place in
 // the memory budget for ever.
 inline constexpr std::size_t link_bytes_per_s_min = 32U << 10U;
+// How long a frame of that size may take to arrive.
 constexpr std::int64_t frame_ms_max(std::size_t frame_bytes) {
     return stall_ms_max + static_cast<std::int64_t>(frame_bytes * 1'000 / link_bytes_per_s_min);
 }
@@ -64,11 +68,13 @@ constexpr std::int64_t frame_ms_max(std::size_t frame_bytes) {
 // of a frame. One link alone may read a larger frame, for this long while others wait
 // (transport/arrivals.hpp).
 inline constexpr std::size_t link_arriving_bytes_min = 16U << 10U;
+// How long that one link may read while others wait.
 inline constexpr std::uint32_t favored_ms_max = 10'000;
-inline constexpr std::uint32_t heartbeat_ms = 1'000;
+inline constexpr std::uint32_t heartbeat_ms = 1'000;   // between two heartbeats on a link
 inline constexpr std::uint32_t silence_ms_max = 5'000; // then a link counts as lost
 // Host names that are looked up at the same time.
 inline constexpr std::size_t name_lookups_max = 64;
+// The wait before a peer is dialed again doubles with each failure, from backoff_ms_min to backoff_ms_max.
 inline constexpr std::uint32_t backoff_ms_min = 50;
 inline constexpr std::uint32_t backoff_ms_max = 5'000;
 // Before a command writes a value that old releases cannot read, it waits this long for the first answer of a
@@ -100,6 +106,7 @@ inline constexpr std::size_t change_areas_max = 64; // that one transaction name
 // An unused area leaves the memory after area_idle_ms; after area_idle_ms_min while many areas are open.
 inline constexpr std::int64_t area_idle_ms = 30'000;
 inline constexpr std::int64_t area_idle_ms_min = 2'000;
+// With more open areas than this, area_idle_ms_min applies.
 inline constexpr std::size_t areas_open_many = 256;
 inline constexpr std::size_t areas_open_max = 2'048; // beyond these, areas leave the memory at once
 // A larger area stays in memory, because reading it again would hold up the loop.
@@ -117,8 +124,9 @@ inline constexpr std::size_t joint_changes_kept = 8'192;
 // The election of a primary.
 inline constexpr std::size_t voters_max = 7;
 inline constexpr std::size_t raft_content_bytes_max = 24U << 10U; // what the voters agree on
+// The same with the list of voters, as it is sent and stored.
 inline constexpr std::size_t raft_entry_bytes_max = raft_content_bytes_max + (2U << 10U);
-inline constexpr std::size_t failovers_kept = 10;
+inline constexpr std::size_t failovers_kept = 10;            // elections that the status lists
 inline constexpr std::size_t runbook_bytes_max = 12U << 10U; // with its progress
 
 // Presence and messages (docs/presence.md).
@@ -137,12 +145,14 @@ inline constexpr std::int64_t message_age_ms_max = 10'000;
 // A message or step waits at most this long for the writes that its sender made before it. Then it is
 // dropped.
 inline constexpr std::int64_t earlier_writes_wait_ms = 60'000;
+// The memory for messages that wait for slow links, or for one callback.
 inline constexpr std::size_t messages_waiting_bytes_max = 8U << 20U;
 inline constexpr std::size_t message_gaps_max = 256; // in the numbers that came of one publisher
 // A frame is filled with this many bytes of steps, and then with as many bytes of messages.
 inline constexpr std::size_t presence_batch_bytes = 64U << 10U;
+// A peer's frame with more bytes of steps and messages is refused.
 inline constexpr std::size_t presence_frame_bytes_max = 256U << 10U;
-// A link gets no further frame while frames that cost presence_credit_bytes are under way. A frame costs the
+// A link gets no further frame while frames that cost presence_credit_bytes are in flight. A frame costs the
 // size of its records plus presence_frame_cost_bytes, which also bounds the number of small frames.
 inline constexpr std::size_t presence_credit_bytes = 16U << 10U;
 inline constexpr std::size_t presence_frame_cost_bytes = 1U << 10U;
@@ -154,10 +164,10 @@ static_assert(2 * presence_batch_bytes + 2 * presence_bytes_max + published_byte
 
 // Conflicts. One with more siblings than a resolver may get, or larger ones, waits for a person.
 inline constexpr std::size_t siblings_max = 1'000;
-inline constexpr std::size_t sibling_bytes_max = 8U << 20U;
-inline constexpr std::size_t strategies_max = 16;             // in a chain
-inline constexpr std::size_t strategy_says_bytes_max = 1'024; // its reason for not deciding
-inline constexpr std::size_t rules_max = 1'000;
+inline constexpr std::size_t sibling_bytes_max = 8U << 20U;     // all siblings together
+inline constexpr std::size_t strategies_max = 16;               // in a chain
+inline constexpr std::size_t strategy_reason_bytes_max = 1'024; // its reason for not deciding
+inline constexpr std::size_t rules_max = 1'000;                 // conflict rules of one replica
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
 // A clock that nobody confirms must have run evenly for this long before it ends objects. Members before
@@ -165,33 +175,34 @@ inline constexpr std::size_t who_bytes_max = 256; // the name of the person who 
 inline constexpr std::int64_t expired_kept_ms = 3'600'000;
 // The default for how long expired objects stay hidden while a holder of their area is away.
 inline constexpr std::uint64_t expired_wait_ms_max = 30 * std::uint64_t{86'400'000};
-inline constexpr std::int64_t expiry_look_ms = 1'000; // between looks for objects to remove
+inline constexpr std::int64_t expiry_poll_ms = 1'000; // between searches for objects to remove
 // Between two searches for increments that a write has replaced.
-inline constexpr std::int64_t leftovers_look_ms = 1'000;
+inline constexpr std::int64_t tombstone_poll_ms = 1'000;
 
 // The audit trail. It drops whole segments when they are too old or the trail is too large.
 inline constexpr std::size_t audit_value_bytes_max = 256; // of a larger value only a hash is kept
 inline constexpr std::size_t audit_siblings_max = 64; // kept with an entry; the others are counted
-inline constexpr std::size_t audit_entry_bytes_max = 1U << 20U;
-inline constexpr std::size_t audit_segment_bytes = 1U << 20U;
+inline constexpr std::size_t audit_entry_bytes_max = 1U << 20U; // one encoded entry
+inline constexpr std::size_t audit_segment_bytes = 1U << 20U;   // then a new file begins
 // The size and the age that a replica starts with; the application may choose others.
 inline constexpr std::uint64_t audit_bytes_max = 64U << 20U;
+// The default age at which entries are dropped: 90 days.
 inline constexpr std::uint64_t audit_age_ms_max = 90ULL * 24 * 3'600'000;
 // The least that the application may choose.
 inline constexpr std::uint64_t audit_bytes_min = 2 * audit_segment_bytes;
-inline constexpr std::uint64_t audit_age_ms_min = 3'600'000;
+inline constexpr std::uint64_t audit_age_ms_min = 3'600'000; // the least age: one hour
 // A new segment begins at least this often within the greatest age, if there are entries for it.
 inline constexpr std::uint64_t audit_segments_an_age = 8;
 // Between two searches for segments that are too old.
-inline constexpr std::uint64_t audit_look_ms = 600'000;
-static_assert(audit_look_ms < audit_age_ms_min && audit_age_ms_min <= audit_age_ms_max &&
+inline constexpr std::uint64_t audit_poll_ms = 600'000;
+static_assert(audit_poll_ms < audit_age_ms_min && audit_age_ms_min <= audit_age_ms_max &&
               audit_bytes_min <= audit_bytes_max);
 inline constexpr std::size_t audit_page_entries = 1'000; // in one answer
 // Entries that wait in memory while the disk takes none.
 inline constexpr std::size_t audit_waiting_max = 10'000;
-// A strategy that takes strategy_ms_slow is reported, at most once in strategy_slow_said_ms.
+// A strategy that takes strategy_ms_slow is reported, at most once in strategy_slow_report_ms.
 inline constexpr std::int64_t strategy_ms_slow = 20;
-inline constexpr std::int64_t strategy_slow_said_ms = 600'000;
+inline constexpr std::int64_t strategy_slow_report_ms = 600'000;
 
 // Clocks.
 inline constexpr std::uint64_t clock_drift_ms_max = 60'000;
@@ -201,8 +212,8 @@ inline constexpr std::uint64_t clock_ceiling_ms = 5'000;
 // The ceiling is raised when the newest stamp is this close to it.
 inline constexpr std::uint64_t clock_ceiling_left_ms = 1'000;
 // Members whose clocks are ahead (clock/member_clocks.hpp).
-inline constexpr std::size_t clocks_ahead_max = 100; // told to a peer
-// What other members tell of them is forgotten after this time.
+inline constexpr std::size_t clocks_ahead_max = 100; // in one report to a peer
+// What other members report of them is forgotten after this time.
 inline constexpr std::int64_t clock_hearsay_ms_max = 10'000;
 
 // Open files of the process. Every connection leaves this many free for the replica's own files.
@@ -211,7 +222,7 @@ inline constexpr std::size_t files_for_disk = 32;
 // operator.
 inline constexpr std::size_t files_for_owner = 96;
 // Between two reports of refused connections.
-inline constexpr std::int64_t refused_said_ms = 60'000;
+inline constexpr std::int64_t refused_report_ms = 60'000;
 
 // The log.
 inline constexpr std::size_t segment_bytes_target = 64U << 20U;
@@ -221,7 +232,7 @@ inline constexpr std::uint32_t lazy_sync_interval_ms = 5'000; // sync policy `no
 // While something changes, a replica notes its vector this often. A restore to a time is no more exact.
 inline constexpr std::uint32_t mark_ms = 1'000;
 
-inline constexpr std::size_t reverted_keys_told_max = 10'000; // that a dry run of a revert lists
+inline constexpr std::size_t reverted_keys_listed_max = 10'000; // that a dry run of a revert lists
 
 // Snapshots.
 inline constexpr std::size_t snapshot_chunk_bytes = 256U << 10U; // of objects, before compression
@@ -252,12 +263,13 @@ inline constexpr std::int64_t bad_state_ms = 60'000;
 
 // When snapshots are made, and how large the log gets: the application may choose others.
 inline constexpr std::uint64_t snapshot_log_bytes = 128U << 20U;
-inline constexpr std::uint64_t snapshot_interval_ms = 3'600'000;
+inline constexpr std::uint64_t snapshot_interval_ms = 3'600'000; // one hour
+// Up to this size the log is kept for members that have not confirmed it.
 inline constexpr std::uint64_t log_bytes_max = std::uint64_t{1} << 30U;
 // For an application that sets none, on a small disk: a snapshot is made when the log has grown by a 16th of
 // the disk, and the log may take a quarter of the disk.
 inline constexpr std::uint64_t disk_per_snapshot_log = 16;
-inline constexpr std::uint64_t disk_per_log = 4;
+inline constexpr std::uint64_t disk_per_log = 4; // the log may take a quarter
 // The log that is kept for other members leaves this much of the disk free, or a 16th of the disk if that is
 // less.
 inline constexpr std::uint64_t disk_reserve_bytes = 256U << 20U;
@@ -270,7 +282,7 @@ inline constexpr std::int64_t lent_wait_ms_min = 10'000;
 inline constexpr std::size_t unlogged_bytes_max = 10U << 20U;
 // A transaction on the loop cannot wait for it, and is refused from here on.
 inline constexpr std::size_t unlogged_on_loop_bytes_max = 2 * unlogged_bytes_max;
-inline constexpr std::size_t subscriptions_max = 10'000;
+inline constexpr std::size_t subscriptions_max = 10'000; // of one kind, at one replica
 // Events that wait for slow callbacks get a share of the memory budget for buffers. When the share is full,
 // only the changed keys are kept, up to this size. Beyond this size only the removed keys are kept, and all
 // other keys count as possibly changed.
@@ -279,33 +291,36 @@ inline constexpr std::size_t late_conflicts_max = 10'000;     // of which the ne
 inline constexpr std::size_t log_events_waiting_max = 10'000; // for the application's function
 // Callbacks that were posted to the application's own loop and have not run yet. Further ones wait in weft.
 inline constexpr std::size_t tasks_elsewhere_max = 1'000;
-// After a state transfer subscribers are told of the keys that it changed: this many at once, this often.
-inline constexpr std::size_t state_keys_told_max = 1'000;
+// After a state transfer subscribers are notified of the keys that it changed: this many in one event.
+inline constexpr std::size_t state_keys_per_event_max = 1'000;
+// The pause between two such events.
 inline constexpr std::int64_t state_keys_ms = 10;
 
 // Indexes, live results and SQL.
 inline constexpr std::size_t indexes_max = 64;             // in one area
 inline constexpr std::size_t keys_indexed_at_once = 1'000; // writers wait that long
-inline constexpr std::int64_t follower_pause_ms = 10;      // between two looks of a live result
-// Size of the keys that a live result has yet to look at. Beyond it the result reads its whole collection
+inline constexpr std::int64_t follower_pause_ms = 10;      // between two updates of a live result
+// Size of the keys that a live result has yet to read. Beyond it the result reads its whole collection
 // again.
 inline constexpr std::size_t touched_keys_bytes_max = 4U << 20U;
 inline constexpr std::size_t sql_bytes_max = 100'000; // of a query
-inline constexpr std::int64_t sql_ms_max = 10'000;
+inline constexpr std::int64_t sql_ms_max = 10'000;    // the default for one query
+// The default memory for one query, with its answer.
 inline constexpr std::size_t sql_memory_bytes_max = 256U << 20U;
-inline constexpr std::size_t sql_value_bytes_max = 8U << 20U;
-inline constexpr int sql_pattern_bytes_max = 500;         // of LIKE and GLOB
-inline constexpr std::size_t sql_objects_sampled = 1'000; // their fields are a table's columns
-inline constexpr std::size_t sql_columns_max = 1'000;
-inline constexpr std::size_t sql_tables_searched = 10'000; // for a name with other capitals
-inline constexpr std::size_t sql_areas_max = 2'000;        // that one query reads
-inline constexpr std::size_t sql_watches_max = 64;         // at a node; each has a thread
+inline constexpr std::size_t sql_value_bytes_max = 8U << 20U; // one text or blob in a query
+inline constexpr int sql_pattern_bytes_max = 500;             // of LIKE and GLOB
+inline constexpr std::size_t sql_objects_sampled = 1'000;     // their fields are a table's columns
+inline constexpr std::size_t sql_columns_max = 1'000;         // of one table
+inline constexpr std::size_t sql_tables_searched = 10'000;    // for a name with other capitals
+inline constexpr std::size_t sql_areas_max = 2'000;           // that one query reads
+inline constexpr std::size_t sql_watches_max = 64;            // at a node; each has a thread
 
 // The memory budget for data on its way: the default, and the minimum. The minimum lets a frame, a run and a
 // transaction of every legal size pass. The newest runs of the log get log_tail_bytes_max of the budget. Five
 // other uses get equal shares of the rest, so a use that is full takes nothing from the others.
 inline constexpr std::uint64_t buffer_bytes_max = 352U << 20U;
-inline constexpr std::uint64_t buffer_bytes_min = 160U << 20U;
+inline constexpr std::uint64_t buffer_bytes_min = 160U << 20U; // the least that may be chosen
+// What each of those five uses gets of a budget of that size.
 constexpr std::size_t buffer_share(std::uint64_t of_bytes) {
     return static_cast<std::size_t>((of_bytes - log_tail_bytes_max) / 5);
 }
@@ -321,8 +336,8 @@ inline constexpr std::uint32_t http_idle_ms_max = 60'000;            // then a c
 inline constexpr std::uint32_t http_silence_ms_max = 5'000;          // before its first request
 // A watcher that takes nothing for this long is cut off.
 inline constexpr std::uint32_t http_stall_ms_max = 10'000;
-inline constexpr std::size_t http_keys_max = 100'000; // in one answer
-inline constexpr std::size_t http_keys_bytes_max = 4U << 20U;
+inline constexpr std::size_t http_keys_max = 100'000;         // in one answer
+inline constexpr std::size_t http_keys_bytes_max = 4U << 20U; // of the keys in one answer
 inline constexpr std::size_t http_readers = 3; // threads that count keys and answer SQL
 inline constexpr std::size_t keys_counted_at_once = 20'000; // writers wait that long
 // Objects of one page. The last of them may exceed this.
@@ -330,9 +345,9 @@ inline constexpr std::size_t http_page_bytes = 1U << 20U;
 inline constexpr std::size_t http_large_body_bytes = 64U << 10U; // larger ones wait for each other
 inline constexpr std::size_t http_large_answer_bytes = 64U << 10U; // larger ones share a budget
 inline constexpr std::size_t http_answer_bytes_max = 8U << 20U;    // with one object
-inline constexpr std::size_t watch_bytes_max = 8U << 20U;    // sent to a watcher, not taken yet
-inline constexpr std::size_t watch_slice_bytes = 64U << 10U; // turned into text in one go
-inline constexpr std::size_t import_line_bytes_max = 4U << 20U;
+inline constexpr std::size_t watch_bytes_max = 8U << 20U;       // sent to a watcher, not taken yet
+inline constexpr std::size_t watch_slice_bytes = 64U << 10U;    // turned into text in one go
+inline constexpr std::size_t import_line_bytes_max = 4U << 20U; // one line of `weft import`
 
 // The state budget that a replica starts with; the application may choose another.
 inline constexpr std::uint64_t state_bytes_max = 8ULL << 30U;
@@ -361,5 +376,24 @@ static_assert(favored_ms_max < stall_ms_max, "or who waits for it counts as stal
 static_assert(buffer_share(buffer_bytes_min) / 3 >= http_body_bytes_max);
 static_assert(buffer_share(buffer_bytes_min) / 3 >= http_answer_bytes_max);
 static_assert(buffer_share(buffer_bytes_min) / 3 >= watch_bytes_max);
+
+// The name that strategy_reason_bytes_max had in 0.2.0.
+inline constexpr auto strategy_says_bytes_max = strategy_reason_bytes_max;
+// The name that expiry_poll_ms had in 0.2.0.
+inline constexpr auto expiry_look_ms = expiry_poll_ms;
+// The name that tombstone_poll_ms had in 0.2.0.
+inline constexpr auto leftovers_look_ms = tombstone_poll_ms;
+// The name that audit_poll_ms had in 0.2.0.
+inline constexpr auto audit_look_ms = audit_poll_ms;
+// The name that strategy_slow_report_ms had in 0.2.0.
+inline constexpr auto strategy_slow_said_ms = strategy_slow_report_ms;
+// The name that refused_report_ms had in 0.2.0.
+inline constexpr auto refused_said_ms = refused_report_ms;
+// The name that reverted_keys_listed_max had in 0.2.0.
+inline constexpr auto reverted_keys_told_max = reverted_keys_listed_max;
+// The name that state_keys_per_event_max had in 0.2.0.
+inline constexpr auto state_keys_told_max = state_keys_per_event_max;
+// The name that listener_handshakes_max had in 0.2.0.
+inline constexpr auto greetings_max = listener_handshakes_max;
 
 } // namespace weft::limits

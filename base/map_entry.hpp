@@ -42,6 +42,7 @@ struct map_entry {
 
     static constexpr bool trivially_relocatable =
         weft::trivially_relocatable<Key> && weft::trivially_relocatable<Value>;
+    // For structured bindings: 0 is the key, and 1 the value.
     template <std::size_t Which>
     [[nodiscard]] const auto& get() const {
         if constexpr (Which == 0) return key;

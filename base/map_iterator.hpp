@@ -19,6 +19,7 @@ public:
 
     reference operator*() const { return Map::template items<value_type>(nodes_[0])[at_[0]]; }
     const value_type* operator->() const { return &**this; }
+    // The timer of this entry. It is unset if the entry has none.
     [[nodiscard]] map_timer timer() const {
         return nodes_[0]->timed ? Map::template timers<value_type>(nodes_[0])[at_[0]] : map_timer();
     }

@@ -21,15 +21,18 @@ public:
     }
 
     explicit operator bool() const { return due() != unset; }
+    // In the caller's unit of time; `unset` for a timer that is not set.
     [[nodiscard]] std::int64_t due() const {
         return std::int64_t{due_[0]} | std::int64_t{due_[1]} << 16U | std::int64_t{due_[2]} << 32U;
     }
+    // The 64 bits that the constructor was given.
     [[nodiscard]] std::uint64_t note() const {
         std::uint64_t out = 0;
         std::memcpy(&out, note_.data(), sizeof out);
         return out;
     }
 
+    // The timer that is due first; an unset one if `all` is empty.
     [[nodiscard]] static map_timer earliest(std::span<const map_timer> all) {
         auto first = std::ranges::min_element(all, {}, &map_timer::due);
         return first == all.end() ? map_timer() : *first;

@@ -42,7 +42,7 @@ namespace weft {
 template <class Key, class Value, class Less = std::less<>>
 class ordered_map {
 public:
-    using entry = map_entry<Key, Value>;
+    using entry = map_entry<Key, Value>; // a key with its value
 
 private:
     struct fence;
@@ -148,7 +148,7 @@ public:
     [[nodiscard]] const_iterator end() const { return {}; }
 
     template <class K>
-    [[nodiscard]] const_iterator lower_bound(const K& key) const {
+    [[nodiscard]] const_iterator lower_bound(const K& key) const { // the first not less than `key`
         place where = descend(key);
         if (where.leaf != nullptr) where.at[0] = lower_bound(where.leaf, key);
         return {root_.get(), where.at};
@@ -166,7 +166,7 @@ public:
     }
 
     template <class K>
-    [[nodiscard]] Value* find(const K& key) {
+    [[nodiscard]] Value* find(const K& key) { // null if it is not there
         place where = seek(key);
         return where.found ? &items<entry>(own(where))[where.at[0]].value : nullptr;
     }
@@ -176,11 +176,11 @@ public:
         return found == nullptr ? nullptr : &found->value;
     }
     template <class K>
-    [[nodiscard]] const entry* find_entry(const K& key) const {
+    [[nodiscard]] const entry* find_entry(const K& key) const { // the same, with the key
         place where = seek(key);
         return where.found ? &items<entry>(where.leaf)[where.at[0]] : nullptr;
     }
-    // The last entry, and the last one that is less than `key`. Null if there is none.
+    // `last` is the last entry, and last_below the last one that is less than `key`. Null if there is none.
     [[nodiscard]] const entry* last() const { return last_in(root_.get()); }
     template <class K>
     [[nodiscard]] const entry* last_below(const K& key) const {
@@ -218,7 +218,7 @@ public:
         mutable bool seen_ = false; // where_ also has the entry that `sight` gave
 
     public:
-        [[gnu::always_inline]] void fetch() const {
+        [[gnu::always_inline]] void fetch() const { // prefetches the leaf
             if (where_.leaf == nullptr) return;
             __builtin_prefetch(where_.leaf);
             __builtin_prefetch(marks<entry>(where_.leaf) + cache_line_bytes);
@@ -293,7 +293,7 @@ public:
             fetch_entries(where.leaf);
             where.at[0] = lower_bound(where.leaf, key);
         }
-        tell_neighbours(where.at, between);
+        report_neighbours(where.at, between);
         node_pointer right = insert(root_, where.at, fresh, true);
         ++size_;
         if (!right) {
@@ -308,7 +308,7 @@ public:
     }
 
     template <class K>
-    bool erase(const K& key) {
+    bool erase(const K& key) { // false if it was not there
         place where = seek(key);
         if (!where.found) return false;
         erase_at(root_, where.at);
@@ -436,7 +436,7 @@ private:
     }
 
     template <class Between>
-    void tell_neighbours(const path& at, Between& between) const {
+    void report_neighbours(const path& at, Between& between) const {
         bool first = true; // leaf of all
         bool last = true;
         const node* leaf = root_.get();

@@ -10,10 +10,10 @@ class random_generator {
 public:
     explicit random_generator(std::uint64_t seed);
 
-    [[nodiscard]] std::uint64_t next();
+    [[nodiscard]] std::uint64_t next();                                        // 64 uniform bits
     [[nodiscard]] std::uint64_t below(std::uint64_t end);                      // [0, end); end > 0
     [[nodiscard]] std::int64_t between(std::int64_t first, std::int64_t last); // inclusive
-    [[nodiscard]] bool chance(double probability);
+    [[nodiscard]] bool chance(double probability); // true with that probability, which is 0 to 1
     [[nodiscard]] random_generator fork(); // an independent generator, for a part of its own
 
 private:

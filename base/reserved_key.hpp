@@ -41,6 +41,7 @@ inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};
 inline constexpr std::string_view registers_key{"\0weft-registers", 15};
 inline constexpr std::string_view redis_area_prefix = "redis:";
 
+// Whether a key belongs to weft itself: it begins with reserved_prefix.
 [[nodiscard]] constexpr bool is_reserved(std::string_view key) {
     // The first character decides nearly always, and costs no call.
     return !key.empty() && key.front() == reserved_prefix.front() &&

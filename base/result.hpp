@@ -26,7 +26,7 @@ enum class errc : std::uint8_t {
     over_limit,         // a bound of base/limits.hpp would be crossed
     wrong_type,         // the object or value there has another type
     not_found,          // no such object, field, peer or file
-    outdated,           // what a caller decided on has changed since it looked
+    outdated,           // what a caller decided on has changed since it was read
     bound_exceeded,     // beyond the local rights of a bounded counter, or beyond a rule's bound
     nested_transaction, // a transaction was started inside a transaction
     aborted,            // the transaction's function asked to roll back
@@ -47,10 +47,10 @@ enum class errc : std::uint8_t {
     disk_full,          // no space left
     log_damaged,        // a log record before the durable mark is unreadable
     locked,             // another process holds the directory
-    stale_token,        // the token is of an earlier primary
+    stale_token,        // the fencing token is of an earlier primary
     read_only,          // this replica takes no local writes
-    unauthenticated,    // the request has no token, or one that the node does not know
-    forbidden,          // the token is known, but does not allow this request
+    unauthenticated,    // the request has no access token, or one that the node does not know
+    forbidden,          // the access token is known, but does not allow this request
     not_held,           // this member does not hold that area
     not_here_yet,       // this member holds the area, and its state has not come yet
 };
@@ -59,8 +59,10 @@ enum class errc : std::uint8_t {
 enum class reaction : std::uint8_t { correct_call, retry, reconnect, drop_session, stop_replica };
 
 [[nodiscard]] std::string_view to_string(errc code);
+// What a caller should do about an error with that code.
 [[nodiscard]] reaction reaction_to(errc code);
 
+// Why a call failed: a code for programs, and a text for people.
 struct error {
     errc code;
     // Where, why and the remedy: "tcp://db2:7411 frame 12: body 9 MiB, limit 4 MiB"
@@ -86,7 +88,7 @@ using result = tl::expected<T, error>;
 
 // Throw for a result: its error, or that it holds none.
 [[noreturn]] void throw_failure(const error& why);
-[[noreturn]] void throw_no_failure();
+[[noreturn]] void throw_no_failure(); // error() was called on a result that has a value
 
 // Whether T is a tl::expected, with any type of error.
 template <class T>
@@ -354,6 +356,7 @@ private:
 
 namespace weft {
 
+// Makes an error that converts to any result: `return fail(errc::not_found, "no such peer");`
 [[nodiscard]] tl::unexpected<error> fail(errc code, std::string detail);
 [[nodiscard]] tl::unexpected<error> fail(error failure);
 

@@ -19,11 +19,12 @@ namespace weft {
 class short_bytes {
 public:
     static constexpr bool trivially_relocatable = true; // see ordered_map
-    static constexpr std::size_t inside_max = 14;
+    static constexpr std::size_t inside_max = 14;       // bytes that need no allocation
     // More bytes than this cost more to copy than to share.
     static constexpr std::size_t copied_max = 512;
 
     short_bytes() = default;
+    // Copies `content`.
     explicit short_bytes(byte_view content) { hold(content); }
     // Bytes that lie elsewhere, and must do so as long as this object and whatever it was moved to. Copies
     // have their own.
@@ -62,6 +63,7 @@ public:
     // over again and again asks for none. Of lent bytes it takes a copy.
     void take(short_bytes&& from);
 
+    // Whether the bytes are borrowed: see `lent`.
     [[nodiscard]] bool is_lent() const { return size_ == elsewhere; }
     [[nodiscard]] byte_view view() const { // lives as long as this object
         if (size_ <= inside_max) return {store_, size_};

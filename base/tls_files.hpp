@@ -13,6 +13,7 @@ struct tls_files {
     // Certificates of the authorities that sign members. Their lists of revoked certificates may follow.
     std::string ca = {};
 
+    // Whether a secret or a certificate is named, so that TLS can be used.
     [[nodiscard]] bool given() const { return !secret.empty() || !cert.empty(); }
     bool operator==(const tls_files&) const = default;
 };

@@ -16,14 +16,16 @@ public:
     causal_context() = default;
     explicit causal_context(version_vector seen) : vector_(std::move(seen)) {}
 
-    [[nodiscard]] bool covers(dot d) const;
+    [[nodiscard]] bool covers(dot d) const; // in the vector or in the cloud
     // The next dot of `replica`: one above everything seen of it.
     [[nodiscard]] dot next(replica_id replica) const;
 
-    void insert(dot d);
-    void join(const causal_context& other);
+    void insert(dot d);                     // does nothing if it is covered
+    void join(const causal_context& other); // afterwards it has seen what either had seen
 
+    // The dots that were seen without a gap.
     [[nodiscard]] const version_vector& vector() const { return vector_; }
+    // The dots beyond the vector, sorted.
     [[nodiscard]] const std::vector<dot>& cloud() const { return cloud_; }
     [[nodiscard]] bool empty() const { return vector_.empty() && cloud_.empty(); }
     bool operator==(const causal_context&) const = default;

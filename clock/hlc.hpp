@@ -9,8 +9,11 @@ namespace weft {
 struct hlc {
     std::uint64_t raw = 0;
 
+    // The least stamp of that millisecond.
     static constexpr hlc at_ms(std::uint64_t unix_ms) { return {unix_ms << 16U}; }
+    // The physical part, in Unix milliseconds.
     [[nodiscard]] constexpr std::uint64_t ms() const { return raw >> 16U; }
+    // The counter that orders the stamps of one millisecond.
     [[nodiscard]] constexpr std::uint16_t logical() const {
         return static_cast<std::uint16_t>(raw);
     }
@@ -50,12 +53,14 @@ public:
 
     // While the time is distrusted, each stamp is the last one + 1, whatever the time is.
     void distrust_wall(bool distrusted) { wall_distrusted_ = distrusted; }
+    // What distrust_wall set last.
     [[nodiscard]] bool wall_distrusted() const { return wall_distrusted_; }
 
-    [[nodiscard]] hlc last() const { return last_; }
+    [[nodiscard]] hlc last() const { return last_; }       // the highest stamp given or observed
     [[nodiscard]] hlc ceiling() const { return ceiling_; } // the last one persisted
     // The new ceiling to persist, if stamps are near the last one or past it; else nothing (raw 0).
     [[nodiscard]] hlc ceiling_needed() const;
+    // Call this once the result of ceiling_needed is durable.
     void ceiling_persisted(hlc ceiling) { ceiling_ = ceiling; }
 
 private:

@@ -11,8 +11,8 @@ namespace weft {
 // member is known to have. Members are counted by name, because a member may have had several replica ids.
 class stability {
 public:
-    void add_member(const std::string& name); // it has seen nothing until it says so
-    void remove_member(const std::string& name);
+    void add_member(const std::string& name);              // it has seen nothing until it says so
+    void remove_member(const std::string& name);           // it no longer holds the frontier back
     void keep_members(const std::set<std::string>& names); // those and no others
     // Vectors of one member grow; an older one that arrives late changes nothing.
     void seen_by(const std::string& name, const version_vector& durable);
@@ -31,6 +31,7 @@ public:
     [[nodiscard]] version_vector frontier() const;
     // How many members durably have `d`.
     [[nodiscard]] std::size_t members_with(dot d) const;
+    // How many members there are.
     [[nodiscard]] std::size_t members() const { return seen_.size(); }
 
 private:

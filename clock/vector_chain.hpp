@@ -17,6 +17,7 @@ namespace weft {
 //   cost    open: O(1) for a whole vector, O(ids log ids) for one of the chain, as for all else
 class vector_chain {
 public:
+    // One vector of the chain, as its difference to the one before.
     struct link {
         replica_id owner{};
         // A small vector that is stated whole. The next link then differs from the one before this.
@@ -28,6 +29,7 @@ public:
     };
 
     vector_chain() : vector_chain(std::size_t{4} << 20U) {}
+    // `whole_bytes` bounds the memory for vectors that are kept whole. The default is 4 MiB.
     explicit vector_chain(std::size_t whole_bytes) : whole_bytes_(whole_bytes) {}
 
     // The whole vector of `owner`, to be read or changed until the next call; empty if there is none yet.

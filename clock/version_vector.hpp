@@ -18,6 +18,7 @@ namespace weft {
 //   source  Mattern 1989, Fidge 1988; as version vectors Parker et al. 1983
 class version_vector {
 public:
+    // All operations of `replica` up to `counter` were seen.
     struct entry {
         replica_id replica{};
         std::uint64_t counter = 0;
@@ -26,11 +27,13 @@ public:
     };
 
     version_vector() = default;
-    version_vector(std::initializer_list<entry> entries);
+    version_vector(std::initializer_list<entry> entries); // in any order
 
-    [[nodiscard]] std::uint64_t at(replica_id replica) const;
+    [[nodiscard]] std::uint64_t at(replica_id replica) const; // 0 for an id that is absent
+    // Whether that operation was seen.
     [[nodiscard]] bool covers(dot d) const { return d.counter <= at(d.replica); }
     [[nodiscard]] bool covers(const version_vector& other) const; // at or after it
+    // Whether each of the two has seen something that the other has not.
     [[nodiscard]] bool concurrent_with(const version_vector& other) const;
 
     // Raises the entry of `replica` to at least `counter`.
@@ -46,6 +49,7 @@ public:
     // How many operations this vector covers that `other` does not.
     [[nodiscard]] std::uint64_t operations_beyond(const version_vector& other) const;
 
+    // Sorted by replica id. The next change invalidates the view. A temporary gives its entries away.
     [[nodiscard]] std::span<const entry> entries() const& WEFT_BORROWED { return entries_; }
     [[nodiscard]] std::vector<entry> entries() && { return std::move(entries_); }
     [[nodiscard]] std::size_t size() const { return entries_.size(); }

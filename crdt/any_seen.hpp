@@ -18,6 +18,7 @@ public:
         if constexpr (requires { of.writer(); }) writer_ = of.writer();
     }
 
+    // Whether the wrapped object has seen that dot.
     [[nodiscard]] bool covers(dot d) const { return covers_(of_, d); }
     // The writer, if this is what one operation has seen. Nothing if this is the context of a whole state.
     [[nodiscard]] const std::optional<replica_id>& writer() const { return writer_; }

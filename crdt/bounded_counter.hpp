@@ -43,11 +43,13 @@ struct bounded_spec {
 //           invariants", SRDS 2015; escrow: O'Neil 1986
 class bounded_store {
 public:
+    // The rights that a replica has sent to one other replica.
     struct sent_rights {
         replica_id to{};
         std::uint64_t amount = 0; // in all
         bool operator==(const sent_rights&) const = default;
     };
+    // What one replica has done to the counter. The amounts are totals, and only grow.
     struct row {
         replica_id replica{};
         std::uint64_t last_op = 0;
@@ -56,11 +58,13 @@ public:
         std::vector<sent_rights> sent; // sorted by replica
         bool operator==(const row&) const = default;
     };
+    // The counter of one spec.
     struct instance {
         bounded_spec spec;
         std::vector<row> rows; // sorted by replica
 
         [[nodiscard]] std::int64_t read() const; // saturates
+        // How far that replica alone may still move the value towards the bound.
         [[nodiscard]] std::uint64_t rights_of(replica_id replica) const;
         // The rights of several ids together; `ids` are sorted.
         [[nodiscard]] std::uint64_t rights_of(std::span<const replica_id> ids) const;
@@ -71,7 +75,9 @@ public:
 
     // Fragments. The caller has checked with `check_add` and `check_transfer`.
     [[nodiscard]] static bounded_store create(dot fresh, const bounded_spec& spec);
+    // The fragment that moves the value by `by`.
     [[nodiscard]] bounded_store add(dot fresh, const bounded_spec& spec, std::int64_t by) const;
+    // The fragment that sends `amount` rights of `fresh.replica` to `to`.
     [[nodiscard]] bounded_store transfer(dot fresh, const bounded_spec& spec, replica_id to,
                                          std::uint64_t amount) const;
 
@@ -79,11 +85,14 @@ public:
     // `self` is one id, or all ids whose rights a replica spends, sorted. `name` gives the holder of an id's
     // rights; several ids may have one holder.
     using name_of_id = std::function<std::string(replica_id)>;
+    // Whether `self` may add `by`. Also not_found before the counter was created, and over_limit if the value
+    // or the sum of all gains would overflow.
     [[nodiscard]] result<void> check_add(
         std::span<const replica_id> self, const bounded_spec& spec, std::int64_t by,
         const name_of_id& name = [](replica_id id) { return to_string(id); }) const;
     [[nodiscard]] result<void> check_add(replica_id self, const bounded_spec& spec,
                                          std::int64_t by) const;
+    // Whether `self` may send that many rights. bound_exceeded if it has fewer, and for an amount of 0.
     [[nodiscard]] result<void> check_transfer(std::span<const replica_id> self,
                                               const bounded_spec& spec, std::uint64_t amount) const;
     [[nodiscard]] result<void> check_transfer(replica_id self, const bounded_spec& spec,
@@ -94,10 +103,13 @@ public:
     [[nodiscard]] const instance* chosen() const {
         return instances_.empty() ? nullptr : &instances_[0];
     }
+    // Null if no counter was created with that spec.
     [[nodiscard]] const instance* find(const bounded_spec& spec) const;
+    // All counters under this key, sorted by spec. There are several after concurrent creations.
     [[nodiscard]] const std::vector<instance>& instances() const { return instances_; }
     [[nodiscard]] bool empty() const { return instances_.empty(); }
 
+    // Joins row by row: the row with the higher op stays.
     void join(const bounded_store& other);
     void join(const bounded_spec& spec, const row& theirs); // one row of another state
     template <seen Mine, seen Theirs>
@@ -122,6 +134,7 @@ private:
     std::vector<instance> instances_; // sorted by spec
 };
 
+// Appends a spec in the form that decode_bounded_spec reads.
 void encode(byte_writer& out, const bounded_spec& spec);
 [[nodiscard]] bounded_spec decode_bounded_spec(byte_reader& in);
 
@@ -133,12 +146,15 @@ public:
     // The first state, made by one replica (`spec.creator`, which must be `fresh.replica`).
     [[nodiscard]] static bounded_counter create(dot fresh, const bounded_spec& spec);
 
+    // `increment` and `decrement` give the delta that moves the value. not_found before it was created.
     [[nodiscard]] result<bounded_counter> increment(dot fresh, std::int64_t by) const;
     [[nodiscard]] result<bounded_counter> decrement(dot fresh, std::int64_t by) const;
+    // The delta that gives rights of `fresh.replica` to `to`.
     [[nodiscard]] result<bounded_counter> transfer(dot fresh, replica_id to,
                                                    std::uint64_t amount) const;
 
     [[nodiscard]] std::int64_t read() const; // 0 before it was created
+    // How far that replica may still move the value towards the bound.
     [[nodiscard]] std::uint64_t rights_of(replica_id replica) const;
 };
 

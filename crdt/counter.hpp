@@ -19,6 +19,7 @@ namespace weft {
 //           2016
 class counter_store {
 public:
+    // The increments of one replica, and how many of them a reset has taken back.
     struct row {
         replica_id replica{};
         std::uint64_t last_op = 0;
@@ -26,12 +27,13 @@ public:
         std::uint64_t reset_op = 0;
         std::int64_t reset_sum = 0;
 
+        // Whether it has an increment that no reset has seen.
         [[nodiscard]] bool live() const { return last_op > reset_op; }
         bool operator==(const row&) const = default;
     };
 
     counter_store() = default;
-    explicit counter_store(row only);
+    explicit counter_store(row only); // a fragment of one row
 
     // The fragment that adds `by` under `fresh`; joins of it touch only that row.
     [[nodiscard]] counter_store increment(dot fresh, std::int64_t by) const;
@@ -40,12 +42,14 @@ public:
     // True if the replica's own sum would leave the range of 64 bits.
     [[nodiscard]] bool would_overflow(replica_id replica, std::int64_t by) const;
 
-    [[nodiscard]] std::int64_t read() const; // saturates
-    [[nodiscard]] const row* find(replica_id replica) const;
+    [[nodiscard]] std::int64_t read() const;                 // saturates
+    [[nodiscard]] const row* find(replica_id replica) const; // null if that replica never wrote
+    // Sorted by replica. Rows that were reset are included.
     [[nodiscard]] const std::vector<row>& rows() const { return rows_; }
-    [[nodiscard]] bool live() const;
+    [[nodiscard]] bool live() const; // some row is live, so readers see the counter
     [[nodiscard]] bool empty() const { return rows_.empty(); }
 
+    // Joins row by row: of each pair, the one with the higher op stays.
     void join(const counter_store& other);
     template <seen Mine, seen Theirs>
     void join(const counter_store& other, const Mine&, const Theirs&) {
@@ -74,15 +78,18 @@ private:
 //           writing
 class counter : public causal_type<counter, counter_store> {
 public:
+    // The delta that adds `by` under `fresh`, which must not be in the context yet.
     [[nodiscard]] counter increment(dot fresh, std::int64_t by = 1) const {
         return delta(state_.store.increment(fresh, by), fresh, dot_set());
     }
+    // The delta that subtracts `by`.
     [[nodiscard]] counter decrement(dot fresh, std::int64_t by = 1) const {
         return increment(fresh, static_cast<std::int64_t>(0 - static_cast<std::uint64_t>(by)));
     }
     // The delta that takes back exactly the increments seen here.
     [[nodiscard]] counter reset() const { return delta(state_.store.reset(), {}, dot_set()); }
 
+    // The sum of all increments that no reset has seen.
     [[nodiscard]] std::int64_t read() const { return state_.store.read(); }
 };
 

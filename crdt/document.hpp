@@ -32,24 +32,29 @@ public:
         std::int64_t sum = 0;
         bool operator==(const progress&) const = default;
     };
+    // One replica that has written under a creation. `first` is its first such operation.
     struct writer {
         dot first;
         std::vector<progress> before; // by place
         bool operator==(const writer&) const = default;
     };
+    // One operation that created the map, and the replicas that have written under it.
     struct creation {
         dot at;
         std::vector<writer> writers;
 
+        // Null if that replica has not written under this creation.
         [[nodiscard]] const writer* find(replica_id who) const;
         bool operator==(const creation&) const = default;
     };
 
+    // The creations that live, sorted by dot.
     [[nodiscard]] const std::vector<creation>& all() const { return all_; }
-    [[nodiscard]] bool has(dot at) const;
+    [[nodiscard]] bool has(dot at) const; // whether that creation lives
     [[nodiscard]] bool empty() const { return all_.empty(); }
     [[nodiscard]] static bool live() { return false; } // it is no field
 
+    // The result of of_write.
     enum class standing : std::uint8_t { dead, first, known };
     // Classifies a write of `who`. `dead`: it saw no living creation. `first`: it saw a creation that does
     // not know `who` yet. `known`: neither.
@@ -58,7 +63,7 @@ public:
     // `who` has not written under some creation yet.
     [[nodiscard]] std::uint64_t newest_beginning(replica_id who) const;
 
-    void create(dot fresh);
+    void create(dot fresh); // adds a creation, still without writers
     // Adds the writer to each creation that the writer saw and that does not know it yet.
     void add(const writer& fresh, const any_seen& seen);
     // The map's join calls end_creations before this.

@@ -15,6 +15,8 @@
 // context (a replica's version vector) or own theirs (`causal`).
 //
 //   join    keep a dot if both sides hold it, or if one side holds it and the other has not seen it
+//   shared  each store has `for_each_dot`, which visits its live dots; `encode_to`, which appends its bytes;
+//           and `decode_from`, which reads them and records an error in the reader
 //   source  Almeida, Shoker, Baquero, "Delta state replicated data types", JPDC 2018, section 7
 namespace weft {
 
@@ -25,23 +27,28 @@ concept seen = requires(const S& s, dot d) {
     { s.covers(d) } -> std::convertible_to<bool>;
 };
 
+// Has seen no dot: a join with it removes nothing.
 struct nothing_seen {
-    [[nodiscard]] static bool covers(dot) { return false; }
+    [[nodiscard]] static bool covers(dot) { return false; } // always false
 };
 
+// Has seen one dot: a write with it replaces just that entry.
 struct only_seen {
     dot at;
-    [[nodiscard]] bool covers(dot d) const { return d == at; }
+    [[nodiscard]] bool covers(dot d) const { return d == at; } // true for `at` alone
 };
 
+// The payload of a store that holds only dots. It takes no memory.
 struct no_payload {
     auto operator<=>(const no_payload&) const = default;
 };
 
+// Appends a dot: eight bytes of replica id, and the counter as a varint.
 inline void encode(byte_writer& out, dot d) {
     out.u64(static_cast<std::uint64_t>(d.replica));
     out.varint(d.counter);
 }
+// Reads what `encode` appends. The counter 0 is an error of `in`.
 [[nodiscard]] inline dot decode_dot(byte_reader& in) {
     dot d{replica_id{in.u64()}, in.varint()};
     if (d.counter == 0) in.reject("dot with counter 0");
@@ -50,6 +57,7 @@ inline void encode(byte_writer& out, dot d) {
 // The context that has seen exactly these dots, in any order. O(n log n).
 [[nodiscard]] causal_context context_of(std::vector<dot> dots);
 
+// The live dots of a store, in the order of its for_each_dot.
 template <class Store>
 [[nodiscard]] std::vector<dot> dots_of(const Store& store) {
     std::vector<dot> out;
@@ -57,6 +65,7 @@ template <class Store>
     return out;
 }
 
+// Appends a context in the form that decode_context reads.
 void encode(byte_writer& out, const causal_context& context);
 [[nodiscard]] causal_context decode_context(byte_reader& in);
 
@@ -70,6 +79,7 @@ void encode_part(byte_writer& out, const T& part) {
         encode(out, value_traits<T>::wrap(part));
     }
 }
+// Reads what encode_part appends. A value of another kind than T's is an error of `in`.
 template <class T>
 [[nodiscard]] T decode_part(byte_reader& in) {
     if constexpr (std::same_as<T, no_payload>) {
@@ -102,6 +112,7 @@ template <class Payload>
 class dot_fun {
 public:
     static constexpr bool trivially_relocatable = weft::trivially_relocatable<Payload>;
+    // One live dot, and what was written under it.
     struct entry {
         dot at;
         [[no_unique_address]] Payload payload;
@@ -109,6 +120,7 @@ public:
     };
 
     dot_fun() = default;
+    // A store of one entry.
     dot_fun(dot at, Payload payload) { entries_.push_back({at, std::move(payload)}); }
     explicit dot_fun(dot at)
         requires std::same_as<Payload, no_payload>
@@ -119,6 +131,7 @@ public:
     [[nodiscard]] auto begin() const { return entries_.begin(); }
     [[nodiscard]] auto end() const { return entries_.end(); }
 
+    // Drops the entries that the other side has seen and lacks, and adds those that this side has not seen.
     template <seen Mine, seen Theirs>
     void join(const dot_fun& other, const Mine& my_seen, const Theirs& their_seen) {
         entries_.erase_if(
@@ -151,6 +164,7 @@ public:
         if (place == entries_.end() || place->at != fresh.at)
             entries_.insert(place, std::move(fresh));
     }
+    // Whether an entry has that dot. O(log n).
     [[nodiscard]] bool has(dot d) const {
         auto place =
             std::lower_bound(begin(), end(), d, [](const entry& e, dot at) { return e.at < at; });
@@ -186,6 +200,7 @@ private:
     dot_vector<entry> entries_; // sorted by dot
 };
 
+// DotSet: dots without a payload.
 using dot_set = dot_fun<no_payload>;
 static_assert(sizeof(dot_set) == sizeof(dot));
 
@@ -197,10 +212,12 @@ static_assert(sizeof(dot_set) == sizeof(dot));
 template <class Key, class Store>
 class dot_map {
 public:
+    // The container of the entries, sorted by key.
     using map_type =
         ordered_map<Key, Store,
                     std::conditional_t<std::same_as<Key, value>, value_less, std::less<>>>;
 
+    // A partial map that names no key, or one.
     [[nodiscard]] static dot_map partial() {
         dot_map out;
         out.partial_ = true;
@@ -211,11 +228,14 @@ public:
         out.put(key, std::move(store));
         return out;
     }
+    // Replaces the store of `key`. Nothing is joined.
     void put(const Key& key, Store store) {
         entries_.find_or_insert(key, [] { return Store{}; }) = std::move(store);
     }
 
+    // Null if the map does not name that key.
     [[nodiscard]] const Store* find(const Key& key) const { return entries_.find(key); }
+    // Whether this is a delta, which says nothing about other keys.
     [[nodiscard]] bool is_partial() const { return partial_; }
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
     [[nodiscard]] bool empty() const { return entries_.empty(); }
@@ -225,6 +245,7 @@ public:
     }
     [[nodiscard]] auto begin() const { return entries_.begin(); }
     [[nodiscard]] auto end() const { return entries_.end(); }
+    // In a partial map, some of the stores may be empty.
     [[nodiscard]] const map_type& entries() const { return entries_; }
 
     // Joins at one key only, and gives what is there now, or null. O(log n + size of both stores).
@@ -238,6 +259,7 @@ public:
         return nullptr;
     }
 
+    // Joins key by key. It visits only the keys of `other` if that is partial, and else all keys.
     template <seen Mine, seen Theirs>
     void join(const dot_map& other, const Mine& my_seen, const Theirs& their_seen) {
         if (partial_ && !other.partial_) {
@@ -312,6 +334,7 @@ struct causal {
     Store store;
     causal_context context;
 
+    // Joins the stores under both contexts, and then the contexts.
     void join(const causal& other) {
         store.join(other.store, context, other.context);
         context.join(other.context);
@@ -326,9 +349,12 @@ public:
     // The only way the state changes, for local writes as for remote ones.
     void join(const Self& delta_or_state) { state_.join(delta_or_state.state_); }
 
+    // All dots that were seen, also those that were removed since.
     [[nodiscard]] const causal_context& context() const { return state_.context; }
+    // The data, without the context.
     [[nodiscard]] const Store& store() const { return state_.store; }
 
+    // The state or delta as bytes, to be stored or sent. `decoded` reads them.
     [[nodiscard]] bytes encoded() const {
         byte_writer out;
         out.u8(1); // format version

@@ -57,8 +57,10 @@ public:
     [[nodiscard]] Entry& operator[](std::size_t i) { return data()[i]; }
     [[nodiscard]] const Entry& operator[](std::size_t i) const { return begin()[i]; }
 
+    // The entry's counter must not be 0. It may invalidate all pointers to entries, as `insert` may.
     void push_back(Entry item) { (void)insert(end(), std::move(item)); }
 
+    // Inserts in front of `before`, and returns the new entry.
     Entry* insert(const Entry* before, Entry item) {
         WEFT_CHECK(item.at.counter != 0);
         auto at = static_cast<std::size_t>(before - data());
@@ -77,6 +79,7 @@ public:
         return items + at;
     }
 
+    // Erases the entries for which `drop` is true, and returns how many. The others keep their order.
     template <class Predicate>
     std::size_t erase_if(Predicate drop) {
         Entry* items = data();

@@ -27,6 +27,7 @@ public:
     // key's objects, so it is neither encoded nor compared: the keyspace keeps it right.
     bool is_outlived = false;
 
+    // The moment that counts by the rules above; never_ms if the key does not expire.
     [[nodiscard]] std::int64_t moment_ms() const {
         if (empty()) return never_ms;
         std::int64_t set_ms = 0;
@@ -37,7 +38,9 @@ public:
         }
         return set_ms > 0 ? set_ms : is_outlived ? never_ms : carried_ms;
     }
+    // Whether some moment is only carried by a write.
     [[nodiscard]] bool has_carried() const { return std::any_of(begin(), end(), is_carried); }
+    // Whether there are moments, and none that somebody set is left.
     [[nodiscard]] bool is_only_carried() const {
         return !empty() && std::all_of(begin(), end(), is_carried);
     }
@@ -56,7 +59,7 @@ public:
         write({fresh, carried(moment_ms)}, only_seen{before == end() ? dot{} : before->at});
     }
 
-    [[nodiscard]] static bool live() { return false; }
+    [[nodiscard]] static bool live() { return false; } // readers do not see it as an object
     [[nodiscard]] static expiry_store decode_from(byte_reader& in) {
         expiry_store out{dot_fun::decode_from(in)};
         for (const entry& e : out) {

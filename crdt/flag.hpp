@@ -5,11 +5,14 @@
 
 namespace weft {
 
+// The data half of a flag: one mark for each concurrent write, true where it enabled the flag.
 using flag_store = dot_fun<bool>;
 
+// How an enable-wins flag reads.
 [[nodiscard]] inline bool any_enabled(const flag_store& marks) {
     return std::any_of(marks.begin(), marks.end(), [](const auto& e) { return e.payload; });
 }
+// How a disable-wins flag reads. False if there is no mark.
 [[nodiscard]] inline bool all_enabled(const flag_store& marks) {
     return !marks.empty() &&
            std::all_of(marks.begin(), marks.end(), [](const auto& e) { return e.payload; });
@@ -19,6 +22,7 @@ using flag_store = dot_fun<bool>;
 template <class Self>
 class flag_type : public causal_type<Self, flag_store> {
 public:
+    // `enable` and `disable` give the delta that replaces the writes seen here by one under `fresh`.
     [[nodiscard]] Self enable(dot fresh) const {
         return this->delta({fresh, true}, fresh, this->state_.store);
     }
@@ -37,12 +41,14 @@ public:
 //           once set
 class enable_wins_flag : public flag_type<enable_wins_flag> {
 public:
+    // True if any of the concurrent writes enabled it.
     [[nodiscard]] bool enabled() const { return any_enabled(state_.store); }
 };
 
 // The same, where a concurrent enable and disable leave it disabled.
 class disable_wins_flag : public flag_type<disable_wins_flag> {
 public:
+    // True if it was written, and all concurrent writes enabled it.
     [[nodiscard]] bool enabled() const { return all_enabled(state_.store); }
 };
 

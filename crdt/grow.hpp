@@ -24,13 +24,17 @@ public:
         out.elements_.insert(element);
         return out;
     }
+    // Whether any replica's add of `element` was joined here.
     [[nodiscard]] bool contains(const E& element) const { return elements_.contains(element); }
+    // A copy, in order.
     [[nodiscard]] std::vector<E> elements() const { return {elements_.begin(), elements_.end()}; }
 
+    // The union. `other` is a delta or a whole state.
     void join(const grow_set& other) {
         elements_.insert(other.elements_.begin(), other.elements_.end());
     }
 
+    // The state or delta as bytes, to be stored or sent.
     [[nodiscard]] bytes encoded() const {
         byte_writer out;
         out.u8(1);
@@ -38,6 +42,7 @@ public:
         for (const E& e : elements_) encode_part(out, e);
         return out.take();
     }
+    // bad_message for anything that `encoded` would not write.
     [[nodiscard]] static result<grow_set> decoded(byte_view data) {
         byte_reader in(data);
         grow_set out;
@@ -64,10 +69,12 @@ private:
 class grow_counter {
 public:
     [[nodiscard]] grow_counter increment(replica_id self, std::uint64_t by) const; // the delta
-    [[nodiscard]] std::uint64_t read() const;
-    void join(const grow_counter& other);
+    [[nodiscard]] std::uint64_t read() const; // the sum over all replicas
+    void join(const grow_counter& other);     // with a delta or a whole state
 
+    // The state or delta as bytes, to be stored or sent.
     [[nodiscard]] bytes encoded() const;
+    // bad_message for anything that `encoded` would not write.
     [[nodiscard]] static result<grow_counter> decoded(byte_view data);
     bool operator==(const grow_counter&) const = default;
 

@@ -10,6 +10,7 @@ concept join_semilattice = std::regular<T> && requires(T state, const T& other) 
     { state.join(other) } -> std::same_as<void>;
 };
 
+// The join of two states or deltas, as a new value.
 template <join_semilattice T>
 [[nodiscard]] T joined(T state, const T& other) {
     state.join(other);

@@ -7,11 +7,14 @@
 // shows whether its parent is a sorted set or a map.
 namespace weft {
 
+// What the name of a member's register begins with.
 inline constexpr std::string_view member_mark = "\x7F\x1E=";
 
+// Whether a name in a path stands for a member of a sorted set.
 [[nodiscard]] constexpr bool is_member_name(std::string_view name) {
     return !name.empty() && name.front() == member_mark.front() && name.starts_with(member_mark);
 }
+// The name of the register that holds the score of `member`.
 [[nodiscard]] inline std::string member_name(std::string_view member) {
     return std::string(member_mark).append(member);
 }

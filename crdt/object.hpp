@@ -65,10 +65,12 @@ struct type_id {
 // Less than the type of every object: the objects of one name begin at child_ref{name, before_all_types}.
 inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 
+// True for the three plain sets, and false for a sorted set.
 [[nodiscard]] constexpr bool is_set(type_kind kind) {
     return kind == type_kind::add_wins_set || kind == type_kind::remove_wins_set ||
            kind == type_kind::grow_set;
 }
+// True for texts and lists.
 [[nodiscard]] constexpr bool is_sequence(type_kind kind) {
     return kind == type_kind::text || kind == type_kind::list;
 }
@@ -81,6 +83,7 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
 [[nodiscard]] constexpr std::uint32_t level_of(type_kind kind) {
     return kind >= type_kind::expiry ? 4 : kind >= type_kind::text ? 3 : 1;
 }
+// True for last-writer-wins and multi-value registers.
 [[nodiscard]] constexpr bool is_register(type_kind kind) {
     return kind == type_kind::lww_register || kind == type_kind::mv_register;
 }
@@ -97,12 +100,14 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
     if (is_member_name(child)) return {type_kind::sorted_set};
     return {is_object_name(child) ? type_kind::list_objects : type_kind::map};
 }
+// Appends a type in the form that decode_type reads.
 void encode(byte_writer& out, type_id type);
 [[nodiscard]] type_id decode_type(byte_reader& in);
 // The element kind of a new set for `element`. `any` if no element kind matches the kind of the value.
 [[nodiscard]] element_kind element_kind_for(const value& element);
 // Whether a set of that element kind may hold `element`.
 [[nodiscard]] bool admits(element_kind kind, const value& element);
+// The element kind of a set of E: the kind of its value_traits, or `any` if they state none.
 template <class E>
 [[nodiscard]] constexpr element_kind element_kind_of() {
     if constexpr (requires { value_traits<E>::kind; }) {
@@ -124,10 +129,12 @@ public:
         short_bytes::trivially_relocatable; // see ordered_map
     explicit child_key(const child_ref& of);
 
+    // A view into this key.
     [[nodiscard, gnu::always_inline]] std::string_view name() const {
         std::string_view both = both_parts();
         return {both.data(), both.size() - 2};
     }
+    // The second half of the child's identity.
     [[nodiscard]] type_id type() const {
         std::string_view both = both_parts();
         return {static_cast<type_kind>(both[both.size() - 2]),
@@ -142,14 +149,18 @@ private:
 
     short_bytes name_and_type_; // the name, and two more characters
 };
+// The order of a map's children: by name, then by type. It compares child_key and child_ref alike.
 struct child_less {
+    // `name` and `type` give the two parts of either kind of key.
     static std::string_view name(const child_key& k) { return k.name(); }
     static std::string_view name(const child_ref& k) { return k.name; }
     static type_id type(const child_key& k) { return k.type(); }
     static type_id type(const child_ref& k) { return k.type; }
     // See ordered_map.
     static std::uint8_t tag(const auto& of) { return tag_of(name(of)); }
+    // The bytes that decide the order first.
     static std::string_view text(const auto& of) { return name(of); }
+    // The same name and type. Faster than two comparisons by order.
     [[gnu::always_inline]] static bool equal(const auto& a, const auto& b) {
         return same_name(name(a), name(b)) && type(a) == type(b);
     }
@@ -166,6 +177,7 @@ class object;
 // record only if it is a counter, whose rows outlive a reset, or a register whose removes are kept.
 class map_store {
 public:
+    // The children, sorted by name and then by type.
     using children_type = ordered_map<child_key, object, child_less>;
 
     map_store();
@@ -187,6 +199,7 @@ public:
     // child.
     [[nodiscard]] object& find_or_insert(const child_ref& child, bool* alone = nullptr,
                                          const children_type::glimpse* found = nullptr);
+    // Drops the record of a child here. That is no replicated remove.
     void erase(const child_ref& child);
     // To be called after a child changed: drops an empty record and keeps `live_children` right. Says
     // whether the child came to life or ceased to live.
@@ -196,13 +209,17 @@ public:
     void hide(const child_ref& child, bool hidden); // see object::unhidden
     // As in map_timers. The timers of a keyspace's root are the moments at which its keys expire.
     void set_timer(const children_type::const_iterator& where, map_timer timer);
+    // Clears the timers that are due at `upto` or before, and calls `each` for every one.
     void take_timers(std::int64_t upto,
                      const std::function<void(const child_key&, map_timer)>& each);
     // Whether a live object of another type has the same name. O(1) if this map never held another type.
     [[nodiscard]] bool lives_beside(const child_ref& child) const;
 
+    // All records, also those without a live dot, and hidden ones.
     [[nodiscard]] const children_type& children() const { return children_; }
+    // How many children readers see. O(1).
     [[nodiscard]] std::size_t live_children() const { return live_; }
+    // Whether readers see this map: it has a live child, or it is a document that was created.
     [[nodiscard]] bool live() const { return live_ > 0 ? !of_list_ : creations() != nullptr; }
     // False if no child of that kind was ever here.
     [[nodiscard]] bool may_hold(type_kind kind) const {
@@ -217,8 +234,10 @@ public:
         return may_hold(type_kind::remove_wins_map) ? find_creations() : nullptr;
     }
     [[nodiscard]] bool empty() const;
+    // Whether this is a delta, which says nothing about other children.
     [[nodiscard]] bool is_partial() const { return partial_; }
 
+    // Joins child by child, at every depth. It visits only the children of `other` if that is partial.
     template <seen Mine, seen Theirs>
     void join(const map_store& other, const Mine& my_seen, const Theirs& their_seen);
     template <class Visit>
@@ -248,14 +267,19 @@ private:
 // at once.
 class remove_wins_elements {
 public:
+    // The marks of all elements, also of removed ones.
     [[nodiscard]] const remove_wins_store<value>& marks() const { return marks_; }
+    // How many elements readers see. O(1).
     [[nodiscard]] std::size_t present() const { return present_; }
     [[nodiscard]] bool empty() const { return marks_.empty(); }
+    // Whether readers see the set.
     [[nodiscard]] bool live() const { return present_ > 0; }
+    // Whether this is a delta, which says nothing about other elements.
     [[nodiscard]] bool is_partial() const { return marks_.is_partial(); }
-    [[nodiscard]] bool any_present() const;
-    bool release(std::size_t& left);
+    [[nodiscard]] bool any_present() const; // some element has a mark, of either kind
+    bool release(std::size_t& left);        // see ordered_map
 
+    // As dot_map::join_at. It keeps `present` right.
     template <seen Mine, seen Theirs>
     const flag_store* join_at(const value& element, const flag_store& theirs, const Mine& my_seen,
                               const Theirs& their_seen) { // gives what dot_map::join_at does
@@ -264,6 +288,7 @@ public:
         present_ += now != nullptr && all_enabled(*now) ? 1 : 0;
         return now;
     }
+    // As dot_map::join. A join with a whole state counts all elements again.
     template <seen Mine, seen Theirs>
     void join(const remove_wins_elements& other, const Mine& my_seen, const Theirs& their_seen) {
         if (marks_.is_partial() || !other.marks_.is_partial()) {
@@ -282,6 +307,7 @@ public:
     void encode_to(byte_writer& out) const { marks_.encode_to(out); }
     [[nodiscard]] static remove_wins_elements decode_from(byte_reader& in);
     [[nodiscard]] static remove_wins_elements partial(); // see dot_map
+    // Takes over the marks, and counts the elements that are present.
     [[nodiscard]] static remove_wins_elements of(remove_wins_store<value> marks);
     bool operator==(const remove_wins_elements& other) const;
 
@@ -302,11 +328,12 @@ public:
     hidden_object& operator=(hidden_object other) noexcept;
     ~hidden_object();
 
+    // The object that has expired.
     [[nodiscard]] const object& inner() const { return *inner_; }
     [[nodiscard]] object& inner() { return *inner_; }
-    [[nodiscard]] static bool live() { return false; }
+    [[nodiscard]] static bool live() { return false; } // readers never see it
     [[nodiscard]] static bool empty() { return false; }
-    bool release(std::size_t& left);
+    bool release(std::size_t& left); // see ordered_map
     template <class Visit>
     void for_each_dot(Visit visit) const;
     void encode_to(byte_writer& out) const;
@@ -319,6 +346,7 @@ private:
 // One object of any type.
 class object {
 public:
+    // The store of each type. Types that differ only in how they are read share one.
     using data_type =
         std::variant<register_store<value>, counter_store, bounded_store, flag_store,
                      add_wins_store<value>, remove_wins_elements, map_store, sequence_store,
@@ -327,10 +355,12 @@ public:
     static constexpr bool trivially_relocatable = true;
 
     object() = default;
-    object(data_type data);
+    object(data_type data); // implicit, so that a store converts to an object
     // Without any dot; partial (see dot_map) for a child that a delta names first.
     [[nodiscard]] static object of_type(type_kind kind, bool partial = false);
 
+    // The store inside; std::bad_variant_access if it is another. The const version gives what readers see of
+    // a register with increments.
     template <class Store>
     [[nodiscard]] const Store& as() const {
         if constexpr (std::same_as<Store, register_store<value>>) {
@@ -348,7 +378,7 @@ public:
         const summed_register* sums = summed();
         return sums != nullptr ? &sums->shown() : std::get_if<register_store<value>>(&data_);
     }
-    // Null unless this is a register that has increments, or leftovers of some.
+    // Null unless this is a register that has increments, or tombstones of some.
     [[nodiscard]] const summed_register* summed() const {
         return std::get_if<summed_register>(&data_);
     }
@@ -370,6 +400,7 @@ public:
     [[nodiscard]] bool live() const;  // has a live dot: a reader sees it
     [[nodiscard]] bool empty() const; // holds nothing at all, and need not be kept
     [[nodiscard]] bool blank() const; // the same, but a delta may still name what it removes
+    // Whether this is a delta of a set or map, which names only some of its parts.
     [[nodiscard]] bool is_partial() const;
 
     // Both objects must have the same type.

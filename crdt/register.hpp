@@ -39,6 +39,7 @@ struct stamped {
     bool operator==(const stamped&) const = default;
 };
 
+// The data half of both registers: one entry for each concurrent write.
 template <class T>
 using register_store = dot_fun<stamped<T>>;
 
@@ -91,6 +92,7 @@ public:
         return write(fresh, at, value::absent());
     }
 
+    // The value of the last writer. Nothing if it was never written, or was removed.
     [[nodiscard]] std::optional<T> read() const {
         const auto* best = latest<T>(this->state_.store);
         return best == nullptr ? std::nullopt : std::optional<T>(best->payload.content);
@@ -102,6 +104,7 @@ public:
 template <class T>
 class mv_register : public causal_type<mv_register<T>, register_store<T>> {
 public:
+    // `write`, `remove` and `retract` give deltas, as those of lww_register do.
     [[nodiscard]] mv_register write(dot fresh, hlc at, T content) const {
         return this->delta({fresh, {at, std::move(content)}}, fresh, this->state_.store);
     }
@@ -112,6 +115,7 @@ public:
         return write(fresh, at, value::absent());
     }
 
+    // All concurrent values, in the order of their dots. Empty if there is none.
     [[nodiscard]] std::vector<T> read() const {
         std::vector<T> out;
         for (const auto& e : this->state_.store) {

@@ -19,18 +19,21 @@ namespace weft {
 //   copy    O(1); copies share pages of members until one of them changes a page
 class score_order {
 public:
+    // One member with its score.
     struct entry {
         double score;
         child_key name; // shares its bytes with the sorted set
 
+        // The member as the application gave it: `name` without member_mark.
         [[nodiscard]] std::string_view member() const { return member_in(name.name()); }
     };
 
     score_order() = default;
+    // Sorts all members of the set. O(n log n).
     explicit score_order(const map_store& sorted_set);
 
     [[nodiscard]] std::size_t size() const { return size_; }
-    void insert(entry fresh);
+    void insert(entry fresh);                        // the member must not be there
     void erase(double score, std::string_view name); // the member must be there
 
     // Counts the members for which `is_before` is true. They must come before all others in the order.
@@ -40,6 +43,7 @@ public:
         auto [number, at] = find(is_before);
         return members_before(number) + at;
     }
+    // How many members come before that one. `name` is as member_name gives it.
     [[nodiscard]] std::size_t rank_of(double score, std::string_view name) const;
     // The members with ranks from `first` on, up to and without `end`.
     [[nodiscard]] std::vector<entry> between(std::size_t first, std::size_t end) const;

@@ -6,9 +6,11 @@
 
 namespace weft {
 
+// The data half of an add-wins set: for each element, the dots of its live adds.
 template <class E>
 using add_wins_store = dot_map<E, dot_set>;
 
+// The data half of a remove-wins set: for each element, its marks. An add is true, a remove false.
 template <class E>
 using remove_wins_store = dot_map<E, flag_store>;
 
@@ -21,7 +23,7 @@ using remove_wins_store = dot_map<E, flag_store>;
 template <std::totally_ordered E>
 class add_wins_set : public causal_type<add_wins_set<E>, add_wins_store<E>> {
 public:
-    using store_type = add_wins_store<E>;
+    using store_type = add_wins_store<E>; // the set without its context
 
     // The delta that adds `element` under `fresh`, which must not be in the context yet.
     [[nodiscard]] add_wins_set add(dot fresh, const E& element) const {
@@ -36,6 +38,7 @@ public:
     // The delta that removes every add seen here.
     [[nodiscard]] add_wins_set clear() const { return this->delta({}, {}, this->state_.store); }
 
+    // Whether some add of `element` was seen by no remove.
     [[nodiscard]] bool contains(const E& element) const {
         const dot_set* there = this->state_.store.find(element);
         return there != nullptr && !there->empty();
@@ -65,20 +68,24 @@ private:
 template <std::totally_ordered E>
 class remove_wins_set : public causal_type<remove_wins_set<E>, remove_wins_store<E>> {
 public:
-    using store_type = remove_wins_store<E>;
+    using store_type = remove_wins_store<E>; // the set without its context
 
+    // The delta that adds `element` under `fresh`. It replaces the adds and removes seen here.
     [[nodiscard]] remove_wins_set add(dot fresh, const E& element) const {
         return mark(fresh, element, true);
     }
+    // The delta that removes `element`. It leaves a mark under `fresh`, which beats concurrent adds.
     [[nodiscard]] remove_wins_set remove(dot fresh, const E& element) const {
         return mark(fresh, element, false);
     }
     [[nodiscard]] remove_wins_set clear() const { return this->delta({}, {}, this->state_.store); }
 
+    // Whether `element` was added, and no remove stands beside that add.
     [[nodiscard]] bool contains(const E& element) const {
         const flag_store* there = this->state_.store.find(element);
         return there != nullptr && all_enabled(*there);
     }
+    // A copy of those that are present, in order.
     [[nodiscard]] std::vector<E> elements() const {
         std::vector<E> out;
         for (const auto& e : this->state_.store) {

@@ -30,8 +30,8 @@ void take_from(sum_row& mine, const sum_row& theirs) {
     mine.taken = theirs.taken;
 }
 
-// Whether to drop a row that the other side lacks. A state that has seen a leftover and lacks it has
-// forgotten it. An operation ends only the leftovers of its own writer.
+// Whether to drop a row that the other side lacks. A state that has seen a tombstone and lacks it has
+// forgotten it. An operation ends only the tombstones of its own writer.
 bool is_ended_by(const any_seen& other, const sum_row& row) {
     return other.covers({row.replica, row.last_op}) &&
            (row.live() || other.writer().value_or(row.replica) == row.replica);
@@ -244,7 +244,7 @@ void summed_register::join(const register_store<value>& their_writes,
     settle();
 }
 
-// Drops the leftovers that a later row of their replica stands for, and works out what readers see.
+// Drops the tombstones that a later row of their replica stands for, and works out what readers see.
 void summed_register::settle() {
     std::vector<sum_row>& all = body_->rows;
     const sum_row* newest = nullptr;

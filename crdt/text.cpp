@@ -14,27 +14,27 @@ constexpr std::uint8_t erases = 2;  // then ranges
 
 class shared_sequence::writer final : public sequence_target {
 public:
-    writer(sequence& items, author_id by, byte_writer* told)
-        : items_(items), by_(by), told_(told) {}
+    writer(sequence& items, author_id by, byte_writer* edits)
+        : items_(items), by_(by), edits_(edits) {}
 
     [[nodiscard]] const sequence& items() const override { return items_; }
     [[nodiscard]] author_id author() const override { return by_; }
     result<void> insert(const item_run& run) override {
         item_run placed = run;
         placed.first = {by_, items_.next_clock(by_)};
-        if (told_ != nullptr) {
-            told_->u8(inserts);
-            told_->u64(static_cast<std::uint64_t>(by_));
-            told_->varint(placed.first.clock);
-            encode_insertion(*told_, placed, goes_on(items_, placed));
+        if (edits_ != nullptr) {
+            edits_->u8(inserts);
+            edits_->u64(static_cast<std::uint64_t>(by_));
+            edits_->varint(placed.first.clock);
+            encode_insertion(*edits_, placed, goes_on(items_, placed));
         }
         items_.insert(placed);
         return {};
     }
     result<void> erase(const std::vector<item_range>& ranges) override {
-        if (told_ != nullptr) {
-            told_->u8(erases);
-            encode_ranges(*told_, ranges, {});
+        if (edits_ != nullptr) {
+            edits_->u8(erases);
+            encode_ranges(*edits_, ranges, {});
         }
         for (const item_range& each : ranges) items_.erase(each);
         items_.tidy();
@@ -44,11 +44,11 @@ public:
 private:
     sequence& items_;
     author_id by_;
-    byte_writer* told_;
+    byte_writer* edits_;
 };
 
-result<void> shared_sequence::take(byte_view told) {
-    byte_reader in(told);
+result<void> shared_sequence::take(byte_view edits) {
+    byte_reader in(edits);
     while (in.good() && !in.at_end()) {
         std::uint8_t what = in.u8();
         if (what == erases) {
@@ -82,24 +82,24 @@ result<void> shared_sequence::take(byte_view told) {
     return {};
 }
 
-result<void> shared_sequence::erase(text_index at, std::uint64_t count, byte_writer* told) {
-    writer to(items_, {}, told);
+result<void> shared_sequence::erase(text_index at, std::uint64_t count, byte_writer* edits) {
+    writer to(items_, {}, edits);
     return erase_items(to, at, count);
 }
 
-result<bool> shared_sequence::undo(author_id by, edit_history& history, byte_writer* told) {
-    writer to(items_, by, told);
+result<bool> shared_sequence::undo(author_id by, edit_history& history, byte_writer* edits) {
+    writer to(items_, by, edits);
     return history.undo(to);
 }
 
-result<bool> shared_sequence::redo(author_id by, edit_history& history, byte_writer* told) {
-    writer to(items_, by, told);
+result<bool> shared_sequence::redo(author_id by, edit_history& history, byte_writer* edits) {
+    writer to(items_, by, edits);
     return history.redo(to);
 }
 
 result<void> shared_sequence::edit(author_id by, edit_history& history,
-                                   const edit_history::edit& how, byte_writer* told) {
-    writer to(items_, by, told);
+                                   const edit_history::edit& how, byte_writer* edits) {
+    writer to(items_, by, edits);
     return history.make(to, how);
 }
 
@@ -120,24 +120,24 @@ result<void> shared_sequence::read(byte_view encoded) {
     return {};
 }
 
-result<void> text::insert(author_id by, text_index at, std::string_view what, byte_writer* told) {
-    writer to(items_, by, told);
+result<void> text::insert(author_id by, text_index at, std::string_view what, byte_writer* edits) {
+    writer to(items_, by, edits);
     return insert_text(to, at, what);
 }
 
-result<void> text::embed(author_id by, text_index at, const value& what, byte_writer* told) {
-    writer to(items_, by, told);
+result<void> text::embed(author_id by, text_index at, const value& what, byte_writer* edits) {
+    writer to(items_, by, edits);
     return insert_elements(to, at, {&what, 1});
 }
 
-result<void> text::assign(author_id by, std::string_view wanted, byte_writer* told) {
-    writer to(items_, by, told);
+result<void> text::assign(author_id by, std::string_view wanted, byte_writer* edits) {
+    writer to(items_, by, edits);
     return assign_text(to, wanted);
 }
 
 result<void> text::format(author_id by, text_index at, std::uint64_t count, std::string_view name,
-                          const value& content, byte_writer* told) {
-    writer to(items_, by, told);
+                          const value& content, byte_writer* edits) {
+    writer to(items_, by, edits);
     return format_text(to, at, count, name, content);
 }
 
@@ -156,8 +156,8 @@ result<std::string> text::saved_str(byte_view encoded) {
     return out;
 }
 
-result<void> list::insert(author_id by, std::uint64_t at, const value& what, byte_writer* told) {
-    writer to(items_, by, told);
+result<void> list::insert(author_id by, std::uint64_t at, const value& what, byte_writer* edits) {
+    writer to(items_, by, edits);
     return insert_elements(to, at, {&what, 1});
 }
 

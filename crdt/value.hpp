@@ -54,13 +54,16 @@ public:
     operator std::optional<View>() const WEFT_BORROWED { return copy_; }
     operator std::optional<Owner>() const { return copy_; }
 
+    // `has_value`, `value` and `value_or` are as those of std::optional.
     [[nodiscard]] bool has_value() const { return copy_.has_value(); }
     explicit operator bool() const { return copy_.has_value(); }
     const Owner& operator*() const& WEFT_BORROWED { return *copy_; }
     Owner operator*() && { return *std::move(copy_); }
     const Owner* operator->() const WEFT_BORROWED { return &*copy_; }
+    // Throws std::bad_optional_access if there is no content.
     [[nodiscard]] const Owner& value() const& WEFT_BORROWED { return copy_.value(); }
     [[nodiscard]] Owner value() && { return std::move(copy_).value(); }
+    // A copy of the content, or of `otherwise`.
     [[nodiscard]] Owner value_or(const View& otherwise) const {
         return copy_ ? *copy_ : Owner(otherwise.begin(), otherwise.end());
     }
@@ -96,7 +99,9 @@ public:
 private:
     std::optional<Owner> copy_;
 };
+// What value::as_text and value::as_json give of a temporary.
 using kept_text = kept_content<std::string, std::string_view>;
+// What value::as_binary gives of a temporary.
 using kept_bytes = kept_content<bytes, byte_view>;
 
 // A JSON scalar made precise, or a JSON array or object kept whole. An immutable regular type of 16 bytes;
@@ -130,8 +135,11 @@ public:
     template <class T>
         requires(!std::same_as<std::remove_const_t<T>, char> && !std::same_as<T, char8_t>)
     value(T* pointer) = delete;
+    // A binary value with a copy of `data`.
     [[nodiscard]] static value of_bytes(byte_view data);
+    // A timestamp.
     [[nodiscard]] static value of_time_ms(std::int64_t unix_ms);
+    // What a kept remove leaves in a register. It is not null, and cannot be written.
     [[nodiscard]] static value absent();
     // A JSON array or object, kept as it is written but for white space between its parts: the order, names
     // that appear twice, and how numbers and texts are spelled. Errors as compact_json.
@@ -143,6 +151,7 @@ public:
     [[nodiscard]] static value lent(value_kind kind, byte_view content) {
         return {kind, short_bytes::lent(content)};
     }
+    // Whether the content is borrowed: see `lent`.
     [[nodiscard]] bool is_lent() const { return content_.is_lent(); }
     // An equal value that is valid as long as this one is unchanged. It allocates nothing: short content is
     // borrowed, and long content is shared.
@@ -167,32 +176,40 @@ public:
     }
     ~value() = default;
 
+    // Which of the as_ functions has the content.
     [[nodiscard]] value_kind kind() const { return kind_; }
+    // True for the result of `absent`, and false for null.
     [[nodiscard]] bool is_absent() const { return kind_ == value_kind::absent; }
 
     // The content, if the kind is that one; else nothing. Views live as long as this value.
     [[nodiscard]] std::optional<bool> as_bool() const;
+    // Nothing for a double, also if it is whole: see whole_number.
     [[nodiscard]] std::optional<std::int64_t> as_int() const;
     // An integer or uinteger that is not negative.
     [[nodiscard]] std::optional<std::uint64_t> as_uint() const;
-    [[nodiscard]] std::optional<double> as_double() const;
+    [[nodiscard]] std::optional<double> as_double() const; // nothing for an integer
+    // UTF-8. The view lives as long as this value. A temporary gives a copy.
     [[nodiscard]] std::optional<std::string_view> as_text() const& WEFT_BORROWED {
         if (kind_ != value_kind::text) return std::nullopt;
         return weft::as_text(content());
     }
     [[nodiscard]] kept_text as_text() && { return kept_text(std::as_const(*this).as_text()); }
+    // The view lives as long as this value. A temporary gives a copy.
     [[nodiscard]] std::optional<byte_view> as_binary() const& WEFT_BORROWED {
         if (kind_ != value_kind::binary) return std::nullopt;
         return content();
     }
     [[nodiscard]] kept_bytes as_binary() && { return kept_bytes(std::as_const(*this).as_binary()); }
+    // A timestamp, in Unix milliseconds.
     [[nodiscard]] std::optional<std::int64_t> as_time_ms() const;
+    // The text of a JSON array or object. The view lives as long as this value. A temporary gives a copy.
     [[nodiscard]] std::optional<std::string_view> as_json() const& WEFT_BORROWED {
         if (kind_ != value_kind::json) return std::nullopt;
         return weft::as_text(content());
     }
     [[nodiscard]] kept_text as_json() && { return kept_text(std::as_const(*this).as_json()); }
 
+    // The name of an object that stands in a list.
     [[nodiscard]] std::optional<std::string_view> as_object() const WEFT_BORROWED {
         if (kind_ != value_kind::object) return std::nullopt;
         return weft::as_text(content());
@@ -209,6 +226,7 @@ public:
     }
     // The content bytes that lie on the heap.
     [[nodiscard]] std::size_t heap_bytes() const { return heap_bytes_of_text(content_bytes()); }
+    // What heap_bytes would be for a text of that size.
     [[nodiscard]] static std::size_t heap_bytes_of_text(std::size_t size) {
         return size > short_bytes::inside_max ? size : 0;
     }
@@ -216,6 +234,7 @@ public:
     [[nodiscard]] std::size_t allocated_bytes() const {
         return allocated_bytes_of_text(content_bytes());
     }
+    // What allocated_bytes would be for a text of that size.
     [[nodiscard]] static std::size_t allocated_bytes_of_text(std::size_t size) {
         std::size_t heap = heap_bytes_of_text(size);
         return heap == 0 ? 0 : heap + 8 + heap / 16;
@@ -248,6 +267,7 @@ struct value_less : std::less<> {
                : of.kind() < value_kind::text ? ""
                                               : "\xff";
     }
+    // `tag` and `equal` speed up the search in a leaf: see ordered_map.
     static std::uint8_t tag(const value& of) { return tag_of(as_text(of.content())); }
     static bool equal(const value& a, const value& b) { return std::is_eq(a <=> b); }
 };
@@ -256,6 +276,7 @@ struct value_less : std::less<> {
 // cannot say of doubles as {"real":"nan"}, an object in a list as {"object":"name"}.
 [[nodiscard]] std::string to_string(const value& v);
 
+// Appends the kind and the content, in the form that decode_value reads.
 void encode(byte_writer& out, const value& v);
 // Rejects unknown kinds, bad UTF-8, and content that is too long.
 [[nodiscard]] value decode_value(byte_reader& in);

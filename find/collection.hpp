@@ -12,6 +12,7 @@
 
 namespace weft {
 
+// Gets the objects of a query, one in each call.
 using object_visitor = std::function<void(const frozen_object&)>;
 
 // The part of live_result that does not depend on the struct.
@@ -19,8 +20,10 @@ class live_objects {
 public:
     live_objects(const weak_replica& of, object_query asked);
 
+    // Visits the result as it is now, in the order of the query.
     [[nodiscard]] result<void> for_each(const object_visitor& visit) const;
-    [[nodiscard]] result<scoped_subscription> on_change(live_callback whom) const;
+    // As live_result::on_change.
+    [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const;
 
 private:
     class state;
@@ -48,11 +51,11 @@ public:
         return out;
     }
 
-    // Calls `whom` with each object of the result as `inserted`, and then with each difference. The calls end
-    // with the returned subscription, which may outlive this object. Nothing waits for a slow callback: it
-    // gets the differences between what it saw last and what is there when its turn comes.
-    [[nodiscard]] result<scoped_subscription> on_change(live_callback whom) const {
-        return objects_.on_change(std::move(whom));
+    // Calls `callback` with each object of the result as `inserted`, and then with each difference. The calls
+    // end with the returned subscription, which may outlive this object. Nothing waits for a slow callback:
+    // it gets the differences between what it saw last and what is there when it is called.
+    [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const {
+        return objects_.on_change(std::move(callback));
     }
 
 private:
@@ -84,6 +87,7 @@ public:
         auto good = check(key);
         return good ? map_at(key).put(content) : good;
     }
+    // Removes the map of that key, as far as this replica has seen it.
     result<void> remove(std::string_view key) const {
         auto good = check(key);
         return good ? map_at(key).remove() : good;

@@ -13,6 +13,7 @@ namespace weft {
 
 // One difference of a live result. Each applies to the list as the differences before it have left it.
 struct live_change {
+    // What happened to the object.
     enum class kind : std::uint8_t {
         inserted, // in front of the object at `at`
         removed,  // the object at `at`
@@ -30,12 +31,14 @@ struct live_change {
     // instead.
     std::optional<frozen_object> object;
 
+    // The object as a struct. Nothing if it was removed.
     template <has_fields Struct>
     [[nodiscard]] std::optional<Struct> get() const {
         return object ? object->get<Struct>() : std::nullopt;
     }
 };
 [[nodiscard]] std::string_view to_string(live_change::kind what);
+// Gets each difference of a live result, in order.
 using live_callback = std::function<void(const live_change&)>;
 
 // An object of a collection.
@@ -50,6 +53,7 @@ struct keyed {
 // A list that follows a live result.
 template <has_fields Struct>
 struct live_list : std::vector<keyed<Struct>> {
+    // Call this with each difference, in order. The list must be empty before the first.
     void apply(const live_change& change) {
         auto place = [this](std::size_t at) {
             return this->begin() + static_cast<std::ptrdiff_t>(at);

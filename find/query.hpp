@@ -28,6 +28,7 @@ struct struct_member {
     std::function<value(const frozen_object&)> read;
 };
 
+// Whether a member of that type reads exactly as its field is stored, so that an index can find it.
 template <class T>
 inline constexpr bool is_exact_member =
     std::same_as<T, std::string> || std::is_integral_v<T> || std::is_enum_v<T>;
@@ -62,13 +63,17 @@ struct object_test {
     // Every object that passes has these values in these fields, so an index can find the objects.
     std::vector<std::pair<std::string, value>> equal = {};
 
+    // How a member is compared with a value.
     enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
+    // The test that `member` stands in that relation to `wanted`.
     [[nodiscard]] static object_test of(struct_member member, relation how, const value& wanted);
+    // `both`, `either` and `opposite` are AND, OR and NOT.
     [[nodiscard]] static object_test both(object_test a, object_test b);
     [[nodiscard]] static object_test either(object_test a, object_test b);
     [[nodiscard]] static object_test opposite(object_test a);
 };
 
+// Which objects a query selects. `where` makes one; `&&`, `||` and `!` combine them.
 template <class Struct>
 struct condition {
     object_test test;
@@ -88,6 +93,7 @@ class compared_member {
     using relation = object_test::relation;
 
 public:
+    // Throws as member_of does.
     explicit compared_member(T Struct::* member) : member_(member_of(member)) {}
 
     condition<Struct> operator==(const T& to) const { return is(relation::equal, to); }
@@ -105,18 +111,23 @@ private:
     struct_member member_;
 };
 
+// Begins a condition on a member: `where(&task::owner) == "ada"`. Throws std::invalid_argument if
+// weft::fields does not list the member.
 template <class Struct, class T>
 [[nodiscard]] compared_member<Struct, T> where(T Struct::* member) {
     return compared_member<Struct, T>(member);
 }
 
+// The part of an ordering that does not depend on the struct.
 struct member_order {
     struct_member member;
     bool descends = false;
 };
+// What order_by gives: an ascending order by one member.
 template <class Struct>
 struct ordering {
     member_order by;
+    // The same order, with the greatest first.
     [[nodiscard]] ordering descending() const { return {{by.member, true}}; }
 };
 
@@ -126,9 +137,11 @@ template <class Struct, class T>
     return {{member_of(member)}};
 }
 
+// What `first` gives.
 struct first_objects {
     std::size_t count;
 };
+// Limits a query to its first `count` objects.
 [[nodiscard]] constexpr first_objects first(std::size_t count) { return {count}; }
 
 // A whole query, in a form that does not depend on the struct.

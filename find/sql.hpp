@@ -24,10 +24,10 @@
 namespace weft {
 
 // Lets only so many queries run at once, so that their memory has a bound. The others wait.
-class sql_turns {
+class sql_limiter {
 public:
-    explicit sql_turns(std::size_t at_once) : free_(at_once) {}
-    // Waits for a turn, which ends with the result. Null if `stop` came first.
+    explicit sql_limiter(std::size_t at_once) : free_(at_once) {}
+    // Waits for a free slot, and holds it as long as the result lives. Null if `stop` came first.
     [[nodiscard]] std::shared_ptr<void> take(const std::stop_token& stop);
 
 private:
@@ -35,10 +35,13 @@ private:
     std::condition_variable_any freed_;
     std::size_t free_;
 };
+// The name that sql_limiter had in 0.2.0.
+using sql_turns = sql_limiter;
 
+// The parameters of one query, and its bounds. Beyond them it fails with timed_out or over_limit.
 struct sql_options {
     std::vector<value> parameters = {}; // for each ? of the query
-    std::string prefix = {};            // the query sees only keys that begin so
+    std::string prefix = {};            // the query sees only keys with this prefix
     bool plan = false;                  // only say how it would be answered, in the column "plan"
     std::int64_t time_ms_max = limits::sql_ms_max;
     std::size_t memory_bytes_max = limits::sql_memory_bytes_max; // the answer counts, too
@@ -46,9 +49,10 @@ struct sql_options {
     // For replica::sql and sql_watch. Such as "shop:*": the query reads all areas of this member whose names
     // begin with "shop:", and each table has the column `area`.
     std::string areas = {};
-    std::shared_ptr<sql_turns> turns = {}; // the same; without it the query starts at once
+    std::shared_ptr<sql_limiter> turns = {}; // for both, too; null: it starts at once
 };
 
+// The whole result of a query. Each row has one value for each column.
 struct sql_answer {
     std::vector<std::string> columns;
     std::vector<std::vector<value>> rows; // of null, integer, real, text and binary
@@ -66,6 +70,7 @@ struct sql_answer {
 
 // What a query reads.
 struct sql_sources {
+    // The frozen state of one area.
     struct area {
         std::string name;
         frozen_state state;
@@ -75,6 +80,7 @@ struct sql_sources {
     // Gives the common area, if the query asks for its tables. Without it `areas` has the common area alone.
     std::function<result<frozen_state>()> common = {};
 };
+// Answers a query about the frozen states of several areas.
 [[nodiscard]] result<sql_answer> sql(const sql_sources& of, std::string_view query,
                                      const sql_options& how = {});
 
@@ -90,8 +96,9 @@ class sql_watch {
 public:
     // Gets the first answer, and each that differs from the one before. An error is the last call.
     using callback = std::function<void(const result<sql_answer>&)>;
+    // Starts the thread, which calls `on_answer`. An error in the query is passed to `on_answer`, too.
     [[nodiscard]] static result<sql_watch> open(replica& of, std::string query, sql_options how,
-                                                callback whom);
+                                                callback on_answer);
     sql_watch(sql_watch&& other) noexcept;
     sql_watch& operator=(sql_watch&& other) noexcept;
     ~sql_watch();

@@ -15,11 +15,11 @@ namespace weft {
 // Lets threads read the state without the replica's lock. Whoever holds the lock closes the gate while the
 // state changes, and waits until all readers have left.
 //
-//   fresh    a change that ended may wait for its turn to be applied. Its keys are pending meanwhile: their
+//   fresh    a change that ended may not be applied yet. Its keys are pending meanwhile: their
 //            readers are refused, and take the lock. So a reader sees every change that ended before it came
 //   cost     a reader writes to memory that only threads with the same number share, so readers do not hold
-//            up each other. What readers look at lies apart from what each
-//            write changes. The gate takes some 66 KiB, or 3 KiB
+//            up each other. What readers load lies apart from what each write changes. The gate takes
+//            some 66 KiB, or 3 KiB
 //   threads  readers: any. All other functions: the thread that holds the lock
 class read_gate {
     struct alignas(64) counter { // of readers inside; a cache line each
@@ -30,7 +30,8 @@ public:
     // How many places the pending keys are spread over, as a power of two. A member may have thousands of
     // areas open, and each has few pending keys.
     static constexpr unsigned many_places = 15;
-    static constexpr unsigned few_places = 8;
+    static constexpr unsigned few_places = 8; // for an area
+    // Pending keys are spread over 2^places places of two bytes each.
     explicit read_gate(unsigned places = many_places)
         : unused_bits_(64 - places), pending_(std::size_t{1} << places) {}
 
@@ -51,18 +52,18 @@ public:
         counter* at_ = nullptr;
     };
 
-    // For who reads the object `key` and what is in it. An empty pass: the key is pending, or the gate stays
-    // closed for long, or `holds_lock()`: then nobody else would open it.
+    // For a reader of the object `key` and what is in it. An empty pass: the key is pending, or the gate
+    // stays closed for long, or `holds_lock()`: then nobody else would open it.
     template <class HoldsLock>
     [[nodiscard]] pass enter(std::string_view key, HoldsLock holds_lock) {
         if (shut_.load(std::memory_order_relaxed) || home_.left()) return {};
         std::size_t place = number_of_thread() % counters_.size();
         counter& mine = counters_[place];
-        // Before the look at `closed_`: so either `close` sees this counter, or this reader sees it closed.
+        // Before `closed_` is read: so either `close` sees this counter, or this reader sees it closed.
         if (std::uint32_t bit = 1U << place; (used_.load() & bit) == 0) used_.fetch_or(bit);
-        for (int looks = 0; looks < looks_max; ++looks) {
+        for (int polls = 0; polls < looks_max; ++polls) {
             if (closed_.load(std::memory_order_relaxed)) {
-                if (looks == 0 && holds_lock()) break;
+                if (polls == 0 && holds_lock()) break;
                 pause();
                 continue;
             }
@@ -74,6 +75,7 @@ public:
         return {};
     }
 
+    // Refuses new readers, and waits until those inside have left.
     void close() {
         if (is_closed()) return;
         closed_.store(true);
@@ -82,6 +84,7 @@ public:
             if (each.readers.load() != 0) wait_for(each);
         }
     }
+    // Lets readers in again, unless keep_closed holds.
     void open() { closed_.store(stays_closed_, std::memory_order_release); }
     // Closes it across several changes, each of which would open it at its end.
     void keep_closed(bool keeps) {
@@ -126,7 +129,7 @@ public:
     }
 
 private:
-    // The gate is mostly closed for some microseconds. Who looks so often waits longer than that.
+    // The gate is mostly closed for some microseconds. So many polls take longer than that.
     static constexpr int looks_max = 1'000;
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_relaxed); }

@@ -105,8 +105,8 @@ audit_entry audit_of(const conflict& what, const decision& made, std::uint64_t r
     out.strategy = shortened(made.strategy);
     if (made.read) keep_result(out, *made.read);
     // One for each strategy, and one for a bound.
-    std::size_t told = std::min(made.failed.size(), limits::strategies_max + 1);
-    for (const error& why : std::span(made.failed).first(told))
+    std::size_t kept = std::min(made.failed.size(), limits::strategies_max + 1);
+    for (const error& why : std::span(made.failed).first(kept))
         out.failed.push_back(shortened(to_string(why)));
     return out;
 }

@@ -20,8 +20,10 @@ struct audited_value {
 
     bool operator==(const audited_value&) const = default;
 };
+// The form in which the trail keeps `content`.
 [[nodiscard]] audited_value audited(const value& content);
 
+// A sibling of a conflict, as the trail keeps it.
 struct audited_sibling {
     dot at;
     hlc stamp;
@@ -67,6 +69,7 @@ struct audit_entry {
 
 // How a conflict is settled.
 inline constexpr std::string_view settled_by_person = "manual";
+// By a later write that has seen all siblings.
 inline constexpr std::string_view settled_by_write = "overwritten";
 // By the state that a peer sent; whose write it was is not known.
 inline constexpr std::string_view settled_within_state = "state_transfer";
@@ -82,6 +85,7 @@ inline constexpr std::string_view settled_within_state = "state_transfer";
 [[nodiscard]] audit_entry audit_of_resolution(const conflict& was, const reading& read,
                                               std::string who, dot by, std::uint64_t rules_version);
 
+// Appends an entry in the form that decode_audit_entry reads.
 void encode(byte_writer& out, const audit_entry& entry);
 [[nodiscard]] audit_entry decode_audit_entry(byte_reader& in);
 
@@ -96,8 +100,10 @@ struct audit_query {
     std::uint64_t from = 0; // the `next` of the page before
     std::size_t entries_max = 1'000;
 
+    // Whether the entry passes all filters. `from` and `entries_max` do not count here.
     [[nodiscard]] bool matches(const audit_entry& entry) const;
 };
+// One answer to an audit_query. To go on, ask again with `next` as `from`.
 struct audit_page {
     std::vector<audit_entry> entries;  // oldest first
     std::optional<std::uint64_t> next; // there may be more

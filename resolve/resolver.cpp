@@ -73,7 +73,7 @@ decision resolver::resolve(const conflict& what) const {
         if (!made) {
             out.failed.push_back(
                 {made.error().code, presentable(each.name + ": " + made.error().detail,
-                                                limits::strategy_says_bytes_max)});
+                                                limits::strategy_reason_bytes_max)});
         } else if (*made) {
             out.read = std::move(**made);
             out.strategy = each.name;

@@ -28,6 +28,7 @@ struct reading {
 // than limits::value_bytes_max, siblings_max or sibling_bytes_max allow.
 using resolve_function = std::function<result<std::optional<reading>>(const conflict&)>;
 
+// A resolve_function with its name. resolve/strategies.hpp has those that come with weft.
 struct strategy {
     std::string name; // as it is written in rules: "last_writer_wins", "priority(berlin, oslo)"
     resolve_function resolve;
@@ -54,7 +55,9 @@ public:
     resolver() = default; // asks nobody: everything waits for a person
     explicit resolver(std::vector<strategy> chain) : chain_(std::move(chain)) {}
 
+    // Asks the chain. The decision has no reading if no strategy decides.
     [[nodiscard]] decision resolve(const conflict& what) const;
+    // The strategies, in the order in which they are asked.
     [[nodiscard]] const std::vector<strategy>& chain() const { return chain_; }
     // "priority(berlin) > last_writer_wins"; "manual" if it is empty.
     [[nodiscard]] std::string name() const;

@@ -239,7 +239,7 @@ std::string rule::outside(const value& read) const {
     if (!check) return {};
     std::string why = violated(*check, read);
     if (why.empty()) return why;
-    return presentable(check->name + ": " + why, limits::strategy_says_bytes_max);
+    return presentable(check->name + ": " + why, limits::strategy_reason_bytes_max);
 }
 
 std::span<const rule> rules::all() const { return all_; }

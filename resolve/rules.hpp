@@ -44,6 +44,7 @@ struct rule {
 
     // Why a value is refused; empty if it is not.
     [[nodiscard]] std::string outside(const value& read) const;
+    // Whether the rule states `min`, `max` or `check`.
     [[nodiscard]] bool bounded() const { return min || max || check; }
 };
 
@@ -69,6 +70,7 @@ public:
                    const std::function<bound_check(const rule&)>& around_check) const;
 
     [[nodiscard]] bool empty() const { return all_.empty(); }
+    // Whether some rule has rule::keeps_removes.
     [[nodiscard]] bool any_keeps_removes() const { return any_keeps_removes_; }
     // Whether any rule with a bound fits the object, even if another rule is more specific. Every change asks
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.

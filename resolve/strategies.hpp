@@ -32,15 +32,20 @@ namespace weft {
 //   union      every value once, in order
 // All but union give wrong_type for values of several kinds, or for values that cannot be added.
 [[nodiscard]] strategy fold_max();
+// The least value.
 [[nodiscard]] strategy fold_min();
+// The sum of the values.
 [[nodiscard]] strategy fold_sum();
+// The mean of the values, as a double.
 [[nodiscard]] strategy fold_average();
+// Every value once, in order.
 [[nodiscard]] strategy fold_union();
 
 // A function of the application. It must be pure, and the same on every replica. Its name goes into the
 // version of the rules, so a changed function needs a new name.
 //   kind  if given, what it must return; another kind is wrong_type, and the siblings stay
 using merge_function = std::function<std::optional<value>(const conflict&)>; // nothing: it defers
+// Makes a strategy of a merge_function. With `kind`, a result of another kind is wrong_type.
 [[nodiscard]] strategy custom(std::string name, merge_function merge,
                               std::optional<value_kind> kind = std::nullopt);
 

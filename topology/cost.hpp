@@ -32,6 +32,7 @@ struct plan_cost {
 [[nodiscard]] result<void> check_possible(const std::vector<member>& members,
                                           const plan_shape& shape);
 
+// Counts the links, hops and copies of a plan. In a large cluster it samples the origins.
 [[nodiscard]] plan_cost cost_of(const std::vector<member>& members, const link_plan& plan);
 
 // The partial members that depend on a single other member, each with the name of that one. It is their only

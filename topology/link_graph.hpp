@@ -13,7 +13,9 @@ class link_graph {
 public:
     link_graph(const std::vector<member>& members, const link_plan& plan);
 
+    // In ways::hops: no way leads to that member.
     static constexpr auto unreached = static_cast<std::uint32_t>(-1);
+    // The result of find_ways.
     struct ways {
         std::vector<std::size_t> order;  // who is reached, nearest first; the first is the origin
         std::vector<std::uint32_t> hops; // how far each member is from the origin, or `unreached`
@@ -24,7 +26,9 @@ public:
     void find_ways(std::size_t origin, ways& out) const;
 
     [[nodiscard]] std::size_t size() const { return linked_.size(); }
+    // How many links there are. `size` counts the members.
     [[nodiscard]] std::size_t links() const { return links_; }
+    // How many neighbours that member has.
     [[nodiscard]] std::size_t links_of(std::size_t which) const { return linked_[which].size(); }
     // The member with the most links. There must be a member, as for `middle`.
     [[nodiscard]] std::size_t busiest() const;

@@ -16,8 +16,10 @@ class link_plan {
 public:
     link_plan(std::uint64_t epoch, std::vector<planned_link> links);
 
+    // The number that the plan was made with.
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
     [[nodiscard]] const std::vector<planned_link>& links() const { return links_; } // sorted
+    // Whether the two have a link, whichever of them dials.
     [[nodiscard]] bool linked(std::string_view one, std::string_view other) const;
     // The members that `name` has a link with, sorted.
     [[nodiscard]] std::vector<std::string> neighbours(std::string_view name) const;

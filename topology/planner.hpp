@@ -10,8 +10,10 @@ namespace weft {
 // What the plans share. They work on pointers to members, because they sort and divide the members often, and
 // there may be 10,000.
 using members_view = std::span<const member* const>;
+// The links of a plan, or why the members cannot be linked so.
 using links_made = result<std::vector<planned_link>>;
 
+// In the same order. `members` must outlive the result.
 [[nodiscard]] std::vector<const member*> pointers_to(const std::vector<member>& members);
 
 // `lower` dials `upper`, unless only `lower` can be dialed.
@@ -46,8 +48,11 @@ using links_made = result<std::vector<planned_link>>;
 
 // One function a plan. `members` are sorted by name.
 [[nodiscard]] links_made star_links(members_view members, const plan_shape& shape);
+// Each member is linked with those above it; the cheapest members are on top.
 [[nodiscard]] links_made tree_links(members_view members, const plan_shape& shape);
+// One plan inside each region, and one between the regions' gateways.
 [[nodiscard]] links_made region_links(members_view members, const plan_shape& shape);
+// The links that `shape` lists.
 [[nodiscard]] links_made listed_links(members_view members, const plan_shape& shape);
 // The plan that `shape` names.
 [[nodiscard]] links_made links_for(members_view members, const plan_shape& shape);

@@ -8,6 +8,7 @@
 
 namespace weft {
 
+// The shapes in which members can be linked.
 enum class plan_kind : std::uint8_t {
     mesh,    // every pair linked
     star,    // everybody linked with a hub
@@ -17,8 +18,10 @@ enum class plan_kind : std::uint8_t {
 };
 
 [[nodiscard]] std::string_view to_string(plan_kind kind); // mesh, star, tree, regions, links
+// Reads what to_string writes. Nothing for any other text.
 [[nodiscard]] std::optional<plan_kind> parse_plan_kind(std::string_view name);
 
+// One link of a plan, by the names of its two members.
 struct planned_link {
     std::string dialer;
     std::string acceptor;

@@ -39,15 +39,16 @@ void arrivals::forget(part& of) {
 
 std::optional<std::string> arrivals::overdue(const part& of, instant now) const {
     if (of.bytes == 0) return std::nullopt;
-    auto told = [&](std::int64_t ms) {
+    auto describe_delay = [&](std::int64_t ms) {
         return "of a frame of " + std::to_string(of.frame_bytes) + " bytes only " +
                std::to_string(of.bytes) + " came within " + std::to_string(ms / 1'000) + " s";
     };
     std::int64_t takes_ms = now.ms_since(of.begun);
-    if (takes_ms >= limits::frame_ms_max(of.frame_bytes)) return told(takes_ms);
+    if (takes_ms >= limits::frame_ms_max(of.frame_bytes)) return describe_delay(takes_ms);
     std::int64_t favored_ms = now.ms_since(favored_since_);
     if (favored_ != &of || favored_ms < limits::favored_ms_max) return std::nullopt;
-    return told(favored_ms) + ", while others waited for it: the budget for buffers is at its end";
+    return describe_delay(favored_ms) +
+           ", while others waited for it: the budget for buffers is at its end";
 }
 
 } // namespace weft

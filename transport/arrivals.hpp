@@ -22,6 +22,7 @@ public:
         std::optional<instant> waits_since;
     };
 
+    // The bound for all links together. The default is their share of limits::buffer_bytes_max.
     void set_limit(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
     // How many bytes the link may read now, at most `wanted`.

@@ -120,6 +120,6 @@ void asio_loop::call_application(std::function<void()> what) {
 
 bool asio_loop::in_application_call() const { return state_->threads.is_calling(); }
 
-net::io_context& context_of(asio_loop& run) { return run.state_->context; }
+net::io_context& context_of(asio_loop& event_loop) { return event_loop.state_->context; }
 
 } // namespace weft

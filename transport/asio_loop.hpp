@@ -32,7 +32,7 @@ public:
     [[nodiscard]] bool in_application_call() const override;
 
 private:
-    friend boost::asio::io_context& context_of(asio_loop& run);
+    friend boost::asio::io_context& context_of(asio_loop& event_loop);
 
     struct state;
     std::unique_ptr<state> state_;

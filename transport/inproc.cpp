@@ -20,23 +20,23 @@ namespace {
 // on two threads; the lock matters only at the moment of closing.
 class loop_gate {
 public:
-    explicit loop_gate(loop& run) : run_(&run) {}
+    explicit loop_gate(loop& event_loop) : loop_(&event_loop) {}
 
     // False if it is closed; a task that was posted before still runs.
     bool post(std::function<void()> task) {
         std::lock_guard lock(mutex_);
-        if (run_ != nullptr) run_->post(std::move(task));
-        return run_ != nullptr;
+        if (loop_ != nullptr) loop_->post(std::move(task));
+        return loop_ != nullptr;
     }
 
     void close() {
         std::lock_guard lock(mutex_);
-        run_ = nullptr;
+        loop_ = nullptr;
     }
 
 private:
     std::mutex mutex_;
-    loop* run_;
+    loop* loop_;
 };
 
 std::size_t frame_bytes(const bytes& body) { return limits::frame_header_bytes + body.size(); }
@@ -45,7 +45,7 @@ std::size_t frame_bytes(const bytes& body) { return limits::frame_header_bytes +
 // until the receiver's handler has taken it, because there is no socket whose buffer could fill up.
 class inproc_end : public std::enable_shared_from_this<inproc_end> {
 public:
-    inproc_end(loop& run, std::string url) : url_(std::move(url)), gate_(run) {}
+    inproc_end(loop& event_loop, std::string url) : url_(std::move(url)), gate_(event_loop) {}
 
     static std::pair<std::shared_ptr<inproc_end>, std::shared_ptr<inproc_end>>
     make_pair(loop& near, loop& far, const std::string& url) {
@@ -171,10 +171,10 @@ private:
 
 using inproc_link = link_over<inproc_end>;
 
-// What a listener shares with the dialers. Only `run` and `gate` may be used from a dialer's loop.
+// What a listener shares with the dialers. Only `event_loop` and `gate` may be used from a dialer's loop.
 struct inproc_port {
     inproc_port(loop& where, std::function<void(std::unique_ptr<link>)> what)
-        : run(where), gate(where), on_link(std::move(what)) {}
+        : event_loop(where), gate(where), on_link(std::move(what)) {}
 
     void accept(const std::shared_ptr<inproc_end>& end) {
         if (!on_link || slots.full()) {
@@ -186,7 +186,7 @@ struct inproc_port {
         handler(std::make_unique<inproc_link>(end));
     }
 
-    loop& run;
+    loop& event_loop;
     loop_gate gate;
     std::function<void(std::unique_ptr<link>)> on_link; // empty once the listener is destroyed
     link_slots slots;
@@ -227,7 +227,7 @@ inproc_hub& process_hub() {
 
 class inproc_transport final : public transport {
 public:
-    inproc_transport(loop& run, inproc_hub& hub) : run_(run), hub_(hub.state_) {}
+    inproc_transport(loop& event_loop, inproc_hub& hub) : loop_(event_loop), hub_(hub.state_) {}
 
     result<std::unique_ptr<listener>>
     listen(std::string_view url, std::function<void(std::unique_ptr<link>)> on_link) override {
@@ -243,7 +243,7 @@ public:
                                              ": somebody in this process listens there already; "
                                              "choose another name, or close that replica first");
         }
-        place->second = std::make_shared<inproc_port>(run_, std::move(on_link));
+        place->second = std::make_shared<inproc_port>(loop_, std::move(on_link));
         return std::make_unique<inproc_listener>(hub_, name, place->second);
     }
 
@@ -256,12 +256,12 @@ public:
             auto found = hub_->ports.find(name);
             if (found != hub_->ports.end()) {
                 std::shared_ptr<inproc_port> port = found->second;
-                auto [near, far] = inproc_end::make_pair(run_, port->run, "inproc:" + name);
+                auto [near, far] = inproc_end::make_pair(loop_, port->event_loop, "inproc:" + name);
                 port->gate.post([port, theirs = std::move(far)] { port->accept(theirs); });
                 end = std::move(near);
             }
         }
-        run_.post([alive = std::weak_ptr<void>(alive_), end, name, done = std::move(done)] {
+        loop_.post([alive = std::weak_ptr<void>(alive_), end, name, done = std::move(done)] {
             if (!alive.expired() && end) {
                 done(std::make_unique<inproc_link>(end));
             } else if (!alive.expired()) {
@@ -295,13 +295,13 @@ private:
         std::shared_ptr<inproc_port> port_;
     };
 
-    loop& run_;
+    loop& loop_;
     std::shared_ptr<inproc_hub::state> hub_;
     std::shared_ptr<void> alive_ = std::make_shared<char>(); // posted tasks look whether it is gone
 };
 
-std::unique_ptr<transport> make_inproc_transport(loop& run, inproc_hub& hub) {
-    return std::make_unique<inproc_transport>(run, hub);
+std::unique_ptr<transport> make_inproc_transport(loop& event_loop, inproc_hub& hub) {
+    return std::make_unique<inproc_transport>(event_loop, hub);
 }
 
 } // namespace weft

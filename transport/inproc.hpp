@@ -23,7 +23,8 @@ private:
 [[nodiscard]] inproc_hub& process_hub();
 
 // Links inside one process, `inproc:name`. The replicas may be on one loop or on several, real or simulated,
-// because a link only posts tasks to the two loops. `run` and `hub` must outlive the transport and its links.
-[[nodiscard]] std::unique_ptr<transport> make_inproc_transport(loop& run, inproc_hub& hub);
+// because a link only posts tasks to the two loops. `event_loop` and `hub` must outlive the transport and its
+// links.
+[[nodiscard]] std::unique_ptr<transport> make_inproc_transport(loop& event_loop, inproc_hub& hub);
 
 } // namespace weft

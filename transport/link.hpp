@@ -13,7 +13,8 @@
 
 namespace weft {
 
-// What a link tells its owner. All are called on the loop, never from inside a call to the link.
+// The callbacks by which a link notifies its owner. All are called on the loop, never from inside a call to
+// the link.
 struct link_handlers {
     std::function<void(bytes body)> on_frame; // in the order sent, each exactly once or not at all
     // queued_bytes fell to at most half of its peak since the last such call. May be empty.

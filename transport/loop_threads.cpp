@@ -9,9 +9,10 @@ namespace {
 
 // How often the second thread checks on the first one. A call that is still running at the next check is
 // slow.
-constexpr std::chrono::milliseconds look_every(5);
-constexpr int looks_max = 4; // after so many the loop is taken over, even if each call is quick
-constexpr int looks_idle =
+constexpr std::chrono::milliseconds poll_interval(5);
+constexpr int busy_polls_max =
+    4; // after so many the loop is taken over, even if each call is quick
+constexpr int idle_polls_max =
     200; // without any call, then it sleeps. To wake it costs a call some microseconds
 // Calls come back to the loop's thread after so many quick ones in a row.
 constexpr std::chrono::microseconds quick_call(100);
@@ -121,19 +122,19 @@ bool loop_threads::has_duty() const {
 
 // Checks on the thread that has the loop, for as long as that thread makes calls now and then.
 loop_threads::duty loop_threads::watch(std::unique_lock<std::mutex>& hold) {
-    std::uint64_t round = 0; // the round of calls that was under way at the last look, or 0
+    std::uint64_t round = 0; // the round of calls that was in progress at the last poll, or 0
     std::uint64_t made = 0;
     std::uint64_t newest = rounds_;
-    int looks = 0; // how many looks in a row saw that round
-    for (int idle = 0; idle < looks_idle; ++idle) {
-        if (changed_.wait_for(hold, look_every, [this] { return has_duty(); }))
+    int polls = 0; // how many polls in a row saw that round
+    for (int idle = 0; idle < idle_polls_max; ++idle) {
+        if (changed_.wait_for(hold, poll_interval, [this] { return has_duty(); }))
             return stopped_ ? duty::none : duty::calls;
         if (std::exchange(newest, rounds_) != rounds_) idle = 0;
         bool calls = loop_owner_.load() == nobody;
         bool still = calls && round == rounds_;
-        looks = still ? looks + 1 : 0;
+        polls = still ? polls + 1 : 0;
         bool slow = still && made == calls_made_;
-        if (slow || looks == looks_max) {
+        if (slow || polls == busy_polls_max) {
             calls_off_loop_ = calls_off_loop_ || slow;
             quick_in_a_row_ = 0;
             loop_owner_ = std::this_thread::get_id();

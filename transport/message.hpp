@@ -25,6 +25,7 @@ struct origin_state { // how far a replica has got with one origin
     bool operator==(const origin_state&) const = default;
 };
 
+// A state_digest, as messages carry it.
 using digest128 = std::array<std::uint64_t, 2>;
 
 // Bits of `features`: what the sender of a Hello can do that others may lack.
@@ -32,7 +33,7 @@ inline constexpr std::uint64_t feature_checks = 1;   // bit 0: Check and Digests
 inline constexpr std::uint64_t feature_election = 2; // bit 1: Raft
 inline constexpr std::uint64_t feature_bare_runs =
     4; // bit 2: frames that hold one run and nothing else
-inline constexpr std::uint64_t feature_consent = 8;    // bit 3: founding.hpp of election/
+inline constexpr std::uint64_t feature_consent = 8;    // bit 3: the bootstrap of an election
 inline constexpr std::uint64_t feature_address = 16;   // bit 4: Address
 inline constexpr std::uint64_t feature_areas = 32;     // bit 5: frames of areas
 inline constexpr std::uint64_t feature_full = 64;      // bit 6: it holds all areas
@@ -75,11 +76,13 @@ struct interest_message {
     bool operator==(const interest_message&) const = default;
 };
 
+// Carries changes. The bytes of a run are passed on as its origin encoded them.
 struct runs_message {
     std::vector<shared_bytes> runs; // whole encoded runs, in the sender's log order
     bool bare = false;              // the reader knows feature_bare_runs: one run goes alone
 };
 
+// Says what the sender has applied and made durable, and returns credit.
 struct ack_message {
     std::vector<version_vector::entry> applied; // what grew since the last ack on this session
     std::vector<version_vector::entry> durable;
@@ -135,6 +138,7 @@ struct address_message {
     bool operator==(const address_message&) const = default;
 };
 
+// Shows that a link is alive. It also measures the round trip, and compares clocks and digests.
 struct heartbeat_message {
     std::uint64_t ping = 0; // the sender's clock, to be sent back; 0 in an answer
     std::uint64_t pong = 0; // the ping that this answers, or 0
@@ -156,7 +160,7 @@ struct range_digest { // of the keys from `first` on and before `end`
 };
 
 struct digests_message {            // where do two states differ?
-    std::uint64_t applied_hash = 0; // of the common point of the check that is under way
+    std::uint64_t applied_hash = 0; // of the common point of the check that is in progress
     std::vector<range_digest> ranges;
     bool found = false; // these cannot be divided further
 
@@ -169,6 +173,7 @@ struct check_begin {
 
     bool operator==(const check_begin&) const = default;
 };
+// Answers check_begin: where the other side's copy stands.
 struct check_answer {
     version_vector applied;
 
@@ -181,6 +186,7 @@ struct check_digest { // of the sender's copy at the common point
 
     bool operator==(const check_digest&) const = default;
 };
+// One step of a comparison of two states.
 struct check_message {
     std::uint64_t number = 0; // of the check; the side that begins chooses it
     std::variant<check_begin, check_answer, check_digest, error> step; // an error: it ends
@@ -204,6 +210,7 @@ struct state_request {
     bool operator==(const state_request&) const = default;
 };
 
+// Answers a state_request: bytes of the snapshot's file from `offset` on.
 struct state_chunk {
     snapshot_ref snapshot;
     std::uint64_t offset = 0;
@@ -235,6 +242,7 @@ enum class finding : std::uint8_t {
 
 // About two histories under one replica id. wire.capnp says which step uses which field.
 struct fork_message {
+    // What the sender reports or asks for.
     enum class step : std::uint8_t { found, ask, answer, wants_state, takes_state, void_runs };
     step what{};
     version_vector verdicts = {};
@@ -245,6 +253,7 @@ struct fork_message {
     bool operator==(const fork_message&) const = default;
 };
 
+// The longest notice_message::detail.
 inline constexpr std::size_t notice_bytes_max = 1024;
 
 struct notice_message { // what the sender holds against the receiver
@@ -264,6 +273,7 @@ struct unknown_message {
     bool operator==(const unknown_message&) const = default;
 };
 
+// Any message of the protocol.
 using message =
     std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
                  notice_message, digests_message, check_message, state_request, state_chunk,

@@ -17,7 +17,7 @@ std::string_view url_rest(std::string_view url) {
     return url;
 }
 
-transport_registry::transport_registry(loop& run) : run_(run) {}
+transport_registry::transport_registry(loop& event_loop) : loop_(event_loop) {}
 transport_registry::~transport_registry() = default;
 
 void transport_registry::add(std::string scheme, std::unique_ptr<transport> how) {
@@ -54,7 +54,7 @@ void transport_registry::dial(std::string_view url, std::uint32_t timeout_ms,
         (*how)->dial(url, timeout_ms, std::move(done));
         return;
     }
-    run_.post([alive = std::weak_ptr<void>(alive_), done = std::move(done), why = how.error()] {
+    loop_.post([alive = std::weak_ptr<void>(alive_), done = std::move(done), why = how.error()] {
         if (!alive.expired()) done(fail(why));
     });
 }

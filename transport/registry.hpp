@@ -10,7 +10,7 @@ namespace weft {
 // URL scheme -> transport, filled explicitly by whoever builds the node. Loop thread only.
 class transport_registry {
 public:
-    explicit transport_registry(loop& run); // must outlive it
+    explicit transport_registry(loop& event_loop); // must outlive it
     ~transport_registry();
 
     // The memory budget that the links of all transports share.
@@ -33,7 +33,7 @@ public:
 private:
     [[nodiscard]] result<transport*> find(std::string_view url) const;
 
-    loop& run_;
+    loop& loop_;
     std::shared_ptr<arrivals> arriving_ = std::make_shared<arrivals>();
     std::map<std::string, std::unique_ptr<transport>, std::less<>> transports_;
     std::shared_ptr<void> alive_ = std::make_shared<char>(); // posted tasks look whether it is gone
@@ -41,6 +41,7 @@ private:
 
 // The two halves of "scheme:rest" or "scheme://rest"; without a colon the scheme is empty.
 [[nodiscard]] std::string_view url_scheme(std::string_view url);
+// What follows the scheme, without the colon and the two slashes.
 [[nodiscard]] std::string_view url_rest(std::string_view url);
 
 } // namespace weft

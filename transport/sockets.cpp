@@ -30,8 +30,8 @@ void close_socket(int descriptor) { ::close(descriptor); }
 
 std::uint64_t unsent_bytes(int descriptor) {
     int count = 0;
-    bool told = ::ioctl(descriptor, TIOCOUTQ, &count) == 0 && count > 0;
-    return told ? static_cast<std::uint64_t>(count) : 0;
+    bool known = ::ioctl(descriptor, TIOCOUTQ, &count) == 0 && count > 0;
+    return known ? static_cast<std::uint64_t>(count) : 0;
 }
 
 void await_socket(int descriptor, bool to_write) {
@@ -135,13 +135,13 @@ void refusals::add(const std::string& where, std::string_view why, std::string_v
     if (reasons_.size() > reasons_max) return;
     reason& its = reasons_[std::string(why)];
     ++its.untold;
-    if (now < its.next || !tell_) return;
-    its.next = now + std::chrono::milliseconds(limits::refused_said_ms);
+    if (now < its.next || !on_event_) return;
+    its.next = now + std::chrono::milliseconds(limits::refused_report_ms);
     std::uint64_t count = std::exchange(its.untold, 0);
-    tell_({severity::warning, "connections.refused",
-           where + ": " +
-               (count == 1 ? "a connection is" : std::to_string(count) + " connections were") +
-               " refused: " + std::string(from) + std::string(why)});
+    on_event_({severity::warning, "connections.refused",
+               where + ": " +
+                   (count == 1 ? "a connection is" : std::to_string(count) + " connections were") +
+                   " refused: " + std::string(from) + std::string(why)});
 }
 
 } // namespace weft

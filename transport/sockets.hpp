@@ -102,19 +102,20 @@ inline constexpr std::string_view too_many_files =
     "often";
 
 // Reports connections that a listener refuses. For each reason it reports the first one, and then at most
-// once in refused_said_ms how many there were.
+// once in refused_report_ms how many there were.
 class refusals {
 public:
-    explicit refusals(std::function<void(const log_event&)> tell) : tell_(std::move(tell)) {}
+    explicit refusals(std::function<void(const log_event&)> on_event)
+        : on_event_(std::move(on_event)) {}
     // `from` says who was refused. A report names only the last one.
     void add(const std::string& where, std::string_view why, std::string_view from = {});
 
 private:
     struct reason {
         std::uint64_t untold = 0;
-        std::chrono::steady_clock::time_point next; // when to tell again
+        std::chrono::steady_clock::time_point next; // when to report again
     };
-    std::function<void(const log_event&)> tell_;
+    std::function<void(const log_event&)> on_event_;
     std::map<std::string, reason, std::less<>> reasons_;
 };
 

@@ -82,7 +82,7 @@ void stream_acceptor::start(std::string url, link_handler on_link) {
         net::co_spawn(socket_.get_executor(), await_address(shared_from_this()), rethrow);
 }
 
-// The socket is open already: this only tells people.
+// The socket is open already: this is only logged.
 net::awaitable<void>
 stream_acceptor::await_address([[maybe_unused]] std::shared_ptr<stream_acceptor> self) {
     error_code ignored;
@@ -177,7 +177,7 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
         co_return;
     }
     net::steady_timer pause(socket_.get_executor());
-    while (shared_->greeting >= limits::greetings_max) {
+    while (shared_->greeting >= limits::listener_handshakes_max) {
         pause.expires_after(milliseconds(10));
         co_await pause.async_wait(no_throw);
     }

@@ -34,12 +34,12 @@ instant now() {
         std::chrono::nanoseconds(net::steady_timer::clock_type::now().time_since_epoch()).count()};
 }
 
-constexpr std::size_t told_apart_by = 6; // bytes
+constexpr std::size_t protocol_prefix_bytes = 6; // bytes
 
 // Whether these bytes begin TLS: a record with a ClientHello (RFC 8446, 4 and 5.1). A frame of ours could
 // begin so, but only with one length in millions and one checksum in 256.
 bool begins_tls(byte_view first) {
-    return first.size() == told_apart_by && as_text(first).starts_with("\x16\x03") &&
+    return first.size() == protocol_prefix_bytes && as_text(first).starts_with("\x16\x03") &&
            std::to_integer<int>(first[2]) <= 4 && first[5] == std::byte{1};
 }
 
@@ -72,7 +72,7 @@ public:
         started_ = true;
         handlers_ = std::make_shared<const link_handlers>(std::move(handlers));
         if (lost_) {
-            tell_lost();
+            notify_lost();
         } else {
             spawn(read(shared_from_this()));
         }
@@ -178,7 +178,7 @@ private:
     void deliver(byte_view arrived) {
         std::uint64_t before = frames_read_;
         if (before == 0 && first_.empty()) {
-            byte_view begin = arrived.first(std::min(arrived.size(), told_apart_by));
+            byte_view begin = arrived.first(std::min(arrived.size(), protocol_prefix_bytes));
             first_.assign(begin.begin(), begin.end());
             if (begins_tls(first_)) return lose(errc::bad_frame, other_protocol(first_));
         }
@@ -211,7 +211,7 @@ private:
         }
     }
 
-    // The only writer. It starts one turn of the loop after the first `send`, so frames that are
+    // The only writer. It starts one task of the loop after the first `send`, so frames that are
     // sent together leave together.
     net::awaitable<void> write([[maybe_unused]] std::shared_ptr<connection> self) {
         std::vector<byte_view> parts;
@@ -226,7 +226,7 @@ private:
                 stop_writing(failure);
                 break;
             }
-            tell_drained();
+            notify_drained();
         }
         writing_ = false;
         if (closed_) end_sending();
@@ -240,7 +240,7 @@ private:
         socket_.shutdown(stream::socket::shutdown_both, ignored);
     }
 
-    void tell_drained() {
+    void notify_drained() {
         if (!socket_.is_open() || queue_.bytes() > peak_bytes_ / 2) return;
         peak_bytes_ = queue_.bytes();
         if (auto handlers = handlers_; handlers && handlers->on_drained) handlers->on_drained();
@@ -257,10 +257,10 @@ private:
         shut();
         if (closed_ || lost_) return;
         lost_ = error{code, peer_ + ": " + why};
-        tell_lost();
+        notify_lost();
     }
 
-    void tell_lost() {
+    void notify_lost() {
         net::post(socket_.get_executor(), [self = shared_from_this()] {
             if (auto handlers = std::exchange(self->handlers_, nullptr)) {
                 handlers->on_closed(*self->lost_);

@@ -19,7 +19,7 @@ using stream_upgrade = std::function<boost::asio::awaitable<result<std::unique_p
 
 // Links over TCP with such a beginning, for the URLs scheme://host:port.
 [[nodiscard]] std::unique_ptr<transport>
-make_upgraded_transport(asio_loop& run, std::shared_ptr<arrivals> arriving, event_sink* events,
-                        std::string scheme, stream_upgrade upgrade);
+make_upgraded_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving,
+                        event_sink* events, std::string scheme, stream_upgrade upgrade);
 
 } // namespace weft

@@ -101,9 +101,9 @@ public:
           on_link_(std::move(on_link)), names_(context, true), pause_(context) {}
 
     void begin(const std::string& problem) {
-        tell(severity::warning, "listen.name_unknown",
-             problem + ". The node runs, and listens there once the name has an address");
-        look_later();
+        report(severity::warning, "listen.name_unknown",
+               problem + ". The node runs, and listens there once the name has an address");
+        poll_later();
     }
     void close() {
         closed_ = true;
@@ -112,12 +112,12 @@ public:
     }
 
 private:
-    void tell(severity level, const char* what, const std::string& text) {
-        if (text == told_ || events_ == nullptr) return;
-        told_ = text;
+    void report(severity level, const char* what, const std::string& text) {
+        if (text == reported_ || events_ == nullptr) return;
+        reported_ = text;
         events_->on({level, what, url_ + ": " + text});
     }
-    void look_later() {
+    void poll_later() {
         pause_.expires_after(look_for_address);
         pause_.async_wait([self = shared_from_this()](error_code cancelled) {
             if (cancelled || self->closed_) return;
@@ -129,13 +129,13 @@ private:
     }
     void listen(const found_addresses& found) {
         if (closed_) return;
-        if (found.at.empty()) return look_later();
+        if (found.at.empty()) return poll_later();
         if (error_code failure = open_all(found.at, where_.port, fresh_, open_)) {
-            tell(severity::error, "listen.refused", refused(url_, failure, where_.port).detail);
-            return look_later();
+            report(severity::error, "listen.refused", refused(url_, failure, where_.port).detail);
+            return poll_later();
         }
         for (const auto& one : open_) one->start(url_, on_link_);
-        tell(severity::info, "listen.name_known", "the name has an address now");
+        report(severity::info, "listen.name_known", "the name has an address now");
     }
 
     std::string url_;
@@ -146,7 +146,7 @@ private:
     name_lookup names_;
     net::steady_timer pause_;
     std::vector<std::shared_ptr<stream_acceptor>> open_;
-    std::string told_;
+    std::string reported_;
     bool closed_ = false;
 };
 
@@ -317,9 +317,9 @@ private:
 
 class stream_transport : public transport {
 public:
-    stream_transport(asio_loop& run, std::shared_ptr<arrivals> arriving, event_sink* events,
+    stream_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events,
                      stream_upgrade upgrade = nullptr)
-        : context_(context_of(run)), shared_(std::make_shared<stream_links>()),
+        : context_(context_of(event_loop)), shared_(std::make_shared<stream_links>()),
           upgrade_(std::move(upgrade)) {
         shared_->arriving = std::move(arriving);
         shared_->events = events;
@@ -349,9 +349,9 @@ private:
 
 class tcp_transport final : public stream_transport {
 public:
-    tcp_transport(asio_loop& run, std::shared_ptr<arrivals> arriving, event_sink* events,
+    tcp_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events,
                   std::string scheme = "tcp", stream_upgrade upgrade = nullptr)
-        : stream_transport(run, std::move(arriving), events, std::move(upgrade)),
+        : stream_transport(event_loop, std::move(arriving), events, std::move(upgrade)),
           scheme_(std::move(scheme)) {}
 
     result<void> check(std::string_view url) const override {
@@ -460,22 +460,22 @@ private:
 
 } // namespace
 
-std::unique_ptr<transport> make_tcp_transport(asio_loop& run, std::shared_ptr<arrivals> arriving,
-                                              event_sink* events) {
-    return std::make_unique<tcp_transport>(run, std::move(arriving), events);
+std::unique_ptr<transport>
+make_tcp_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events) {
+    return std::make_unique<tcp_transport>(event_loop, std::move(arriving), events);
 }
 
-std::unique_ptr<transport> make_upgraded_transport(asio_loop& run,
+std::unique_ptr<transport> make_upgraded_transport(asio_loop& event_loop,
                                                    std::shared_ptr<arrivals> arriving,
                                                    event_sink* events, std::string scheme,
                                                    stream_upgrade upgrade) {
-    return std::make_unique<tcp_transport>(run, std::move(arriving), events, std::move(scheme),
-                                           std::move(upgrade));
+    return std::make_unique<tcp_transport>(event_loop, std::move(arriving), events,
+                                           std::move(scheme), std::move(upgrade));
 }
 
-std::unique_ptr<transport> make_unix_transport(asio_loop& run, std::shared_ptr<arrivals> arriving,
-                                               event_sink* events) {
-    return std::make_unique<unix_transport>(run, std::move(arriving), events);
+std::unique_ptr<transport>
+make_unix_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events) {
+    return std::make_unique<unix_transport>(event_loop, std::move(arriving), events);
 }
 
 } // namespace weft

@@ -13,12 +13,13 @@ namespace weft {
 //                     replaced; it is removed with the listener.
 //
 // A listener refuses connections above limits::peers_max. It also refuses those that would leave the process
-// too few open files for its disk and its operator (limits::files_for_disk, files_for_owner). `events` is
-// told why.
-[[nodiscard]] std::unique_ptr<transport> make_tcp_transport(asio_loop& run,
+// too few open files for its disk and its operator (limits::files_for_disk, files_for_owner). The reason
+// goes to `events`.
+[[nodiscard]] std::unique_ptr<transport> make_tcp_transport(asio_loop& event_loop,
                                                             std::shared_ptr<arrivals> arriving,
                                                             event_sink* events = nullptr);
-[[nodiscard]] std::unique_ptr<transport> make_unix_transport(asio_loop& run,
+// The same for unix:/path.
+[[nodiscard]] std::unique_ptr<transport> make_unix_transport(asio_loop& event_loop,
                                                              std::shared_ptr<arrivals> arriving,
                                                              event_sink* events = nullptr);
 

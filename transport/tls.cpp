@@ -32,7 +32,7 @@ net::awaitable<upgraded> begin_wss(std::unique_ptr<byte_stream> raw, std::string
 // Stands in for tls: and wss: on a member without keys, and refuses every URL.
 class refusing_transport final : public transport {
 public:
-    explicit refusing_transport(loop& run) : run_(run) {}
+    explicit refusing_transport(loop& event_loop) : loop_(event_loop) {}
 
     result<void> check(std::string_view url) const override { return fail(why(url)); }
     result<std::unique_ptr<listener>>
@@ -41,9 +41,10 @@ public:
     }
     void dial(std::string_view url, std::uint32_t /*timeout_ms*/,
               std::function<void(result<std::unique_ptr<link>>)> done) override {
-        run_.post([alive = std::weak_ptr<void>(alive_), done = std::move(done), said = why(url)] {
-            if (!alive.expired()) done(fail(said));
-        });
+        loop_.post(
+            [alive = std::weak_ptr<void>(alive_), done = std::move(done), refusal = why(url)] {
+                if (!alive.expired()) done(fail(refusal));
+            });
     }
 
 private:
@@ -54,37 +55,40 @@ private:
                     "FILE' makes a secret; give it to every member with --secret FILE"};
     }
 
-    loop& run_;
+    loop& loop_;
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 
 template <class Begin>
-std::unique_ptr<transport> with_keys(asio_loop& run, std::shared_ptr<arrivals> arriving,
+std::unique_ptr<transport> with_keys(asio_loop& event_loop, std::shared_ptr<arrivals> arriving,
                                      std::shared_ptr<tls_keys> keys, event_sink* events,
                                      std::string scheme, Begin begin) {
-    if (!keys) return std::make_unique<refusing_transport>(run);
+    if (!keys) return std::make_unique<refusing_transport>(event_loop);
     auto upgrade = [keys = std::move(keys), begin](std::unique_ptr<byte_stream> raw,
                                                    std::string dialed) {
         return begin(std::move(raw), std::move(dialed), keys);
     };
-    return make_upgraded_transport(run, std::move(arriving), events, std::move(scheme), upgrade);
+    return make_upgraded_transport(event_loop, std::move(arriving), events, std::move(scheme),
+                                   upgrade);
 }
 
 } // namespace
 
-std::unique_ptr<transport> make_tls_transport(asio_loop& run, std::shared_ptr<arrivals> arriving,
+std::unique_ptr<transport> make_tls_transport(asio_loop& event_loop,
+                                              std::shared_ptr<arrivals> arriving,
                                               std::shared_ptr<tls_keys> keys, event_sink* events) {
-    return with_keys(run, std::move(arriving), std::move(keys), events, "tls", begin_tls);
+    return with_keys(event_loop, std::move(arriving), std::move(keys), events, "tls", begin_tls);
 }
 
-std::unique_ptr<transport> make_wss_transport(asio_loop& run, std::shared_ptr<arrivals> arriving,
+std::unique_ptr<transport> make_wss_transport(asio_loop& event_loop,
+                                              std::shared_ptr<arrivals> arriving,
                                               std::shared_ptr<tls_keys> keys, event_sink* events) {
-    return with_keys(run, std::move(arriving), std::move(keys), events, "wss", begin_wss);
+    return with_keys(event_loop, std::move(arriving), std::move(keys), events, "wss", begin_wss);
 }
 
-std::unique_ptr<transport> make_ws_transport(asio_loop& run, std::shared_ptr<arrivals> arriving,
-                                             event_sink* events) {
-    return make_upgraded_transport(run, std::move(arriving), events, "ws", begin_web_socket);
+std::unique_ptr<transport>
+make_ws_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events) {
+    return make_upgraded_transport(event_loop, std::move(arriving), events, "ws", begin_web_socket);
 }
 
 } // namespace weft

@@ -12,15 +12,18 @@ namespace weft {
 //   tls://host:port         as tcp://
 //   wss://host:port/path    a WebSocket inside TLS, where only HTTP is let through; port 443 may be left out
 //   ws://host:port/path     a WebSocket that is not encrypted: for a network of one's own; port 80
-[[nodiscard]] std::unique_ptr<transport> make_tls_transport(asio_loop& run,
+[[nodiscard]] std::unique_ptr<transport> make_tls_transport(asio_loop& event_loop,
                                                             std::shared_ptr<arrivals> arriving,
                                                             std::shared_ptr<tls_keys> keys,
                                                             event_sink* events = nullptr);
-[[nodiscard]] std::unique_ptr<transport> make_wss_transport(asio_loop& run,
+// The same for wss://.
+[[nodiscard]] std::unique_ptr<transport> make_wss_transport(asio_loop& event_loop,
                                                             std::shared_ptr<arrivals> arriving,
                                                             std::shared_ptr<tls_keys> keys,
                                                             event_sink* events = nullptr);
-[[nodiscard]] std::unique_ptr<transport>
-make_ws_transport(asio_loop& run, std::shared_ptr<arrivals> arriving, event_sink* events = nullptr);
+// The same for ws://, which needs no keys.
+[[nodiscard]] std::unique_ptr<transport> make_ws_transport(asio_loop& event_loop,
+                                                           std::shared_ptr<arrivals> arriving,
+                                                           event_sink* events = nullptr);
 
 } // namespace weft

@@ -237,7 +237,7 @@ int has_our_key(X509_STORE_CTX* seen, void* /*unused*/) {
     if (ours != nullptr && theirs != nullptr &&
         EVP_PKEY_eq(X509_get0_pubkey(ours), X509_get0_pubkey(theirs)) == 1)
         return 1;
-    X509_STORE_CTX_set_error(seen, X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT); // told as unknown_ca
+    X509_STORE_CTX_set_error(seen, X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT); // sent as unknown_ca
     note_rejection(seen, theirs);
     return 0;
 }
@@ -398,11 +398,11 @@ result<tls_keys::contexts> tls_keys::make(const tls_files& files) {
 }
 
 result<std::shared_ptr<tls_keys>> tls_keys::load(tls_files files,
-                                                 std::function<void(const log_event&)> tell) {
+                                                 std::function<void(const log_event&)> on_event) {
     if (!files.secret.empty() && !files.cert.empty())
         return fail(errc::invalid_argument,
                     "a secret and a certificate: members know each other by one of them");
-    std::shared_ptr<tls_keys> made(new tls_keys(std::move(files), std::move(tell)));
+    std::shared_ptr<tls_keys> made(new tls_keys(std::move(files), std::move(on_event)));
     made->loaded_stamps_ = made->file_stamps();
     auto now = make(made->files_);
     if (!now) return fail(now.error());
@@ -427,27 +427,28 @@ std::string tls_keys::file_stamps() const {
 
 void tls_keys::reload_if_changed() const {
     auto now = std::chrono::steady_clock::now();
-    if (now < next_look_) return;
-    next_look_ = now + std::chrono::seconds(1);
+    if (now < next_poll_) return;
+    next_poll_ = now + std::chrono::seconds(1);
     std::string there = file_stamps();
     if (there == loaded_stamps_) return;
     loaded_stamps_ = std::move(there);
     auto fresh = make(files_);
     if (!fresh) {
-        tell_({severity::warning, "tls.not_reloaded",
-               "the files for TLS changed, and what they held before stays in use: " +
-                   fresh.error().detail});
+        on_event_({severity::warning, "tls.not_reloaded",
+                   "the files for TLS changed, and what they held before stays in use: " +
+                       fresh.error().detail});
         return;
     }
     current_ = std::move(*fresh);
     warn_if_exposed();
-    tell_({severity::info, "tls.reloaded", "new connections use the changed files"});
+    on_event_({severity::info, "tls.reloaded", "new connections use the changed files"});
 }
 
 // Warns if others may read the file that holds the key.
 void tls_keys::warn_if_exposed() const {
     const std::string& key = files_.key.empty() ? files_.cert : files_.key;
-    if (auto warning = exposed_secret(files_.secret.empty() ? key : files_.secret)) tell_(*warning);
+    if (auto warning = exposed_secret(files_.secret.empty() ? key : files_.secret))
+        on_event_(*warning);
 }
 
 tls_keys::context tls_keys::for_links() {

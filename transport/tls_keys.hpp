@@ -25,12 +25,13 @@ namespace weft {
 //                  authority of `ca`, is not revoked and has not expired
 class tls_keys {
 public:
+    // An SSL_CTX of OpenSSL. It stays valid when the files are read again.
     using context = std::shared_ptr<ssl_ctx_st>;
 
-    // invalid_argument names the file, and what is wrong with it. `tell` gets an event whenever the files are
-    // read again.
+    // invalid_argument names the file, and what is wrong with it. `on_event` gets an event whenever the files
+    // are read again.
     [[nodiscard]] static result<std::shared_ptr<tls_keys>>
-    load(tls_files files, std::function<void(const log_event&)> tell);
+    load(tls_files files, std::function<void(const log_event&)> on_event);
 
     // The context for links between members, where both sides show who they are.
     [[nodiscard]] context for_links();
@@ -53,19 +54,19 @@ private:
         std::string curl_pin;
         std::optional<std::int64_t> ends_ms;
     };
-    tls_keys(tls_files files, std::function<void(const log_event&)> tell)
-        : files_(std::move(files)), tell_(std::move(tell)) {}
+    tls_keys(tls_files files, std::function<void(const log_event&)> on_event)
+        : files_(std::move(files)), on_event_(std::move(on_event)) {}
     [[nodiscard]] static result<contexts> make(const tls_files& files);
     [[nodiscard]] std::string file_stamps() const;
     void reload_if_changed() const;
     void warn_if_exposed() const;
 
     const tls_files files_;
-    std::function<void(const log_event&)> tell_;
+    std::function<void(const log_event&)> on_event_;
     mutable std::mutex lock_;
     mutable contexts current_;
     mutable std::string loaded_stamps_; // `file_stamps` when the files were read
-    mutable std::chrono::steady_clock::time_point next_look_;
+    mutable std::chrono::steady_clock::time_point next_poll_;
 };
 
 // For a client of a node's HTTP port. It trusts the authorities in `ca`, or those of the system if `ca` is

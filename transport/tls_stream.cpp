@@ -108,8 +108,8 @@ tls_stream::tls_stream(std::unique_ptr<byte_stream> below, tls_keys::context how
 tls_stream::~tls_stream() = default;
 
 void tls_stream::name_host(const std::string& host) {
-    std::string told = tls_server_name(host);
-    if (!told.empty()) SSL_set_tlsext_host_name(session_.get(), told.c_str());
+    std::string server_name = tls_server_name(host);
+    if (!server_name.empty()) SSL_set_tlsext_host_name(session_.get(), server_name.c_str());
 }
 
 void tls_stream::expect(const std::string& host, const std::string& pin) {
@@ -203,8 +203,8 @@ error_code tls_stream::fail_with(int returned) {
     bool ended = reason == SSL_R_UNEXPECTED_EOF_WHILE_READING || kind == SSL_ERROR_SYSCALL;
     if (!ended && problem_.empty()) {
         problem_ = explain_tls_error(reason);
-        const char* words = ERR_reason_error_string(ERR_peek_error());
-        if (problem_.empty()) problem_ = "TLS: " + std::string(words == nullptr ? "?" : words);
+        const char* reason = ERR_reason_error_string(ERR_peek_error());
+        if (problem_.empty()) problem_ = "TLS: " + std::string(reason == nullptr ? "?" : reason);
     }
     ERR_clear_error();
     if (!ended) return net::error::connection_aborted;

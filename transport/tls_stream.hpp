@@ -26,7 +26,7 @@ public:
     tls_stream& operator=(const tls_stream&) = delete;
 
     // Tells the other side, in the greeting, by which name it was dialed: a proxy on the way may choose by
-    // it. An address is not told.
+    // it. An address is not sent.
     void name_host(const std::string& host);
     // For clients of a node's HTTP port, before the greeting. The node must have the key of `pin`. If `pin`
     // is empty, it must have a certificate for `host` that the context trusts. Names the host, too.

@@ -30,29 +30,32 @@ struct extent {
 //   invalid    insert and erase move other numbers: keep no `place` across them
 class counted_order {
 public:
-    static constexpr std::uint32_t none = UINT32_MAX;
+    static constexpr std::uint32_t none = UINT32_MAX; // no number, and no node
 
+    // Where a number stands in the tree.
     struct place {
         std::uint32_t leaf = none; // none: behind the last number
         std::uint32_t slot = 0;
 
         bool operator==(const place&) const = default;
     };
+    // The result of `find`.
     struct found {
         place at;
         std::uint32_t inside = 0; // the rest of the position, inside of the number's extent
     };
 
-    [[nodiscard]] extent total() const;
+    [[nodiscard]] extent total() const; // the sum of all extents
     [[nodiscard]] bool empty() const { return root_ == none; }
+    // `first` and `last` are the places at both ends of the order.
     [[nodiscard]] place first() const { return {first_, 0}; }
     [[nodiscard]] place last() const;
     [[nodiscard]] std::uint32_t at(place where) const { // none behind the last
         return where.leaf == none ? none : nodes_[where.leaf].below[where.slot];
     }
-    [[nodiscard]] place of(std::uint32_t number) const;
-    [[nodiscard]] place next(place where) const;     // behind the last there is none
-    [[nodiscard]] place previous(place where) const; // of the first: behind the last
+    [[nodiscard]] place of(std::uint32_t number) const; // the number must be there
+    [[nodiscard]] place next(place where) const;        // behind the last there is none
+    [[nodiscard]] place previous(place where) const;    // of the first: behind the last
 
     // Which number covers a position; `position` is less than the total.
     [[nodiscard]] found find(std::uint32_t position, std::uint32_t extent::* measure) const;
@@ -63,10 +66,11 @@ public:
 
     // Puts a number, which must not be there, in front of `where`.
     void insert(place where, std::uint32_t number, extent size);
-    void erase(place where);
+    void erase(place where); // `where` must be the place of a number
+    // Adds `difference` to the extent of the number at `where`.
     void resize(place where, extent difference) { grow(where.leaf, where.slot, difference); }
 
-    [[nodiscard]] std::size_t memory_bytes() const;
+    [[nodiscard]] std::size_t memory_bytes() const; // of the nodes and the index
     void check_invariants() const;
 
 private:

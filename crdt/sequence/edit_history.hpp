@@ -15,8 +15,10 @@ namespace weft {
 // others wrote stays. Each text or list needs a history of its own.
 class edit_history {
 public:
+    // Makes one edit, by the functions of crdt/sequence/sequence_target.hpp.
     using edit = std::function<result<void>(sequence_target&)>;
 
+    // The path of a text or list in a replica: its key, then fields.
     using object_parts = std::span<const std::string_view>;
 
     // `is_of` says whether this history belongs to that object of a replica. Places in one object mean
@@ -28,6 +30,7 @@ public:
     result<void> make(sequence_target& to, const edit& how);
     // False if there is nothing to undo or redo.
     result<bool> undo(sequence_target& to) { return take_back(undo_stack_, redo_stack_, to); }
+    // Makes the edit again that was undone last. False if there is none.
     result<bool> redo(sequence_target& to) { return take_back(redo_stack_, undo_stack_, to); }
     // Edits from here on are undone together with the last one, until `end_group`.
     void begin_group() { grouped_ = true; }

@@ -8,6 +8,7 @@ namespace weft {
 
 // Who wrote an item of a text or list. 53 bits, so that JavaScript can hold the number exactly.
 enum class author_id : std::uint64_t {};
+// The greatest author: 2^53 - 1.
 inline constexpr std::uint64_t author_id_max = (std::uint64_t{1} << 53U) - 1;
 
 // The author under which a replica writes: the low 53 bits of its id.

@@ -13,7 +13,9 @@
 //         looks like this, so a name in a path shows whether its parent is a list or a map
 namespace weft {
 
+// The name of a new object. `type` is its type_kind as a number, and `first` the item that inserts it.
 [[nodiscard]] std::string object_name(std::uint8_t type, item_id first);
+// Whether `name` has the form above.
 [[nodiscard]] bool is_object_name(std::string_view name);
 // The number of the type that `object_name` was given.
 [[nodiscard]] std::uint8_t type_in_object_name(std::string_view name);

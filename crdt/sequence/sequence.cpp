@@ -315,8 +315,8 @@ bool sequence::lacks(const item_run& run) const {
 // Orders `fresh` among the runs that others wrote concurrently into the same gap. These are the runs from
 // `first` up to, and without, `right`. Gives the run in front of which `fresh` belongs. This is
 // Item.integrate of Yjs 13.
-std::uint32_t sequence::place_among_rivals(const run_entry& fresh, std::uint32_t first,
-                                           std::uint32_t right) const {
+std::uint32_t sequence::place_among_concurrent(const run_entry& fresh, std::uint32_t first,
+                                               std::uint32_t right) const {
     std::uint32_t out = first;
     std::uint32_t rival = first; // from here on runs may belong behind the new one
     auto is_before = [this](std::uint32_t a, std::uint32_t b) {
@@ -425,7 +425,7 @@ void sequence::insert(const item_run& what) {
         fresh.author = number_of(what.first.author);
         fresh.after = after;
         fresh.before = before;
-        place = place_among_rivals(fresh, first, right);
+        place = place_among_concurrent(fresh, first, right);
     }
     write(what, place);
     if (place != right || what.kind != item_kind::text || what.deleted) {

@@ -38,7 +38,7 @@ struct item_run {
     std::string_view text = {};         // of kind text. Borrowed, like `values`
     std::span<const value> values = {}; // an element each; of a mark its name and its value
 
-    [[nodiscard]] std::uint64_t items() const;
+    [[nodiscard]] std::uint64_t items() const; // how many clocks the run takes
 };
 
 // Formatting attributes by name. A null value means that the attribute is not set.
@@ -85,6 +85,7 @@ public:
         item_id after = no_item;
         item_id before = no_item;
     };
+    // `measure` is the unit of `position`: &extent::points or &extent::units.
     [[nodiscard]] gap gap_at(std::uint32_t position, std::uint32_t extent::* measure) const;
     // The gap right behind an item. The item must be here, and may be deleted.
     [[nodiscard]] gap gap_behind(item_id item) const;
@@ -113,6 +114,7 @@ public:
         std::uint32_t position = 0; // in code points, of what readers see behind it
         value content = {};
     };
+    // The marks of that attribute that are not deleted, in their order.
     [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name) const;
     // The effect of a mark: the next `points` code points have its value. Without the mark they would have
     // `before`.
@@ -120,6 +122,7 @@ public:
         std::uint32_t points = 0;
         value before = {};
     };
+    // The effect of one mark, which must be here.
     [[nodiscard]] mark_reach reach_of(item_id mark) const;
     // The attributes in which an item differs from the visible item in front of it.
     [[nodiscard]] text_attributes formatted_anew(item_id item) const;
@@ -130,10 +133,10 @@ public:
     [[nodiscard]] bool lacks(const item_run& run) const;
     // Inserts new items. All their causes must be here: see `lacks`.
     void insert(const item_run& run);
-    // Deletes items, and ignores those that are not here. `tell(const item_range&)` is called right before
-    // each part is deleted, but not for parts that were deleted already.
-    template <class Tell>
-    void erase(const item_range& items, Tell tell);
+    // Deletes items, and ignores those that are not here. `on_erase(const item_range&)` is called right
+    // before each part is deleted, but not for parts that were deleted already.
+    template <class OnErase>
+    void erase(const item_range& items, OnErase on_erase);
     void erase(const item_range& items) {
         erase(items, [](const item_range&) {});
     }
@@ -141,6 +144,7 @@ public:
     void join(const sequence& other);
     // Drops the content of deleted items if it outweighs the rest. After this they cannot be restored.
     void tidy();
+    // Whether `tidy` would drop anything. O(1).
     [[nodiscard]] bool is_untidy() const;
 
     // `retract` and `restore` undo the newest changes, and must be called for the last change first.
@@ -153,7 +157,9 @@ public:
     // items are here already.
     bool append(const item_run& run);
 
+    // How many runs of items there are, deleted ones too.
     [[nodiscard]] std::size_t runs() const { return runs_.size() - free_.size(); }
+    // The memory of the structure and of all content.
     [[nodiscard]] std::size_t memory_bytes() const;
     // An estimate of memory_bytes, in O(1).
     [[nodiscard]] std::uint64_t state_bytes() const;
@@ -266,8 +272,8 @@ private:
     [[nodiscard]] std::uint32_t run_behind(reference item);
     [[nodiscard]] std::uint32_t run_from(reference item);
     std::uint32_t split(std::uint32_t number, std::uint32_t units);
-    std::uint32_t place_among_rivals(const run_entry& fresh, std::uint32_t first,
-                                     std::uint32_t right) const;
+    std::uint32_t place_among_concurrent(const run_entry& fresh, std::uint32_t first,
+                                         std::uint32_t right) const;
     std::uint32_t add(const run_entry& fresh, std::uint32_t in_front_of);
     std::uint32_t put(const run_entry& fresh, counted_order::place where);
     void shorten(std::uint32_t number, const run_entry& to);
@@ -334,8 +340,8 @@ void sequence::for_each_shown(std::uint32_t at, Visit visit) const {
     }
 }
 
-template <class Tell>
-void sequence::erase(const item_range& items, Tell tell) {
+template <class OnErase>
+void sequence::erase(const item_range& items, OnErase on_erase) {
     std::uint32_t who = find_author(items.author);
     if (who == none) return;
     std::uint64_t end = std::min<std::uint64_t>(items.end, authors_[who].next);
@@ -355,7 +361,7 @@ void sequence::erase(const item_range& items, Tell tell) {
         std::uint64_t first = here.clock + from.units;
         clock = here.end();
         if (here.deleted || from.units >= to.units) continue;
-        tell(item_range{items.author, first, first + to.units - from.units});
+        on_erase(item_range{items.author, first, first + to.units - from.units});
         hide(number, from, to);
     }
 }

@@ -148,13 +148,13 @@ bool sequence_store::erase(const std::vector<item_range>& what, sequence_undo* u
     std::stable_sort(parts.begin(), parts.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
     bool in_order = true; // else they do not fit one behind the other
-    auto told_to = [&] { return shown.empty() ? 0 : shown.back().at + shown.back().formatted; };
+    auto shown_end = [&] { return shown.empty() ? 0 : shown.back().at + shown.back().formatted; };
     for (const auto& [unused, range] : parts) {
         mine.items.erase(range, [&](const item_range& part) {
             if (undo != nullptr) undo->erased.push_back(part);
             item_id first{part.author, part.first};
             std::uint32_t position = mine.items.position_of(first).points;
-            in_order = in_order && position >= told_to();
+            in_order = in_order && position >= shown_end();
             if (const value* name = mine.items.mark_at(first)) {
                 sequence::mark_reach reach = mine.items.reach_of(first);
                 if (reach.points > 0)

@@ -45,9 +45,13 @@ struct sequence_undo {
 //   threads one copy belongs to one thread at a time; different copies are independent
 class sequence_store {
 public:
+    // The content. It is empty if the object was never written.
     [[nodiscard]] const sequence& items() const { return content().items; }
+    // The dots of the newest insertions.
     [[nodiscard]] const dot_set& written() const { return content().written; }
+    // The digest of what readers see, and of its order.
     [[nodiscard]] const std::array<std::uint64_t, 2>& order() const { return content().order; }
+    // Whether readers see the object. It may be there and hold nothing.
     [[nodiscard]] bool live() const { return !written().empty(); }
     [[nodiscard]] bool empty() const { return written().empty() && items().runs() == 0; }
 
@@ -65,11 +69,13 @@ public:
     // parts that get new attributes overlap.
     bool erase(const std::vector<item_range>& what, sequence_undo* undo,
                std::vector<shown_change>& shown);
+    // Undoes an insertion or a deletion of an open transaction. Undo the newest first.
     void take_back(sequence_undo&& undo);
     // Drops the content of deleted items if it is large. Must not be called inside a transaction that deleted
     // items.
     void tidy();
 
+    // The result has the items of both. An item that is deleted in either is deleted.
     template <seen Mine, seen Theirs>
     void join(const sequence_store& other, const Mine& my_seen, const Theirs& their_seen) {
         if (!body_ && !other.body_) return;

@@ -19,6 +19,7 @@ public:
     [[nodiscard]] virtual const sequence& items() const = 0; // until the next edit
     [[nodiscard]] virtual author_id author() const = 0;      // of new items
     virtual result<void> insert(const item_run& run) = 0;    // `first` is not set
+    // Deletes the items with these ids.
     virtual result<void> erase(const std::vector<item_range>& items) = 0;
     virtual result<void> create() { return {}; } // the object, also if it is to hold nothing
 
@@ -38,10 +39,13 @@ struct text_index {
     std::uint64_t number = 0;
     std::uint32_t extent::* measure = &extent::points;
 
+    // A number converts to a position in code points, or in elements.
     template <std::integral I>
     text_index(I points) : number(static_cast<std::uint64_t>(points)) {}
+    // A position in the unit that `in` selects.
     text_index(std::uint64_t units, std::uint32_t extent::* in) : number(units), measure(in) {}
 };
+// A position or a length in UTF-16 units.
 [[nodiscard]] inline text_index utf16(std::uint64_t units) { return {units, &extent::units}; }
 
 // A place that stays right while others edit: beside an item, or at one of the ends.
@@ -64,6 +68,7 @@ struct text_part {
 // Errors of all edits: invalid_argument for a position behind the end or inside of a character, and for text
 // that is not UTF-8.
 result<void> insert_text(sequence_target& to, text_index at, std::string_view what);
+// Inserts values in front of `at`: elements of a list, or things that are embedded in a text.
 result<void> insert_elements(sequence_target& to, text_index at, std::span<const value> what);
 // Inserts a run of any length in its gap.
 result<void> insert_in_gap(sequence_target& to, item_run run);
@@ -73,6 +78,7 @@ result<void> erase_items(sequence_target& to, text_index at, std::uint64_t count
 result<void> assign_text(sequence_target& to, std::string_view wanted);
 // Like assign_text, with formatting and embedded values. If anything differs, the whole text is written anew.
 result<void> assign_parts(sequence_target& to, const std::vector<text_part>& wanted);
+// Changes the list to `wanted`, and writes only what differs.
 result<void> assign_elements(sequence_target& to, std::span<const value> wanted);
 // An edit that was made on an older state of a text. Positions count UTF-16 units of that state.
 struct older_edit {
@@ -88,6 +94,7 @@ result<void> merge_edits(sequence_target& to, const std::vector<item_range>& sho
 result<void> format_text(sequence_target& to, text_index at, std::uint64_t count,
                          std::string_view name, const value& content);
 
+// What readers see, cut wherever the formatting changes or something is embedded.
 [[nodiscard]] std::vector<text_part> text_parts(const sequence& of);
 // An anchor for a position. It sticks to the item in front of the position; with `behind` false, to the item
 // behind the position.

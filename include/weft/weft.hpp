@@ -4,6 +4,7 @@
 // plain values.
 // IWYU pragma: begin_exports
 #include "base/bytes.hpp"
+#include "base/duration.hpp"
 #include "base/env.hpp"
 #include "base/ids.hpp"
 #include "base/limits.hpp"

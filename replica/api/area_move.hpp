@@ -9,6 +9,7 @@
 // Moves objects from one area into another, for data that was written before it was divided into areas.
 namespace weft {
 
+// What move_to_area moves, and where to.
 struct area_move {
     std::string prefix;        // keys with this prefix move; empty: all keys
     std::string to;            // the area that gets them; empty for the common one
@@ -24,6 +25,7 @@ struct unmoved_key {
     error why;
 };
 
+// What one call of move_to_area did.
 struct moved_batch {
     std::uint64_t keys = 0;  // the keys that moved, or would in a dry run
     std::uint64_t bytes = 0; // of their names and values, roughly

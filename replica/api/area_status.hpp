@@ -18,6 +18,7 @@ namespace weft {
 // for those of another area.
 [[nodiscard]] std::string cluster_of_area(std::string_view cluster, std::string_view area);
 
+// Whether an area that this member holds can be used.
 enum class area_state : std::uint8_t {
     here,
     not_here_yet, // the member holds the area, and its state has not come
@@ -75,6 +76,7 @@ struct area_event {
     std::string name;
     area_state state{};
 };
+// The callback of replica::on_area.
 using area_callback = std::function<void(const area_event&)>;
 
 } // namespace weft

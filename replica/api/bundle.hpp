@@ -31,6 +31,7 @@ struct bundle_content {
     // What a replica that had `since` has once it took this bundle.
     [[nodiscard]] version_vector upto() const;
 };
+// The bytes that replica::take_bundle takes. Several bundles may be written into one file.
 [[nodiscard]] bytes encode_bundle(const bundle_content& what);
 // Reads one bundle, or several that follow each other in a file. bad_message: it is damaged, and where.
 [[nodiscard]] result<std::vector<bundle_content>> read_bundles(const shared_bytes& data);
@@ -52,9 +53,12 @@ class bundle_shelf {
 public:
     explicit bundle_shelf(driver& of) : driver_(of) {}
 
-    // Looks at the bundles that an earlier process kept.
+    // Tries the bundles again that an earlier process stored.
     void start();
+    // Stops trying the stored bundles. They stay on the disk.
     void stop() { next_look_.reset(); }
+    // Applies the bundles in `data`, or stores them if they wait for missing changes. bad_message if they are
+    // damaged.
     [[nodiscard]] result<bundle_outcome> take(const shared_bytes& data);
 
 private:

@@ -31,6 +31,7 @@ public:
         });
     }
     [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count
+    // Always remove_wins_map, although the object is stored as a map.
     [[nodiscard]] type_id type() const { return {type_kind::remove_wins_map}; }
 };
 

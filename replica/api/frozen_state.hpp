@@ -26,6 +26,7 @@ public:
     // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
     // after a loop: std::string(user.key()).
     [[nodiscard]] std::string_view key() const WEFT_BORROWED { return entry_->key.name(); }
+    // The type as it is stored: a remove_wins_map shows as a map.
     [[nodiscard]] type_id type() const { return entry_->key.type(); }
 
     // The content of a register as a T, of a counter as a number, of a flag as a bool, or of a map as a
@@ -99,6 +100,7 @@ private:
 // works.
 class frozen_range {
 public:
+    // An input iterator that gives objects by value. It keeps the frozen state.
     class iterator {
     public:
         using value_type = frozen_object;

@@ -1,5 +1,7 @@
 #pragma once
+#include "base/duration.hpp"
 #include "crdt/value_types.hpp"
+#include "replica/api/fields.hpp" // IWYU pragma: export
 #include "replica/api/store_access.hpp"
 #include "replica/state/object_path.hpp"
 
@@ -50,6 +52,7 @@ class object_handle {
 public:
     // Removes all of the object that this replica has seen. Not for bounded counters.
     result<void> remove() { return change(action::remove); }
+    // Whether an object of this name and this type is there, and has not expired.
     [[nodiscard]] result<bool> exists() const;
 
     // Sets when the key expires. From then on all its objects read as absent, at every member. Later writes
@@ -58,19 +61,32 @@ public:
     result<void> expire_after(std::chrono::milliseconds life) {
         return expire(*access_, path_, life);
     }
+    template <class Rep, class Period>
+    result<void> expire_after(std::chrono::duration<Rep, Period> life) {
+        return expire_after(std::chrono::milliseconds(to_ms(life)));
+    }
+    // Like expire_after, with the moment in Unix milliseconds or as a std::chrono time.
     result<void> expire_at(std::int64_t unix_ms) { return expire(*access_, path_, unix_ms); }
+    template <class Duration>
+    result<void> expire_at(std::chrono::sys_time<Duration> moment) {
+        return expire_at(to_ms(moment.time_since_epoch()));
+    }
     result<void> persist() { return expire_at(never_ms); } // wins over concurrent expiries
     // In Unix milliseconds; nothing if the object is not there, or does not expire.
     [[nodiscard]] result<std::optional<std::int64_t>> expires_at() const;
 
+    // The top-level key, also for a handle on a field. A temporary gives a copy.
     [[nodiscard]] const std::string& key() const& WEFT_BORROWED { return path_.key(); }
     [[nodiscard]] std::string key() && { return path_.key(); }
+    // The type that this handle reads and writes, whatever is there.
     [[nodiscard]] type_id type() const { return type_; }
 
 protected:
+    // For the handles of the single types.
     object_handle(access_ref access, object_path path, type_id type)
         : access_(std::move(access)), path_(std::move(path)), type_(type) {}
 
+    // Writes one operation on this object.
     result<void> change(action what, value argument = {}, std::int64_t amount = 0,
                         std::unique_ptr<operation_extra> extra = nullptr) const;
 
@@ -86,18 +102,26 @@ protected:
         }
     }
 
-    // What `see` makes of the live object, or `absent`.
-    template <class T, class See>
-    [[nodiscard]] result<T> look(See see, T absent) const {
+    // What `visit` makes of the live object, or `absent`.
+    template <class T, class Visit>
+    [[nodiscard]] result<T> read_or(Visit visit, T absent) const {
         T out = std::move(absent);
-        auto done = find([&](const object& there) { out = see(&there); });
+        auto done = find([&](const object& there) { out = visit(&there); });
         if (!done) return fail(done.error());
         return out;
     }
-    [[nodiscard]] result<void> find(const std::function<void(const object&)>& see) const;
+    // The name that read_or had in 0.2.0.
+    template <class T, class Visit>
+    [[nodiscard]] result<T> look(Visit visit, T absent) const {
+        return read_or<T>(std::move(visit), std::move(absent));
+    }
+    // Calls `visit` with the object if it is live, and else does nothing.
+    [[nodiscard]] result<void> find(const std::function<void(const object&)>& visit) const;
     // Reads a register by its conflict rule, if it has one, and otherwise as its type says.
     [[nodiscard]] result<std::vector<value>> read_values() const;
+    // The same as one value: of several, the last writer's.
     [[nodiscard]] result<std::optional<value>> read_value() const;
+    // All concurrent writes of a register, whatever rules say.
     [[nodiscard]] result<std::vector<sibling>> read_siblings() const;
     // The error for a value of another kind than the caller asked for.
     [[nodiscard]] error other_kind(const value& found) const;
@@ -114,9 +138,11 @@ class register_handle : public object_handle {
     static_assert(check_keepable<T>());
 
 public:
+    // Applications get one from object_scope::lww_register.
     register_handle(access_ref access, object_path path)
         : object_handle(std::move(access), std::move(path), {type_kind::lww_register}) {}
 
+    // Writes the value. It replaces all writes that this replica has seen.
     result<void> set(const T& content) { return change(action::write, argument(content)); }
     template <std::size_t N>
         requires(N > 1 && holds_text<T>)
@@ -149,9 +175,11 @@ class mv_register_handle : public object_handle {
     static_assert(check_keepable<T>());
 
 public:
+    // Applications get one from object_scope::mv_register.
     mv_register_handle(access_ref access, object_path path)
         : object_handle(std::move(access), std::move(path), {type_kind::mv_register}) {}
 
+    // Replaces all values that this replica has seen. Concurrent writes stay beside it.
     result<void> set(const T& content) { return change(action::write, argument(content)); }
     template <std::size_t N>
         requires(N > 1 && holds_text<T>)
@@ -170,20 +198,22 @@ public:
         }
         return out;
     }
+    // All concurrent writes, in the order of their dots, each with its author and time.
     [[nodiscard]] result<std::vector<sibling>> siblings() const { return read_siblings(); }
 };
 
-// Counter that goes up and down. Further error: over_limit if this replica's sum would leave 64 bits.
+// Counter that goes up and down. Further error: over_limit if this replica's sum would overflow int64.
 class counter_handle : public object_handle {
 public:
     counter_handle(access_ref access, object_path path, type_kind kind = type_kind::counter)
         : object_handle(std::move(access), std::move(path), {kind}) {}
 
+    // `increment` and `decrement` create the counter if it is absent. `by` may be negative.
     result<void> increment(std::int64_t by = 1) { return change(action::increment, {}, by); }
     result<void> decrement(std::int64_t by = 1);
     // Takes back exactly what is seen here; concurrent increments survive.
     result<void> reset() { return change(action::reset); }
-    [[nodiscard]] result<std::int64_t> read() const;
+    [[nodiscard]] result<std::int64_t> read() const; // 0 if the counter is absent
 };
 
 // Counter that only grows; `increment` of less than 0 is invalid_argument.
@@ -210,10 +240,12 @@ public:
     // Creates the counter if it is absent; this replica gets all its rights. wrong_type if it exists with
     // another bound.
     result<void> create_at_least(std::int64_t bound, std::int64_t initial);
+    // Like create_at_least, for a value that never exceeds `bound`.
     result<void> create_at_most(std::int64_t bound, std::int64_t initial);
     // bound_exceeded if this replica has too few rights; the error says who has some. not_found before the
     // counter was created. That error does not fail a transaction, which may then create the counter.
     result<void> increment(std::int64_t by = 1);
+    // Fails as `increment` does.
     result<void> decrement(std::int64_t by = 1);
     // Gives rights of this replica to another one, which can use them once the change has reached it.
     result<void> transfer(replica_id to, std::int64_t amount);
@@ -238,10 +270,11 @@ public:
                         {EnableWins ? type_kind::enable_wins_flag : type_kind::disable_wins_flag}) {
     }
 
+    // `enable` and `disable` create the flag if it is absent, and replace the writes seen here.
     result<void> enable() { return change(action::enable); }
     result<void> disable() { return change(action::disable); }
     [[nodiscard]] result<bool> enabled() const { // false if never set
-        return look<bool>(
+        return read_or<bool>(
             [](const object* o) {
                 return EnableWins ? any_enabled(o->as<flag_store>())
                                   : all_enabled(o->as<flag_store>());
@@ -256,15 +289,18 @@ class set_handle : public object_handle {
     static_assert(check_keepable<E>());
 
 public:
+    // Applications get one from object_scope::set, remove_wins_set or grow_set.
     set_handle(access_ref access, object_path path)
         : object_handle(std::move(access), std::move(path), {Kind, element_kind_of<E>()}) {}
 
+    // Creates the set if it is absent.
     result<void> add(const E& element) { return change(action::add, argument(element)); }
     // Adds all elements or none: add({"red", "blue"}). Two pointers in braces are two texts, too. For the
     // characters between two pointers write add(std::string(first, last)).
     result<void> add(std::initializer_list<E> elements) {
         return each(elements, [](set_handle& here, const E& one) { return here.add(one); });
     }
+    // Removes one element, or several in one change. `Kind` decides about a concurrent add.
     result<void> remove_element(const E& element)
         requires(Kind != type_kind::grow_set)
     {
@@ -281,9 +317,10 @@ public:
     [[nodiscard]] result<bool> contains(const char* const (&several)[N]) const {
         return contains(E(one_text(several)));
     }
+    // False if the set is absent.
     [[nodiscard]] result<bool> contains(const E& element) const {
         value wanted = value_traits<E>::wrap(element);
-        return look<bool>(
+        return read_or<bool>(
             [&](const object* o) {
                 if constexpr (Kind == type_kind::remove_wins_set) {
                     const flag_store* marks = o->as<remove_wins_elements>().marks().find(wanted);
@@ -312,7 +349,7 @@ public:
         return out;
     }
     [[nodiscard]] result<std::size_t> size() const {
-        return look<std::size_t>(
+        return read_or<std::size_t>(
             [](const object* o) {
                 if constexpr (Kind == type_kind::remove_wins_set) {
                     return o->as<remove_wins_elements>().present();
@@ -347,46 +384,61 @@ class list_handle;
 // Makes handles for the objects of a replica, a transaction or a map.
 class object_scope {
 public:
+    // A register in which the last writer wins, unless a rule decides.
     template <class T = value>
     [[nodiscard]] register_handle<T> lww_register(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A register that shows all concurrent values.
     template <class T = value>
     [[nodiscard]] mv_register_handle<T> mv_register(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A counter whose concurrent increments and decrements add up.
     [[nodiscard]] counter_handle counter(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A counter that only grows.
     [[nodiscard]] grow_counter_handle grow_counter(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A counter that no replica can move across its bound. It cannot be a field of a map.
     [[nodiscard]] bounded_counter_handle bounded_counter(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A boolean in which an enable wins over a concurrent disable.
     [[nodiscard]] flag_handle<true> flag(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A boolean in which a disable wins over a concurrent enable.
     [[nodiscard]] flag_handle<false> disable_wins_flag(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A set in which an add wins over a concurrent remove.
     template <class E = value>
     [[nodiscard]] set_handle<E, type_kind::add_wins_set> set(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A set in which a remove wins over a concurrent add.
     template <class E = value>
     [[nodiscard]] set_handle<E, type_kind::remove_wins_set>
     remove_wins_set(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A set from which no single element can be removed.
     template <class E = value>
     [[nodiscard]] set_handle<E, type_kind::grow_set> grow_set(std::string_view name) const {
         return {access_, below(name)};
     }
+    // A map of objects of any type. A write to a field survives a concurrent remove of the map.
     [[nodiscard]] map_handle map(std::string_view name) const;
+    // A map whose remove also takes away concurrent writes.
     [[nodiscard]] document_handle remove_wins_map(std::string_view name) const;
+    // Texts in the order of their scores.
     [[nodiscard]] sorted_set_handle sorted_set(std::string_view name) const;
+    // A text that many edit at once.
     [[nodiscard]] text_handle text(std::string_view name) const;
+    // A list that many edit at once.
     template <class T = value>
     [[nodiscard]] list_handle<T> list(std::string_view name) const;
     // A handle on the object of whatever type is there, for programs that know types only at run time.
@@ -475,76 +527,16 @@ public:
     }
 
 protected:
+    // The scope of the map at `path`; with an empty path, of the whole keyspace.
     object_scope(access_ref access, object_path path)
         : access_(std::move(access)), path_(std::move(path)) {}
 
+    // The path of the child with that name.
     [[nodiscard]] object_path below(std::string_view name) const { return path_.child(name); }
 
     access_ref access_;
     object_path path_;
 };
-
-// How a struct of yours maps to the fields of a map: specialise with one line per member.
-//
-//   template <> struct weft::fields<place> {
-//       static constexpr auto list = std::tuple(weft::field("name", &place::name),
-//                                               weft::field("population", &place::population));
-//   };
-//
-// Every member becomes a last-writer-wins register of its own, so concurrent edits of two members merge. A
-// member that is such a struct itself becomes a map below.
-template <class Struct>
-struct fields;
-
-template <class Struct, class T>
-struct field_of {
-    std::string_view name;
-    T Struct::* member;
-};
-template <class Struct, class T>
-[[nodiscard]] constexpr field_of<Struct, T> field(std::string_view name, T Struct::* member) {
-    return {name, member};
-}
-template <class Struct>
-concept has_fields = requires { fields<Struct>::list; };
-
-template <class T>
-inline constexpr bool is_optional = false;
-template <class T>
-inline constexpr bool is_optional<std::optional<T>> = true;
-template <class T>
-inline constexpr bool is_optional_struct = false;
-template <has_fields T>
-inline constexpr bool is_optional_struct<std::optional<T>> = true;
-
-// What a field of a map can hold: one value, or a struct, which is a map below.
-template <class T>
-consteval bool check_field() {
-    if constexpr (!has_fields<T> && !is_optional_struct<T>) static_assert(check_keepable<T>());
-    return true;
-}
-
-// Fills the members of a struct with what `read` finds in the fields of these names. A member without a field
-// keeps its default; an optional one is then empty.
-template <has_fields Struct, class Read>
-void fill_members(Struct& into, Read read) {
-    auto fill = [&](const auto& m) {
-        using member_type = std::decay_t<decltype(into.*(m.member))>;
-        static_assert(check_field<member_type>());
-        if constexpr (is_optional_struct<member_type>) {
-            using content_type = typename member_type::value_type;
-            into.*(m.member) = read(m.name, std::type_identity<content_type>());
-        } else {
-            std::optional<member_type> content = read(m.name, std::type_identity<member_type>());
-            if (content) {
-                into.*(m.member) = std::move(*content);
-            } else if constexpr (is_optional<member_type>) {
-                into.*(m.member) = std::nullopt;
-            }
-        }
-    };
-    std::apply([&](const auto&... member) { (fill(member), ...); }, fields<Struct>::list);
-}
 
 // Map from field name to objects of any type; as a scope it gives handles on its fields.
 class map_handle : public object_handle, public object_scope {
@@ -633,11 +625,11 @@ public:
     template <has_fields Struct>
     [[nodiscard]] result<std::optional<Struct>> get() const {
         result<std::optional<Struct>> out;
-        auto looked = access_->read_at(path_, [&](const state_view& now) {
+        auto done = access_->read_at(path_, [&](const state_view& now) {
             view_access all(now);
             out = map_handle(all, path_).get_members<Struct>();
         });
-        if (!looked) return fail(looked.error());
+        if (!done) return fail(done.error());
         return out;
     }
 

@@ -27,10 +27,10 @@ enum class sync_policy : std::uint8_t {
     // Every limits::lazy_sync_interval_ms, when an acknowledgement of this replica needs it, and at a clean
     // stop. Own changes leave at once.
     none,
-    // and at a clean stop; own changes leave at once
 };
 [[nodiscard]] std::string_view to_string(sync_policy policy);
 
+// How a replica is opened: see open_replica. Every field has a default.
 struct replica_options {
     std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
     std::string cluster = "weft"; // replicas of other clusters are refused
@@ -111,12 +111,14 @@ struct replica_options {
 
 // What an acknowledgement of a change means.
 struct ack_level {
+    // Where the change must be. The functions below make a level of each kind.
     enum class kind : std::uint8_t { memory, disk, replicated, majority };
     kind what = kind::disk;
     std::uint32_t members = 1; // for replicated: disks that hold it, this replica's among them
 
     static constexpr ack_level memory() { return {kind::memory, 0}; } // lost with the process
     static constexpr ack_level disk() { return {kind::disk, 1}; }     // survives a power cut
+    // On the disks of `k` members, this one among them.
     static constexpr ack_level replicated(std::uint32_t k) { return {kind::replicated, k}; }
     // A majority of the configured members.
     static constexpr ack_level majority() { return {kind::majority, 0}; }
@@ -128,6 +130,7 @@ struct earlier_ids {
     std::vector<replica_id> ids;
     std::size_t unclaimed = 0;
 
+    // Appends an id. Without `inherits`, it and all ids before it become unclaimed.
     void add(replica_id before, bool inherits);
     bool operator==(const earlier_ids&) const = default;
 };
@@ -164,7 +167,7 @@ struct replica_identity {
     // For own ids: the op counter from which on no operation has left this replica.
     version_vector unsent = {};
     std::vector<stamped_dot> newest = {}; // as history::newest_stamps
-    bool removed = false;                 // it was told that it is no member any more
+    bool removed = false;                 // it knows that it was removed
 };
 
 } // namespace weft

@@ -9,10 +9,11 @@ namespace weft {
 struct peer_progress {
     std::string peer;
     bool has_all = false;  // it has confirmed everything that is here
-    bool gave_all = false; // everything that it last said to have is here
+    bool gave_all = false; // everything that it last reported is here
 
     bool operator==(const peer_progress&) const = default;
 };
+// The callback of replica::on_peer_progress.
 using progress_callback = std::function<void(const peer_progress&)>;
 
 // What somebody waits for: that the peer has everything that is here now, or that everything which it has now

@@ -9,6 +9,7 @@
 // What applications see of presence and messages: docs/presence.md.
 namespace weft {
 
+// The entries of one member, by name.
 using presence_entries = std::map<std::string, value, std::less<>>;
 
 // All entries of one member. A member without entries is not present.
@@ -19,6 +20,7 @@ struct member_presence {
     // The time since the member last sent its entries. Time spent inside links is not counted.
     std::int64_t age_ms = 0;
 
+    // Whether the member has left, or has cleared its entries.
     [[nodiscard]] bool gone() const { return entries.empty(); }
     // The entry of that name, if there is one and it is a T.
     template <class T>
@@ -31,8 +33,10 @@ struct member_presence {
 
 // The entries of a member have changed. The event has all of them; it has none if the member is gone.
 using presence_event = member_presence;
+// The callback of replica::on_presence.
 using presence_callback = std::function<void(const presence_event&)>;
 
+// A message of replica::publish, as a subscriber gets it.
 struct message_event {
     std::string member; // who published the message
     std::string topic;
@@ -41,6 +45,7 @@ struct message_event {
     // Messages that were dropped right before this one, because the callback was too slow for them.
     std::uint64_t missed = 0;
 };
+// The callback of replica::on_message.
 using message_callback = std::function<void(const message_event&)>;
 
 } // namespace weft

@@ -8,6 +8,7 @@
 
 namespace weft {
 
+// A member that votes in the election of the primary.
 struct voter_status {
     std::string name;
     bool self = false;
@@ -35,6 +36,7 @@ struct primary_status {
     bool runbook_runs = false;
 };
 
+// The callback of replica::on_primary_change.
 using primary_callback = std::function<void(const primary_status&)>;
 
 } // namespace weft

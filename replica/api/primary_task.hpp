@@ -9,7 +9,7 @@ namespace weft {
 // A job that runs only while this replica is the primary, and only once no job of an earlier primary can
 // still run.
 struct primary_job {
-    std::function<void(std::uint64_t token)> start;
+    std::function<void(std::uint64_t fencing_token)> start;
     // The job must end within that time: primary_settings::stop_ms, or the time that an operator gave.
     std::function<void(std::int64_t within_ms)> stop;
     // The job may go on for `ms` without another call. Called several times within that span. May be empty.
@@ -24,7 +24,8 @@ public:
     primary_task& operator=(primary_task&&) noexcept;
     ~primary_task();
 
-    using function = std::function<void(std::uint64_t token, std::stop_token stop)>;
+    // The job. It must return soon after `stop` is requested.
+    using function = std::function<void(std::uint64_t fencing_token, std::stop_token stop)>;
 
 private:
     friend class replica;

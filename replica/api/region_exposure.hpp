@@ -13,6 +13,7 @@ struct region_exposure {
     std::string region; // empty: members without one
     std::vector<std::string> members;
     missing_part missing; // that no other member and no archive has on its disk
+    // The missing operations of one replica id, from `first` on.
     struct part {
         std::string member; // who wrote it
         dot first;

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/duration.hpp"
 #include "replica/api/access.hpp"
 #include "replica/api/bundle.hpp"
 #include "replica/api/frozen_state.hpp"
@@ -16,6 +17,7 @@
 #include "replica/api/transaction.hpp"
 #include "replica/api/untyped.hpp" // IWYU pragma: export (what t.untyped gives)
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -43,6 +45,7 @@ public:
     [[nodiscard]] dot id() const { return first_; } // the change's first dot
     // The change's op counters are [id().counter, end()).
     [[nodiscard]] std::uint64_t end() const { return end_; }
+    // The time of the change, by this replica's hybrid logical clock.
     [[nodiscard]] hlc stamp() const { return stamp_; }
 
     // Waits until the change is acknowledged at that level. timed_out means that the outcome is unknown; the
@@ -51,9 +54,19 @@ public:
     // call then returns when that sync ends, even if the timeout has passed.
     [[nodiscard]] result<void> wait(ack_level level = ack_level::disk(),
                                     std::int64_t timeout_ms = 30'000) const;
+    template <class Rep, class Period>
+    [[nodiscard]] result<void> wait(ack_level level,
+                                    std::chrono::duration<Rep, Period> timeout) const {
+        return wait(level, to_ms(timeout));
+    }
     // Calls `done` once, on the loop.
     void when(ack_level level, std::int64_t timeout_ms,
               std::function<void(result<void>)> done) const;
+    template <class Rep, class Period>
+    void when(ack_level level, std::chrono::duration<Rep, Period> timeout,
+              std::function<void(result<void>)> done) const {
+        when(level, to_ms(timeout), std::move(done));
+    }
 
 private:
     friend class replica;
@@ -80,6 +93,7 @@ private:
 //   waiting  a callback may make calls that wait, unless the application runs the loop itself
 //            (asio_loop::run). Calls that wait are refused on such a loop, in tasks posted to a loop, and
 //            inside a transaction
+//   times    a call that takes milliseconds also takes a std::chrono duration, which is rounded up
 //   errors   every call of a closed replica: closed
 class replica final : public object_scope, private store_access {
 public:
@@ -145,10 +159,10 @@ public:
 
     // An area of this member, as a replica of its own: docs/areas.md. The empty name is the common area.
     // Calls about objects, changes, conflicts, snapshots, bundles and `verify` apply to that area. Calls
-    // about members, links with peers, tokens, the primary and `close` apply to the whole member. on_area and
-    // on_primary_change are refused at an area.
-    // The result keeps the area in memory, and so does each handle and subscription made from it. The result
-    // for the common area must not outlive this replica. Inside a transaction use transaction::area instead.
+    // about members, links with peers, access tokens, the primary and `close` apply to the whole member.
+    // on_area and on_primary_change are refused at an area. The result keeps the area in memory, and so does
+    // each handle and subscription made from it. The result for the common area must not outlive this
+    // replica. Inside a transaction use transaction::area instead.
     //
     //   r.area("site:42").map("door").put("state", "open");
     //
@@ -178,12 +192,27 @@ public:
     // Calls `done` once, on the loop, when the state of the area is here. timed_out says what it waits for.
     void when_synced(std::string_view area, std::int64_t timeout_ms,
                      std::function<void(result<void>)> done);
+    template <class Rep, class Period>
+    void when_synced(std::string_view area, std::chrono::duration<Rep, Period> timeout,
+                     std::function<void(result<void>)> done) {
+        when_synced(area, to_ms(timeout), std::move(done));
+    }
     // The name that when_synced had in 0.2.0.
     void when_here(std::string_view area, std::int64_t timeout_ms,
                    std::function<void(result<void>)> done) {
         when_synced(area, timeout_ms, std::move(done));
     }
     // Blocks until the state of the area is here; otherwise like when_synced.
+    [[nodiscard]] result<void> wait_until_synced(std::string_view area,
+                                                 std::int64_t timeout_ms = 30'000) {
+        return wait_until_here(area, timeout_ms);
+    }
+    template <class Rep, class Period>
+    [[nodiscard]] result<void> wait_until_synced(std::string_view area,
+                                                 std::chrono::duration<Rep, Period> timeout) {
+        return wait_until_synced(area, to_ms(timeout));
+    }
+    // The name that wait_until_synced had in 0.2.0.
     [[nodiscard]] result<void> wait_until_here(std::string_view area,
                                                std::int64_t timeout_ms = 30'000);
     // A partial member gives an area up. It stops writing there, and gives its rights on bounded counters to
@@ -195,6 +224,15 @@ public:
     void release(std::string_view area, std::int64_t timeout_ms,
                  std::function<void(result<void>)> done);
     result<void> release(std::string_view area, std::int64_t timeout_ms = 30'000);
+    template <class Rep, class Period>
+    void release(std::string_view area, std::chrono::duration<Rep, Period> timeout,
+                 std::function<void(result<void>)> done) {
+        release(area, to_ms(timeout), std::move(done));
+    }
+    template <class Rep, class Period>
+    result<void> release(std::string_view area, std::chrono::duration<Rep, Period> timeout) {
+        return release(area, to_ms(timeout));
+    }
     // Ends an area at all members: deletes its objects, and takes it off the list. Partial members release
     // it. What others write there concurrently or later stays, and the area is then listed again. Bounded
     // counters cannot be deleted; they show again in that case. Blocks, so it is not for the loop.
@@ -219,13 +257,13 @@ public:
     // members than are configured. `commit::wait` gives the same error, but only after the change is made.
     [[nodiscard]] result<void> check(ack_level level) const;
 
-    // Reads one stable state: `look` runs while nothing changes. It may also read through handles. If it
+    // Reads one stable state: `visitor` runs while nothing changes. It may also read through handles. If it
     // writes, both the write and this read are refused.
-    result<void> read(const std::function<void(const keyspace&)>& look) const;
+    result<void> read(const std::function<void(const keyspace&)>& visitor) const;
     // The same with a state_view, which also has the conflicts and this replica's id.
-    result<void> read(const std::function<void(const state_view&)>& look) const override;
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override;
     result<void> read_object(std::string_view key,
-                             const std::function<void(const state_view&)>& look) const override;
+                             const std::function<void(const state_view&)>& visitor) const override;
     [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
     // The whole state as it is now, to be read at leisure while others write.
@@ -245,7 +283,7 @@ public:
     // Answers one query in SQLite's SQL about the state as it is now: find/sql.hpp.
     [[nodiscard]] result<sql_answer> sql(std::string_view query) const;
     [[nodiscard]] result<sql_answer> sql(std::string_view query, const sql_options& how) const;
-    // The maps whose keys begin so, as structs; with questions and live results: find/collection.hpp.
+    // The maps whose keys have this prefix, as structs, with queries and live results: find/collection.hpp.
     template <has_fields Struct>
     [[nodiscard]] collection_handle<Struct> collection(std::string prefix) const;
     // An index orders the keys with that prefix by one field, at every member that holds this area. Each
@@ -269,6 +307,7 @@ public:
     // With start_with::state it begins with all that is there.
     [[nodiscard]] result<subscription_id> subscribe_key(std::string key, change_callback callback,
                                                         start_with first = start_with::changes);
+    // The same for all keys with that prefix. The empty prefix covers all keys.
     [[nodiscard]] result<subscription_id> subscribe_prefix(std::string prefix,
                                                            change_callback callback,
                                                            start_with first = start_with::changes);
@@ -324,7 +363,8 @@ public:
     result<void> publish(std::string_view topic, std::string_view text,
                          std::span<const replica* const> also);
     // Calls back once for each message of that topic. "door:*" stands for all topics that begin with "door:".
-    // A callback that is limits::messages_waiting_bytes_max behind misses the oldest messages, and is told.
+    // A callback that is limits::messages_waiting_bytes_max behind misses the oldest messages, and
+    // message_event::missed counts them.
     [[nodiscard]] result<scoped_subscription> on_message(std::string topic,
                                                          message_callback callback);
 
@@ -372,7 +412,7 @@ public:
     // follow by themselves. The replica takes a new id, and inherits no rights on bounded counters.
     //
     //   unreachable    that member is not linked. incompatible: its release is too old
-    //   outdated       something would be lost (reset_options::accept_loss), or a reset is under way
+    //   outdated       something would be lost (reset_options::accept_loss), or a reset is in progress
     //   link_lost, disk_full   nothing was changed; call again
     result<reset_summary> reset(const reset_options& asked);
     void reset(reset_options asked, std::function<void(result<reset_summary>)> done);
@@ -403,16 +443,26 @@ public:
     // this replica's own.
     result<commit> remove_member(const std::string& name);
 
-    // Tokens allow the use of the cluster's nodes over HTTP from other machines. A token is identified by a
-    // hash, which the caller computes. A token is valid at a member from when this change arrives there until
+    // Access tokens allow the use of the cluster's nodes over HTTP from other machines. A token is identified
+    // by a hash, which the caller computes. It is valid at a member from when this change arrives there until
     // its revocation arrives.
+    result<commit> allow_access_token(const std::string& hash, access_token what) {
+        return allow_token(hash, std::move(what));
+    }
+    // Takes access_token::name. not_found names the tokens.
+    result<commit> revoke_access_token(const std::string& name) { return revoke_token(name); }
+    // All valid access tokens, by hash.
+    [[nodiscard]] result<std::map<std::string, access_token>> access_tokens() const {
+        return tokens();
+    }
+    // allow_token, revoke_token and `tokens` are the names that these three had in 0.2.0.
     result<commit> allow_token(const std::string& hash, access_token what);
-    result<commit> revoke_token(const std::string& name); // not_found names the tokens
-    [[nodiscard]] result<std::map<std::string, access_token>> tokens() const; // by hash
+    result<commit> revoke_token(const std::string& name);
+    [[nodiscard]] result<std::map<std::string, access_token>> tokens() const;
 
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
-    // Call enable_primary at one member. It founds a group of up to limits::voters_max members, which elect
-    // the primary from then on. `again` founds a new group, for when most voters are lost for good.
+    // Call enable_primary at one member. It bootstraps a group of up to limits::voters_max members, which
+    // elect the primary from then on. `again` bootstraps a new group, for when most voters are lost for good.
     // change_primary, disable_primary and transfer_primary work at every member. All four call `done` once,
     // on the loop.
     //
@@ -424,6 +474,11 @@ public:
     // Hands the role to the voter `to` once the primary's jobs have ended, at the latest after `drain_ms`.
     void transfer_primary(std::string to, std::int64_t drain_ms,
                           std::function<void(result<void>)> done);
+    template <class Rep, class Period>
+    void transfer_primary(std::string to, std::chrono::duration<Rep, Period> drain,
+                          std::function<void(result<void>)> done) {
+        transfer_primary(std::move(to), to_ms(drain), std::move(done));
+    }
     // If this replica is the primary, hands the role to the next member in line. `done` is called when that
     // has happened, or when it cannot.
     void leave_primary(std::function<void(result<void>)> done);
@@ -444,9 +499,13 @@ public:
     [[nodiscard]] primary_status primary() const;
     // Calls back when the primary changes: to another member, to nobody, or to or from this replica.
     [[nodiscard]] result<subscription_id> on_primary_change(primary_callback callback);
-    // stale_token if a primary with a higher token is known. The holder of `token` must then do nothing more
-    // as the primary. Success proves nothing, because a newer primary may be unknown here. So a guarded
-    // resource remembers the highest token that it has accepted.
+    // stale_token if a primary with a higher fencing token is known. The holder of `token` must then do
+    // nothing more as the primary. Success proves nothing, because a newer primary may be unknown here. So a
+    // guarded resource remembers the highest token that it has accepted.
+    [[nodiscard]] result<void> check_fencing_token(std::uint64_t token) const {
+        return check_token(token);
+    }
+    // The name that check_fencing_token had in 0.2.0.
     [[nodiscard]] result<void> check_token(std::uint64_t token) const;
     // Runs `job` in a thread of its own whenever this replica is the primary. The job starts only when no
     // such job of an earlier primary can still run. When the role ends, the job is asked to stop, and has
@@ -457,7 +516,7 @@ public:
     //   });
     [[nodiscard]] result<primary_task> while_primary(primary_task::function job);
     // The same with callbacks on the loop. The returned function ends the job. Call it once, from any thread:
-    // when the job has stopped as it was told to, or when it is to run no more. A slow callback of another
+    // when the job has stopped as it was asked to, or when it is to run no more. A slow callback of another
     // kind delays `stop`. If the role ends before `start` could be called, neither is called.
     [[nodiscard]] std::function<void()> add_primary_job(primary_job what);
 
@@ -467,14 +526,26 @@ public:
     result<void> add_peer(const std::string& url);
     // Whether add_peer takes that URL; invalid_argument says why not.
     [[nodiscard]] result<void> check_peer(const std::string& url) const;
+    // Stops dialing a peer that add_peer or the options named. not_found names the peers.
     result<void> remove_peer(std::string_view name_url_or_id);
     // Calls `done` once, on the loop, when a peer has everything that is here now, or this replica has
     // everything that the peer has now; see peer_wait. timed_out says whether there is a link at all.
     void when_peer(std::string_view name_url_or_id, peer_wait what, std::int64_t timeout_ms,
                    std::function<void(result<void>)> done);
+    template <class Rep, class Period>
+    void when_peer(std::string_view name_url_or_id, peer_wait what,
+                   std::chrono::duration<Rep, Period> timeout,
+                   std::function<void(result<void>)> done) {
+        when_peer(name_url_or_id, what, to_ms(timeout), std::move(done));
+    }
     // The same, waited for.
     [[nodiscard]] result<void> wait_for_peer(std::string_view name_url_or_id, peer_wait what,
                                              std::int64_t timeout_ms = 30'000);
+    template <class Rep, class Period>
+    [[nodiscard]] result<void> wait_for_peer(std::string_view name_url_or_id, peer_wait what,
+                                             std::chrono::duration<Rep, Period> timeout) {
+        return wait_for_peer(name_url_or_id, what, to_ms(timeout));
+    }
     // Calls back whenever a peer has received everything that is here, or has sent everything that it has.
     [[nodiscard]] result<subscription_id> on_peer_progress(progress_callback callback);
 
@@ -482,6 +553,7 @@ public:
     // large log needs several bundles: ask again with `upto()` of the last one, until a bundle has no runs.
     // Bundles may be taken in any order, twice, or only in part. `done` is called once, on the loop.
     void make_bundle(version_vector since, std::function<void(result<bundle_content>)> done) const;
+    // Applies bundles, as encode_bundle wrote them. bad_message if they are damaged.
     void take_bundle(bytes data, std::function<void(result<bundle_outcome>)> done);
     // What a member is known to have, for the `since` of a bundle. Give its name, URL or id. not_found names
     // the peers.
@@ -489,10 +561,13 @@ public:
 
     // Stops and restarts replication with one peer, given by name, URL or id; not_found names the peers.
     result<void> pause_peer(std::string_view peer);
+    // Undoes pause_peer.
     result<void> resume_peer(std::string_view peer);
 
+    // A copy of this replica's counters and of the state of its peers, as `weft status` shows them.
     [[nodiscard]] result<replica_status> status() const;
     [[nodiscard]] std::vector<std::string> listening() const; // URLs with the ports really bound
+    // The id under which this replica writes now. It may change at a restart, and at a reset.
     [[nodiscard]] replica_id id() const;
     // The replica id under which another member writes now, for rights on bounded counters. A new process may
     // have a new one, so ask each time. Members without a link are known, too, once something of them came.

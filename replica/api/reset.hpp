@@ -10,6 +10,7 @@
 // What replica::reset and the calls about void changes take and give: docs/situations.md, "dot_reused".
 namespace weft {
 
+// How replica::reset replaces the state.
 struct reset_options {
     std::string from;     // the linked member whose history stays
     bool dry_run = false; // only says what would happen
@@ -19,6 +20,7 @@ struct reset_options {
 
 // What a reset did, or would do, with the changes that the other member lacks.
 struct reset_summary {
+    // A replica id whose operations after `last_valid` are void.
     struct void_id {
         replica_id id{};
         std::string member;
@@ -43,6 +45,7 @@ struct void_change {
     std::vector<object_change> objects;
 };
 
+// What replica::settle_void does with a change: write it again, or take it off the list.
 enum class void_action : std::uint8_t { retry, drop };
 
 } // namespace weft

@@ -28,6 +28,7 @@ class list_element;
 // What the handles on texts and on lists share.
 class sequence_handle : public object_handle {
 public:
+    // Deletes `count` characters or elements from `at` on. `count` is in the unit of `at`.
     result<void> erase(text_index at, std::uint64_t count = 1);
     [[nodiscard]] result<std::size_t> size() const;
     // Creates the object if it is not there: an empty text is there, too.
@@ -48,19 +49,25 @@ public:
     void remember(edit_history& history) { history_ = &history; }
     // Both return false if there is nothing to take back.
     result<bool> undo() { return take_back(&edit_history::undo); }
+    // Makes the edit again that `undo` took back last.
     result<bool> redo() { return take_back(&edit_history::redo); }
 
 protected:
     using object_handle::object_handle;
 
+    // Makes one edit as one change, and records it if there is a history.
     result<void> edit(const edit_history::edit& how);
+    // Calls `what` with the items if the object is there, and else does nothing.
     [[nodiscard]] result<void> see(const std::function<void(const sequence&)>& what) const;
     // Of a list.
     [[nodiscard]] result<list_element> object_at(std::uint64_t at) const;
+    // Inserts an empty object of that type in front of position `at`.
     result<list_element> insert_object(std::uint64_t at, type_kind type);
     result<void> insert_all(std::uint64_t at,
                             const std::vector<value>& what); // UINT64_MAX: at the end
+    // Deletes the element at that position, and inserts `what` in its place.
     result<void> replace_one(std::uint64_t at, const value& what);
+    // Changes the list to `wanted`, and writes only what differs.
     result<void> assign_all(const std::vector<value>& wanted);
 
 private:
@@ -75,8 +82,11 @@ public:
     text_handle(access_ref access, object_path path)
         : sequence_handle(std::move(access), std::move(path), {type_kind::text}) {}
 
+    // Inserts UTF-8 in front of position `at`. Creates the text if it is absent.
     result<void> insert(text_index at, std::string_view what);
+    // Inserts at the end, as this replica sees it.
     result<void> append(std::string_view what);
+    // Deletes `count` characters at `at`, and inserts `what` there, in one change.
     result<void> replace(text_index at, std::uint64_t count, std::string_view what);
     // Makes the text equal to `wanted`. Only the differences are written, so concurrent edits by others stay.
     result<void> assign(std::string_view wanted);
@@ -101,6 +111,7 @@ public:
     result<void> assign(const char* const (&several)[N]) {
         return assign(one_text(several));
     }
+    // Inserts a value, such as a reference to an image. It takes one position.
     result<void> embed(text_index at, const value& what);
     // Gives a part an attribute, or takes it away with null.
     result<void> format(text_index at, std::uint64_t count, std::string_view name,
@@ -108,6 +119,7 @@ public:
 
     // U+FFFC stands for what is embedded. Empty if the text is not there.
     [[nodiscard]] result<std::string> str() const;
+    // The text with its formatting, cut wherever that changes or something is embedded.
     [[nodiscard]] result<std::vector<text_part>> parts() const;
 };
 
@@ -118,6 +130,7 @@ public:
     list_element(const access_ref& access, const object_path& list, std::string name)
         : in_(access, list), name_(std::move(name)) {}
 
+    // `map`, `text`, `counter`, `list` and `set` give a handle on the object. Take the one of its type.
     [[nodiscard]] map_handle map() const { return in_.map(name_); }
     [[nodiscard]] text_handle text() const { return in_.text(name_); }
     [[nodiscard]] counter_handle counter() const { return in_.counter(name_); }
@@ -145,12 +158,15 @@ class list_handle : public sequence_handle {
     static_assert(check_keepable<T>());
 
 public:
+    // Applications get one from object_scope::list.
     list_handle(access_ref access, object_path path)
         : sequence_handle(std::move(access), std::move(path), {type_kind::list}) {}
 
+    // Inserts in front of position `at`. Creates the list if it is absent.
     result<void> insert(std::uint64_t at, const T& what) {
         return insert_all(at, {value_traits<T>::wrap(what)});
     }
+    // Inserts at the end, as this replica sees it.
     result<void> push_back(const T& what) {
         return insert_all(UINT64_MAX, {value_traits<T>::wrap(what)});
     }
@@ -162,6 +178,7 @@ public:
     result<void> push_back(std::initializer_list<T> what) {
         return insert_all(UINT64_MAX, wrapped(what));
     }
+    // Deletes the element at `at`, and inserts `what` there. Of two concurrent calls both elements stay.
     result<void> replace(std::uint64_t at, const T& what) {
         return replace_one(at, value_traits<T>::wrap(what));
     }

@@ -8,6 +8,7 @@
 
 namespace weft {
 
+// A member of a sorted set, as reads give it.
 struct scored_member {
     std::string member;
     double score = 0;
@@ -28,11 +29,14 @@ public:
 
     // Both add the member if it is not there. wrong_type for an increment of an infinite score.
     result<void> set(std::string_view member, double score);
+    // Adds `by` to the score. A new member starts at 0.
     result<void> increment(std::string_view member, double by = 1);
+    // Removes the member, as far as this replica has seen it.
     result<void> remove_member(std::string_view member);
 
     // Nothing if it is no member. The lowest score has the rank 0.
     [[nodiscard]] result<std::optional<double>> score(std::string_view member) const;
+    // How many members come before this one. Nothing if it is no member.
     [[nodiscard]] result<std::optional<std::size_t>> rank(std::string_view member) const;
     [[nodiscard]] result<std::size_t> size() const;
     // Up to `count` members from that rank on, the lowest first.
@@ -45,9 +49,9 @@ public:
 
 private:
     [[nodiscard]] register_handle<double> register_of(std::string_view member) const;
-    // `see` is called if the sorted set is there.
+    // `visitor` is called if the sorted set is there.
     [[nodiscard]] result<void>
-    look_at(const std::function<void(const map_store&, const score_order&)>& see) const;
+    look_at(const std::function<void(const map_store&, const score_order&)>& visitor) const;
     using rank_range = std::pair<std::size_t, std::size_t>;
     [[nodiscard]] result<std::vector<scored_member>>
     members(const std::function<rank_range(const score_order&)>& which) const;

@@ -16,6 +16,7 @@
 
 namespace weft {
 
+// How replication with one peer is going.
 enum class peer_state : std::uint8_t {
     initializing, // not reached yet, or shaking hands
     catching_up,  // one side still lacks what the other had when they met
@@ -55,9 +56,10 @@ struct link_rates {
     double changes_out = 0;
 };
 
+// One peer in replica_status::peers: its link, its lag and its traffic.
 struct peer_status {
-    std::string name; // empty until it said so
-    replica_id id{};  // 0 until it said so
+    std::string name; // empty until its Hello came
+    replica_id id{};  // 0 until its Hello came
     std::string url;  // as configured, or where it came from
     bool configured = false;
     peer_state state = peer_state::initializing;
@@ -86,8 +88,8 @@ struct peer_status {
     bool digest_mismatch = false;         // it holds another state though it saw the same
     std::string digest_mismatch_keys;     // where, for people, once that is known
     bool other_rules = false; // it settles conflicts by other rules, so it may read other values
-    std::uint64_t state_bytes_sent = 0;  // of a state transfer to it that is under way
-    std::uint64_t state_bytes_total = 0; // the size of that state; 0 if none is under way
+    std::uint64_t state_bytes_sent = 0;  // of a state transfer to it that is in progress
+    std::uint64_t state_bytes_total = 0; // the size of that state; 0 if there is none
     bool stopped = false; // the state is `failed` because the peer has stopped cleanly
 };
 
@@ -106,6 +108,7 @@ struct peer_verification {
     result<comparison> outcome;
 };
 
+// The steps of a state transfer to this replica, in order.
 enum class transfer_phase : std::uint8_t {
     receiving,
     waiting,     // for a snapshot of ours that is being written
@@ -128,6 +131,7 @@ struct held_snapshot {
     snapshot_info what;
     std::string why;
 };
+// The runs [first, end) of the log, and why they are kept.
 struct held_log {
     std::uint64_t first = 0;
     std::uint64_t end = 0;
@@ -135,6 +139,7 @@ struct held_log {
     std::string why;
 };
 
+// The priority of a member that states none: see replica_options::priority.
 inline constexpr std::uint32_t default_priority = 100;
 
 // Settings of a member, from an operator or from the member itself. Fields that are not given stay as they
@@ -152,6 +157,7 @@ struct member_settings {
     std::optional<bool> partial = {};
 };
 
+// How this replica is connected with a member.
 enum class member_state : std::uint8_t {
     self,
     linked,
@@ -188,6 +194,7 @@ struct member_status {
     }
 };
 
+// What replica::cluster gives: the members, and the plan that links them.
 struct cluster_status {
     // The id of the list of members. A replica with another id belongs to another cluster.
     std::uint64_t id = 0;
@@ -209,6 +216,7 @@ struct archive_status {
     std::vector<std::string> gaps = {}; // runs that no member had for it; a backup has their result
     std::vector<std::string> only_there = {}; // changes that this member lacks, and cannot fetch
 };
+// What the archive has of this replica's log.
 struct archived_part {
     version_vector upto;
     archive_status status;
@@ -253,6 +261,7 @@ struct index_status {
     std::uint64_t memory_bytes = 0; // about; keys and values share their bytes with the state
 };
 
+// What replica::status gives. It is a copy, and does not change.
 struct replica_status {
     std::string name;
     replica_id id{};
@@ -284,7 +293,7 @@ struct replica_status {
     std::uint64_t log_bytes_max = 0;
     std::vector<held_log> log_held;          // all of it, oldest first
     version_vector floor;                    // operations up to it may be missing in the log
-    std::optional<transfer_status> transfer; // under way
+    std::optional<transfer_status> transfer; // in progress
     std::uint64_t held_back_runs = 0;
     std::uint64_t held_back_bytes = 0;
     // Bounded counters on which earlier ids of this replica have rights that it may not spend before an

@@ -14,22 +14,23 @@ namespace weft {
 class store_access {
 public:
     virtual ~store_access() = default;
+    // Checks and applies one operation: in the open transaction, or as a transaction of its own.
     virtual result<void> write(operation&& op) = 0;
     // Runs `what` as one transaction, or inside the open one. An error of `what` fails that whole
     // transaction.
     virtual result<void> together(const std::function<result<void>(store_access&)>& what) = 0;
-    // Handles that `look` reads through see the same state.
-    virtual result<void> read(const std::function<void(const state_view&)>& look) const = 0;
-    // The same for a `look` that reads only the object `key` and its content. Several threads can do that at
-    // once, so `look` must not use the replica.
+    // Handles that `visitor` reads through see the same state.
+    virtual result<void> read(const std::function<void(const state_view&)>& visitor) const = 0;
+    // The same for a `visitor` that reads only the object `key` and its content. Several threads can do that
+    // at once, so `visitor` must not use the replica.
     virtual result<void> read_object(std::string_view /*key*/,
-                                     const std::function<void(const state_view&)>& look) const {
-        return read(look);
+                                     const std::function<void(const state_view&)>& visitor) const {
+        return read(visitor);
     }
-    // The same for a `look` that must run alone, such as one at a text or list.
+    // The same for a `visitor` that must run alone, such as one that reads a text or list.
     virtual result<void> read_locked(std::string_view /*key*/,
-                                     const std::function<void(const state_view&)>& look) const {
-        return read(look);
+                                     const std::function<void(const state_view&)>& visitor) const {
+        return read(visitor);
     }
     // not_here_yet if the answer depends on a state that has not come.
     [[nodiscard]] virtual result<void> check_known(const object_path& /*where*/) const {
@@ -38,26 +39,26 @@ public:
 
     // What handles read by: `check_known`, and then `read_object`, or `read_locked` for `read_alone_at`.
     result<void> read_at(const object_path& where,
-                         const std::function<void(const state_view&)>& look) const {
+                         const std::function<void(const state_view&)>& visitor) const {
         auto known = check_known(where);
-        return known ? read_object(where.key(), look) : known;
+        return known ? read_object(where.key(), visitor) : known;
     }
     result<void> read_alone_at(const object_path& where,
-                               const std::function<void(const state_view&)>& look) const {
+                               const std::function<void(const state_view&)>& visitor) const {
         auto known = check_known(where);
-        return known ? read_locked(where.key(), look) : known;
+        return known ? read_locked(where.key(), visitor) : known;
     }
 };
 
-// For handles that are used inside the `look` of store_access::read_object: they read the same state.
+// For handles that are used inside the `visitor` of store_access::read_object: they read the same state.
 class view_access final : public store_access {
 public:
     explicit view_access(const state_view& now) : now_(now) {}
 
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
-    result<void> read(const std::function<void(const state_view&)>& look) const override {
-        look(now_);
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+        visitor(now_);
         return {};
     }
 

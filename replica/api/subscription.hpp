@@ -27,7 +27,7 @@ struct object_change {
     // an array.
     value argument;
     std::int64_t amount = 0; // of increment and transfer
-    // What a reader sees there when subscribers are told. For a register, flag or counter: its value, the
+    // What a reader sees there when subscribers are notified. For a register, flag or counter: its value, the
     // newest of several concurrent ones. For an element of a set: whether it is in the set. For a set or map
     // that others keep alive: true. Absent where nothing is. A write that lost against a newer one shows the
     // newer value here.
@@ -39,13 +39,14 @@ struct object_change {
 
 struct operation;
 struct state_view;
+// What subscribers get of one operation. `now` and `shown` are not filled in yet.
 [[nodiscard]] object_change describe(const operation& op);
-// What subscribers are told when the expiry of a key is set.
+// What subscribers get when the expiry of a key is set.
 [[nodiscard]] object_change describe_expiry(std::string_view key, std::int64_t moment_ms);
 // Adds the operation, and then the expiry that it sets, if any.
 void describe(const operation& op, std::vector<object_change>& to);
 
-// What one change did. Copies share it, so whoever is told may keep it.
+// What one change did. Copies share it, so a subscriber may keep it.
 class object_changes {
 public:
     object_changes() = default;
@@ -58,10 +59,12 @@ public:
     [[nodiscard]] const object_change& operator[](std::size_t at) const { return (*all_)[at]; }
     // About what it takes in memory, however many share it.
     [[nodiscard]] std::size_t memory_bytes() const { return bytes_; }
+    // Whether both are copies of one list. O(1).
     [[nodiscard]] bool shares(const object_changes& other) const { return all_ == other.all_; }
     // These fill in `now` of all entries, or `shown` of one entry, in all copies. Call them before any
-    // subscriber is told.
+    // subscriber is notified.
     void read_now(const state_view& state) const;
+    // Sets `shown` of the entry with that index.
     void show(std::size_t which, const std::optional<std::vector<shown_change>>& what) const;
 
 private:
@@ -71,13 +74,13 @@ private:
 };
 
 // One change, local or remote, with the operations that a subscription asked for.
-// After a state transfer, events name the keys whose content has changed, up to limits::state_keys_told_max
-// keys in each. In such an event `first` has the counter 0, and each `what` is "state".
-// A subscription with start_with::state begins with events of the same form. These also name the type, and
-// name no member.
+// After a state transfer, events name the keys whose content has changed, up to
+// limits::state_keys_per_event_max keys in each. In such an event `first` has the counter 0, and each `what`
+// is "state". A subscription with start_with::state begins with events of the same form. These also name the
+// type, and name no member.
 struct change_event {
     dot first;             // the change's name: its first dot
-    std::uint64_t end = 0; // behind the op counter of its last operation, told or not
+    std::uint64_t end = 0; // behind the op counter of its last operation, listed or not
     hlc stamp;
     std::string member; // who made it; empty if not known
     bool local = false;
@@ -94,9 +97,10 @@ struct change_event {
 // (operations.md says how many), later events only name the changed keys, as after a state transfer.
 using change_callback = std::function<void(const change_event&)>;
 
+// Names a subscription, for replica::unsubscribe.
 enum class subscription_id : std::uint64_t {};
 
-// What a subscriber is told first: what changes from then on, or what there is.
+// What a subscription begins with: the next change, or the present state.
 enum class start_with : std::uint8_t { changes, state };
 // The name that start_with had in 0.2.0.
 using told_first = start_with;
@@ -106,18 +110,23 @@ struct subscription_filter {
     std::string key_or_prefix;
     bool prefix = true;
 
+    // Always false for weft's own keys: base/reserved_key.hpp.
     [[nodiscard]] bool matches(std::string_view key) const {
         if (is_reserved(key)) return false;
         return prefix ? key.starts_with(key_or_prefix) : key == key_or_prefix;
     }
 };
 
+// One subscription to changes, as the replica keeps it.
 struct subscriber {
     subscription_filter filter;
     change_callback callback;
 
+    // Whether the filter matches any of them.
     [[nodiscard]] bool wants(const object_changes& some) const;
     // Calls back with the operations that the filter matches. Usually all match, and then no copy is made.
+    void notify(const change_event& what) const { tell(what); }
+    // The name that `notify` had in 0.2.0.
     void tell(const change_event& what) const;
 };
 

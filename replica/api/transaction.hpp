@@ -65,13 +65,14 @@ public:
         bool before_;
     };
 
+    // The error that will fail this transaction. Nothing while it can still commit.
     [[nodiscard]] const std::optional<error>& failure() const { return failure_; }
 
 private:
     friend class replica; // for `together`
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
-    result<void> read(const std::function<void(const state_view&)>& look) const override;
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override;
     [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
     core& core_;

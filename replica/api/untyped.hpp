@@ -1,4 +1,5 @@
 #pragma once
+#include "base/duration.hpp"
 #include "replica/api/document_handle.hpp"
 #include "replica/api/sequence_handles.hpp"
 
@@ -74,6 +75,7 @@ public:
     result<std::uint64_t> convert(type_kind to) const;
     // These add and remove members of a set. If several sets have this name, the members' kind selects one.
     result<void> add(std::span<const value> members) const;
+    // Removes these members of a set.
     result<void> remove_members(std::span<const value> members) const;
     // As add_number, but wrong_type if the result is no integer. With `bound`, a missing counter is created
     // as a bounded one. It starts at 0, or at the bound if 0 is beyond it. wrong_type if the counter exists
@@ -88,7 +90,17 @@ public:
     result<void> expire_after(std::chrono::milliseconds life) const {
         return expire(*access_, path_, life);
     }
+    template <class Rep, class Period>
+    result<void> expire_after(std::chrono::duration<Rep, Period> life) const {
+        return expire_after(std::chrono::milliseconds(to_ms(life)));
+    }
+    // Like expire_after, with the moment in Unix milliseconds or as a std::chrono time.
     result<void> expire_at(std::int64_t unix_ms) const { return expire(*access_, path_, unix_ms); }
+    template <class Duration>
+    result<void> expire_at(std::chrono::sys_time<Duration> moment) const {
+        return expire_at(to_ms(moment.time_since_epoch()));
+    }
+    // Removes the expiry. It wins over concurrent expiries.
     result<void> persist() const { return expire_at(never_ms); }
     // Writes these fields of a map, as `set` and `add` would, but chooses all types in one read. Existing
     // fields and elements that are not named stay. No name may come twice.
@@ -98,11 +110,20 @@ public:
 
     // The types of the objects of this name. A read without a type takes the first.
     [[nodiscard]] result<std::vector<type_id>> types() const;
+    // The last name of the path: the key, or the field. A temporary gives a copy.
     [[nodiscard]] const std::string& name() const& WEFT_BORROWED { return path_.last(); }
     [[nodiscard]] std::string name() && { return path_.last(); }
-    // Calls `see` with the state and with the path of this name, for callers that read the state directly.
-    result<void> look(
-        const std::function<void(const state_view&, std::span<const std::string_view>)>& see) const;
+    // Calls `visitor` with the state and with the path of this name, for callers that read the state
+    // directly.
+    result<void> inspect(
+        const std::function<void(const state_view&, std::span<const std::string_view>)>& visitor)
+        const {
+        return look(visitor);
+    }
+    // The name that `inspect` had in 0.2.0.
+    result<void>
+    look(const std::function<void(const state_view&, std::span<const std::string_view>)>& visitor)
+        const;
     // For messages: "'user:42' field 'name'".
     [[nodiscard]] std::string place() const;
 

@@ -30,10 +30,13 @@ public:
     // From here on `ids`, which are sorted, are the ids before, and none is unclaimed.
     void claim(std::vector<replica_id> ids);
 
+    // The earlier ids, as the identity stores them.
     [[nodiscard]] const earlier_ids& earlier() const { return earlier_; }
     // Both are sorted. `spendable` includes the current id.
     [[nodiscard]] std::span<const replica_id> spendable() const;
+    // The earlier ids whose rights must be claimed before they are spent. Sorted.
     [[nodiscard]] std::span<const replica_id> unclaimed() const;
+    // Whether that id is among `spendable`.
     [[nodiscard]] bool spends(replica_id which) const;
 
 private:

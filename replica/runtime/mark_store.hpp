@@ -9,6 +9,7 @@
 
 namespace weft {
 
+// The counters of these origins, without their hashes.
 [[nodiscard]] version_vector vector_of(std::span<const origin_state> all);
 
 // Where a replica stood at a moment, so that the moment can be found again. The stamps of changes cannot
@@ -20,6 +21,7 @@ struct time_mark {
     std::vector<origin_state> applied; // what was applied of each origin; sorted by origin
     state_digest digest;               // of that state
 
+    // `applied` as a version vector.
     [[nodiscard]] version_vector vector() const;
     bool operator==(const time_mark&) const = default;
 };

@@ -36,7 +36,7 @@ enum class action : std::uint8_t {
     resolve = 12,
     insert = 13, // texts and lists: argument is an encoded insertion (sequence_edit.hpp)
     erase = 14,  // texts and lists: argument is encoded ranges of items
-    forget = 15, // register: the leftovers of the replica `to` (crdt/summed_register.hpp)
+    forget = 15, // register: the tombstones of the replica `to` (crdt/summed_register.hpp)
 };
 
 // What only few operations carry.
@@ -64,6 +64,7 @@ struct operation {
     std::int64_t moment = 0;
 };
 
+// An operation without an amount or extras. It borrows `path`.
 [[nodiscard]] inline operation operation_at(std::span<const std::string_view> path, type_kind kind,
                                             action what, value argument = {}) {
     return {path, {kind}, what, false, std::move(argument), 0, nullptr};
@@ -76,6 +77,7 @@ struct operation {
 [[nodiscard]] inline type_id root_type(std::span<const std::string_view> path, type_id type) {
     return path.size() == 1 ? type : container_of(path[1]);
 }
+// Whether the path leads to a sorted set, or to one of its members.
 [[nodiscard]] inline bool is_of_sorted_set(std::span<const std::string_view> path, type_id type) {
     return path.size() == 1 ? type.kind == type_kind::sorted_set : is_member_name(path[1]);
 }

@@ -54,16 +54,20 @@ struct run_header {
 // 3.
 class run_encoder {
 public:
+    // Opens a change. `dependencies` are the entries that grew since the origin's previous change.
     void begin_change(hlc stamp, std::span<const version_vector::entry> dependencies);
-    void add(const operation& op);
+    void add(const operation& op); // appends to the open change
     // Replaces operation::moment of the operation that was added last.
     void set_moment(std::int64_t moment);
-    void end_change();
-    void roll_back_change();
+    void end_change();       // the open change becomes part of the run
+    void roll_back_change(); // drops the open change, and keeps those that were ended
 
     [[nodiscard]] bool empty() const { return operations_ == 0; }
+    // The size of the run before compression, with the open change.
     [[nodiscard]] std::size_t body_bytes() const { return body_.size(); }
+    // The encoded size of the open change.
     [[nodiscard]] std::size_t change_bytes() const { return body_.size() - change_at_; }
+    // The number of operations in the open change.
     [[nodiscard]] std::uint64_t change_operations() const { return change_operations_; }
     [[nodiscard]] std::uint64_t operations() const { return operations_; } // of ended changes
 

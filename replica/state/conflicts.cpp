@@ -91,8 +91,9 @@ sibling conflict_index::written_by(dot at) const {
     return out;
 }
 
-std::optional<open_conflict> conflict_index::look(path_view path, type_id type,
-                                                  const register_store<value>& writes) const {
+std::optional<open_conflict>
+conflict_index::conflict_at(path_view path, type_id type,
+                            const register_store<value>& writes) const {
     if (!any_present(writes)) return std::nullopt;
     const rule* by = rules_.find(path, type);
     const rule* how = by != nullptr && !by->how ? rules_.find_how(path, type) : by;
@@ -128,8 +129,8 @@ std::optional<open_conflict> conflict_index::look(path_view path, type_id type,
     return out;
 }
 
-std::optional<open_conflict> conflict_index::look(path_view path, type_id type,
-                                                  const counter_store& rows) const {
+std::optional<open_conflict> conflict_index::conflict_at(path_view path, type_id type,
+                                                         const counter_store& rows) const {
     const rule* by = rules_.find(path, type);
     if (by == nullptr || !rows.live() || by->outside(rows.read()).empty()) return std::nullopt;
     open_conflict out;
@@ -145,8 +146,8 @@ std::optional<open_conflict> conflict_index::look(path_view path, type_id type,
     return out;
 }
 
-std::optional<open_conflict> conflict_index::look(const keyspace& state, path_view path,
-                                                  type_id type) const {
+std::optional<open_conflict> conflict_index::conflict_at(const keyspace& state, path_view path,
+                                                         type_id type) const {
     if (type == conflict_index::whole_name) {
         std::vector<type_id> types = state.types_at(path);
         if (types.size() < 2) return std::nullopt;
@@ -160,9 +161,9 @@ std::optional<open_conflict> conflict_index::look(const keyspace& state, path_vi
     }
     const object* there = state.find(path, type);
     if (there == nullptr) return std::nullopt;
-    if (const auto* writes = there->writes()) return look(path, type, *writes);
+    if (const auto* writes = there->writes()) return conflict_at(path, type, *writes);
     if (const auto* rows = std::get_if<counter_store>(&there->data()))
-        return look(path, type, *rows);
+        return conflict_at(path, type, *rows);
     return std::nullopt;
 }
 
@@ -191,7 +192,7 @@ conflict_index conflict_index::of_same_rules() const {
 std::optional<reading> conflict_index::read(path_view path, type_id type,
                                             const register_store<value>& writes) const {
     if (!rules_.may_decide(path, type, writes.size())) return std::nullopt;
-    auto found = look(path, type, writes);
+    auto found = conflict_at(path, type, writes);
     return found ? std::move(found->made.read) : std::nullopt;
 }
 
@@ -269,7 +270,7 @@ void conflict_index::note(touched&& at, std::optional<open_conflict> now, const 
     bool was = known != open_.end();
     bool resolved = !at.who.empty();
     bool unchanged = was && now && same_siblings(known->second.what, now->what);
-    // A resolution is told even if the conflict looks as before, as a clash does in which each type was
+    // A resolution is reported even if the conflict looks as before, as a clash does in which each type was
     // written again.
     if (!resolved && (unchanged || (!was && !now))) return;
     // A bound that stays crossed was decided when it was crossed. Further writes by the same replicas decide
@@ -291,8 +292,8 @@ void conflict_index::note(touched&& at, std::optional<open_conflict> now, const 
     if (now) count(*now, true);
     if (!now) {
         if (!was) return;
-        auto told = shown_.extract(at.where);
-        if (!told.empty()) known->second.what = std::move(told.mapped());
+        auto last_shown = shown_.extract(at.where);
+        if (!last_shown.empty()) known->second.what = std::move(last_shown.mapped());
         if (out.tells) {
             out.events.push_back(
                 {conflict_event::kind::closed, std::move(known->second), std::move(at.who)});
@@ -316,7 +317,7 @@ void conflict_index::note(touched&& at, std::optional<open_conflict> now, const 
 void conflict_index::update(const keyspace& state, std::span<touched> where, std::uint64_t stamp_ms,
                             outcome& out) {
     for (touched& each : where) {
-        auto now = look(state, path_views(each.where.path), each.where.type);
+        auto now = conflict_at(state, path_views(each.where.path), each.where.type);
         note(std::move(each), std::move(now), state, settled_by_write, stamp_ms, out);
     }
 }
@@ -382,12 +383,12 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
     std::vector<place> before;
     for (const auto& [where, one] : open_) before.push_back(where);
     for (place& where : before) {
-        auto now = look(state, path_views(where.path), where.type);
+        auto now = conflict_at(state, path_views(where.path), where.type);
         note({std::move(where)}, std::move(now), state, settled_within_state, stamp_ms, out);
     }
     std::vector<std::string_view> path;
     walk(state.root(), path, [&](type_id type) {
-        auto now = look(state, path, type);
+        auto now = conflict_at(state, path, type);
         if (!now) return;
         note({{owned_path(path), type}}, std::move(now), state, settled_within_state, stamp_ms,
              out);
@@ -397,7 +398,7 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
     std::vector<std::string_view> path;
     walk(state.root(), path, [&](type_id type) {
-        auto found = look(state, path, type);
+        auto found = conflict_at(state, path, type);
         if (!found) return;
         for (const sibling& s : found->what.siblings)
             found->since_ms = std::max(found->since_ms, s.stamp.ms());

@@ -21,14 +21,16 @@ struct open_conflict {
     [[nodiscard]] bool waits() const { return !made.read; } // for a person
 };
 
-// What subscribers are told of a conflict, also of one that a rule resolves.
+// The event that subscribers get for a conflict, also for one that a rule resolves.
 struct conflict_event {
+    // What happened to the conflict.
     enum class kind : std::uint8_t { opened, changed, closed };
     kind happened{};
     open_conflict now; // one that closed: as it was before
     std::string who;   // the person who settled it, if one did
 };
 [[nodiscard]] std::string_view to_string(conflict_event::kind what);
+// The callback of replica::subscribe_conflicts.
 using conflict_callback = std::function<void(const conflict_event&)>;
 
 // How a person settles a conflict: takes one sibling, or gives a value. With neither the value is removed.
@@ -40,6 +42,7 @@ struct resolution {
 
 // A copy of a path, and a view of a copy.
 [[nodiscard]] std::vector<std::string> owned_path(std::span<const std::string_view> path);
+// The views are valid while `path` is unchanged.
 [[nodiscard]] std::vector<std::string_view> path_views(const std::vector<std::string>& path);
 
 // The conflicts of a keyspace, in the order of their paths: what rules decide, and what waits. It is derived
@@ -49,7 +52,9 @@ struct resolution {
 //           siblings). rebuild: one pass over the state
 class conflict_index {
 public:
+    // Stands for all types under one name: the place of a type clash.
     static constexpr type_id whole_name = before_all_types;
+    // Where a conflict is.
     struct place {
         std::vector<std::string> path;
         type_id type; // or `whole_name`: what stands under the name, for a type clash
@@ -72,8 +77,10 @@ public:
         bool records = true; // decisions become entries; false while a replay has other rules
     };
 
+    // An empty index. `load` or `rebuild` fills it.
     explicit conflict_index(weft::rules all = {});
 
+    // The rules by which this index decides.
     [[nodiscard]] const weft::rules& rules() const { return rules_; }
     // Notes who stands behind a replica id. Strategies see the member and its region.
     void know(replica_id id, const incarnation& who);
@@ -92,8 +99,8 @@ public:
                 outcome& out);
     // Looks at the whole state. A conflict that is known with the same siblings stays as it is.
     void rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out);
-    // Finds the conflicts in a state that was loaded. They were decided before, so nobody is told. Each is as
-    // old as its newest write, or as `newest_ms` if none of its writes is known.
+    // Finds the conflicts in a state that was loaded. They were decided before, so nobody is notified. Each
+    // is as old as its newest write, or as `newest_ms` if none of its writes is known.
     void load(const keyspace& state, std::uint64_t newest_ms);
     // An entry for each conflict, in order, with the time since when it is open.
     [[nodiscard]] std::vector<audit_entry> decisions() const;
@@ -103,10 +110,16 @@ public:
     // Call when a subscriber comes: remembers how the open type clashes look, for their later events.
     void show(const keyspace& state);
 
+    // All open conflicts, also those that a rule resolves.
     [[nodiscard]] const std::map<place, open_conflict>& all() const { return open_; }
     // The conflict at a place of a state, whether this index knows it or not.
     [[nodiscard]] std::optional<open_conflict>
-    look(const keyspace& state, std::span<const std::string_view> path, type_id type) const;
+    conflict_at(const keyspace& state, std::span<const std::string_view> path, type_id type) const;
+    // The name that conflict_at had in 0.2.0.
+    [[nodiscard]] std::optional<open_conflict>
+    look(const keyspace& state, std::span<const std::string_view> path, type_id type) const {
+        return conflict_at(state, path, type);
+    }
     // The conflict as people are shown it, and as they settle it. For a clash each type has a digest of its
     // content, because that may change while the types stay. Costs a pass over these objects.
     [[nodiscard]] static open_conflict shown(const keyspace& state, open_conflict one);
@@ -115,9 +128,11 @@ public:
     // The places in the objects of `key` where a conflict may be.
     [[nodiscard]] std::vector<place> contested_in(const keyspace& state,
                                                   std::string_view key) const;
+    // Open conflicts that wait for a person.
     [[nodiscard]] std::size_t waiting() const { return waiting_; }
     // Open conflicts in which a strategy failed.
     [[nodiscard]] std::size_t failing() const { return failing_; }
+    // Open conflicts whose value is outside a rule's bound.
     [[nodiscard]] std::size_t out_of_bounds() const { return out_of_bounds_; }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }
@@ -128,10 +143,10 @@ private:
         std::string region;
     };
     using path_view = std::span<const std::string_view>;
-    [[nodiscard]] std::optional<open_conflict> look(path_view path, type_id type,
-                                                    const register_store<value>& writes) const;
-    [[nodiscard]] std::optional<open_conflict> look(path_view path, type_id type,
-                                                    const counter_store& rows) const;
+    [[nodiscard]] std::optional<open_conflict>
+    conflict_at(path_view path, type_id type, const register_store<value>& writes) const;
+    [[nodiscard]] std::optional<open_conflict> conflict_at(path_view path, type_id type,
+                                                           const counter_store& rows) const;
     void note(touched&& at, std::optional<open_conflict> now, const keyspace& state,
               std::string_view settles, std::uint64_t stamp_ms, outcome& out);
     [[nodiscard]] sibling written_by(dot at) const;

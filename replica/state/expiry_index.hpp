@@ -21,10 +21,12 @@ namespace weft {
 //   cost    each key that is hidden or shown: O(log n); nothing is scanned
 class expiry_index {
 public:
+    // An entry of the keyspace's root.
     using place = map_store::children_type::const_iterator;
     // If the clock steps back by less than this, no hidden object is shown again.
     static constexpr std::int64_t jitter_ms = 2'000;
 
+    // A key with the moment at which it expires. They are ordered by moment, then by key.
     struct due_key {
         std::int64_t moment_ms = 0;
         child_key key{child_ref{}};
@@ -38,9 +40,11 @@ public:
 
     // never_ms if the key has no expiry.
     [[nodiscard]] static std::int64_t moment_of(const map_store& root, std::string_view key);
+    // All that is stored of the key's expiry, in either form. Empty if it has none.
     [[nodiscard]] expiry_store moments_of(const map_store& root, std::string_view key) const;
     // What the timer of an entry of the root stands for, and its weight. The entry must have one.
     [[nodiscard]] expiry_store timer_at(const place& entry) const;
+    // What that timer adds to the digest and the memory of the state.
     [[nodiscard]] object_weight weigh_timer(const place& entry) const;
 
     // Whether the hidden keys are exactly those that are expired at that time.
@@ -50,6 +54,7 @@ public:
     // Hides exactly the keys that are expired at `now_ms`. `flipped` gets each key that was hidden or shown
     // by that. Here and below, `weight` is that of the root, and is kept right.
     using flip = std::function<void(std::string_view key, bool hidden)>;
+    // See `flip`.
     void hide_upto(map_store& root, object_weight& weight, std::int64_t now_ms,
                    const flip& flipped);
 
@@ -66,14 +71,19 @@ public:
         return replace_timer(root, weight, entry, fresh);
     }
 
+    // False if no key ever had an expiry.
     [[nodiscard]] bool was_used() const { return was_used_; }
+    // False if no key ever had a carried moment.
     [[nodiscard]] bool had_carried() const { return had_carried_; }
+    // Whether some key has its moment as a timer.
     [[nodiscard]] bool has_timers() const { return timers_ > 0; }
     // Whether some key is hidden, or has only carried moments. Each write to such a key needs `change`.
     [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || only_carried_ > 0; }
+    // Whether some key has expired, and is not removed yet.
     [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
     // The hidden objects that would otherwise be live.
     [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
+    // Keys whose moment is at or before this are hidden. Unix milliseconds.
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
     // Covers the dots of the moments of all hidden keys.
     [[nodiscard]] const version_vector& hidden_dots() const { return hidden_dots_; }

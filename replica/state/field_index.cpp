@@ -38,7 +38,7 @@ value field_index::rank_in(const map_store& fields, std::string_view key) const 
     return content == nullptr ? value::absent() : comparable(*content);
 }
 
-std::optional<ranked_key> field_index::look(const map_store& root, std::string_view key) const {
+std::optional<ranked_key> field_index::entry_of(const map_store& root, std::string_view key) const {
     const auto& all = root.children();
     const child_entry* map = all.find_entry(child_ref{key, {type_kind::map}});
     if (map != nullptr && map->value.unhidden().live())
@@ -51,7 +51,7 @@ std::optional<ranked_key> field_index::look(const map_store& root, std::string_v
 }
 
 void field_index::update(const map_store& root, std::string_view key) {
-    std::optional<ranked_key> now = look(root, key);
+    std::optional<ranked_key> now = entry_of(root, key);
     std::optional<ranked_key> before = std::exchange(before_, std::nullopt);
     if (!follows_) { // the field stayed as it was, so a key that went had none
         const value null;
@@ -75,7 +75,7 @@ void field_index::build(const map_store& root, std::size_t count) {
             next_ = key;
             return;
         }
-        if (auto found = look(root, key))
+        if (auto found = entry_of(root, key))
             (void)keys_.find_or_insert(*found, [] { return no_payload{}; });
     }
     next_.reset();

@@ -22,9 +22,12 @@ struct rank_probe {
     std::string_view key = {};
     bool behind_all_keys = false;
 };
+// The order of an index: by rank, as SQL compares, then by key.
 struct rank_less {
+    // `probe` gives either kind of key in the form that is compared.
     static rank_probe probe(const ranked_key& of) { return {of.rank, of.key.name()}; }
     static const rank_probe& probe(const rank_probe& of) { return of; }
+    // See ordered_map.
     static std::uint64_t head(const auto& of) { return head_as_sql(of.rank); }
     bool operator()(const auto& one, const auto& other) const {
         const rank_probe& a = probe(one);
@@ -35,6 +38,7 @@ struct rank_less {
         return a.key < b.key;
     }
 };
+// The entries of an index, in order.
 using ranked_keys = ordered_map<ranked_key, no_payload, rank_less>;
 
 // The keys with a prefix, in the order of one field of their maps. A key without that field has the rank
@@ -50,20 +54,25 @@ public:
     // `ruled_by` is null if there are no rules.
     field_index(std::string prefix, std::string field, std::shared_ptr<const rules> ruled_by);
 
+    // The index covers the keys with this prefix.
     [[nodiscard]] const std::string& prefix() const { return prefix_; }
+    // The field by which the keys are ordered.
     [[nodiscard]] const std::string& field() const { return field_; }
+    // Some keys are missing until is_whole.
     [[nodiscard]] const ranked_keys& keys() const { return keys_; }
 
     // Adds the next `count` keys of the state. Until the index is whole, it follows the changes of the keys
     // that it has passed.
     void build(const map_store& root, std::size_t count);
+    // Whether `build` has passed all keys, so that queries may use the index.
     [[nodiscard]] bool is_whole() const { return !next_; }
 
     // Around each change of a key. An empty `field` stands for all fields.
     void before_change(const map_store& root, std::string_view key, std::string_view field) {
         follows_ = (field.empty() || same_name(field, field_)) && covers(key);
-        if (follows_) before_ = look(root, key);
+        if (follows_) before_ = entry_of(root, key);
     }
+    // Follows each before_change. `came_or_went`: an object of the key appeared or vanished.
     void after_change(const map_store& root, std::string_view key, bool came_or_went) {
         if (follows_ || (came_or_went && covers(key))) update(root, key);
     }
@@ -74,7 +83,8 @@ public:
 
 private:
     [[nodiscard]] bool covers(std::string_view key) const;
-    [[nodiscard]] std::optional<ranked_key> look(const map_store& root, std::string_view key) const;
+    [[nodiscard]] std::optional<ranked_key> entry_of(const map_store& root,
+                                                     std::string_view key) const;
     [[nodiscard]] value rank_in(const map_store& fields, std::string_view key) const;
     void update(const map_store& root, std::string_view key);
 
@@ -83,7 +93,7 @@ private:
     std::shared_ptr<const rules> ruled_by_;
     ranked_keys keys_;
     std::optional<std::string> next_; // the first key that `build` has not passed
-    bool follows_ = false;            // the change under way may change the field
+    bool follows_ = false;            // the change in progress may change the field
     std::optional<ranked_key> before_;
 };
 

@@ -7,12 +7,13 @@
 // A field of a map as one value that can be compared: what indexes, live results and SQL agree on.
 namespace weft {
 
+// A child of a map: its name and type, and the object.
 using child_entry = map_store::children_type::entry;
 
 // The child of that name that a read without a type gives; null if none is live.
 [[nodiscard]] const child_entry* first_live(const map_store& in, std::string_view name);
 
-// What a register, counter, flag or text holds, without a look at rules. The result lies in the object, or in
+// What a register, counter, flag or text holds, whatever rules say. The result lies in the object, or in
 // `made`. Null for the types that hold several values.
 [[nodiscard]] const value* single_value(const object& there, type_id type, value& made);
 

@@ -17,7 +17,9 @@ struct operation_seen {
     const version_vector& dependencies; // without the origin's own entry
     dot at;
 
+    // The replica that made the operation.
     [[nodiscard]] replica_id writer() const { return at.replica; }
+    // Whether the operation has seen that dot.
     [[nodiscard]] bool covers(dot d) const {
         return d.replica == at.replica ? d.counter < at.counter : dependencies.covers(d);
     }
@@ -52,6 +54,7 @@ public:
                     undo_log* undo) {
         return apply(op, value(op.argument), at, stamp, dependencies, undo, nullptr);
     }
+    // Takes back the local operations that `undo` recorded, the newest first.
     void roll_back(undo_log&& undo);
     // A local transaction is done: texts and lists may forget what it deleted.
     void tidy(const undo_log& undo);
@@ -82,7 +85,9 @@ public:
     // in order.
     [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const { return shown_; }
 
+    // All top-level objects, as the children of one map.
     [[nodiscard]] const map_store& root() const { return root_; }
+    // How many top-level objects readers see. O(1).
     [[nodiscard]] std::size_t objects() const { return root_.live_children(); }
     // Counts hidden objects, too. So it is equal at all replicas that have applied the same operations.
     [[nodiscard]] std::size_t stored_objects() const {
@@ -93,6 +98,7 @@ public:
     [[nodiscard]] std::int64_t moment_of(std::string_view key) const {
         return may_hold_expiries() ? expiry_index::moment_of(root_, key) : never_ms;
     }
+    // Whether the key has expired, and its objects are not removed yet.
     [[nodiscard]] bool is_hidden(std::string_view key) const {
         const expiry_store* moments = expiries_.hides_any() ? expiry_entry(key) : nullptr;
         return moments != nullptr && moments->moment_ms() <= expiries_.hidden_upto_ms();
@@ -108,6 +114,7 @@ public:
     void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped) {
         expiries_.hide_upto(root_, weight_, now_ms, flipped);
     }
+    // Which keys expire, and when.
     [[nodiscard]] const expiry_index& expiries() const { return expiries_; }
     // The creations of the remove_wins_map `key`; null if there is none.
     [[nodiscard]] const creation_store* creations_of(std::string_view key) const;
@@ -123,13 +130,17 @@ public:
 
     // False if the state never held such a thing. These are the types of format level 4.
     [[nodiscard]] bool may_hold_expiries() const { return expiries_.was_used(); }
+    // False if no register was ever incremented.
     [[nodiscard]] bool may_hold_sums() const { return had_sums_; }
+    // False if releases of format level 3 can read all that the state ever held.
     [[nodiscard]] bool may_hold_level_4() const {
         return had_sums_ || had_documents_ || may_hold_expiries() ||
                root_.may_hold(type_kind::sorted_set);
     }
 
+    // Equal at all replicas that have applied the same operations. O(1).
     [[nodiscard]] const state_digest& digest() const { return weight_.digest; }
+    // An estimate of the state's memory, by which its limit is enforced. O(1).
     [[nodiscard]] std::uint64_t state_bytes() const { return weight_.state_bytes; }
 
     // Frees about that many entries of a state that nobody needs any more: objects, elements of sets, fields
@@ -202,6 +213,7 @@ public:
     series(keyspace& into, std::span<operation> all, read_gate* readers = nullptr)
         : into_(into), left_(all), readers_(readers) {}
 
+    // The operation that `take` applies next. There must be one.
     [[nodiscard]] const operation& next() const { return left_.front(); }
     // Applies `next()`, as keyspace::apply does, but for the argument, which is moved away.
     contested take(dot at, hlc stamp, const version_vector& dependencies, undo_log* undo);

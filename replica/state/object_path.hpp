@@ -16,8 +16,11 @@ class object_path {
 public:
     object_path() = default; // of the keyspace itself
 
+    // The path of a field of this map; for the keyspace, of a key.
     [[nodiscard]] object_path child(std::string_view name) const;
+    // The first part: the top-level key.
     [[nodiscard]] const std::string& key() const { return key_; }
+    // The last part: the innermost field, or else the key.
     [[nodiscard]] const std::string& last() const {
         return fields_.empty() ? key_ : fields_.back();
     }

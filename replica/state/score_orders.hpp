@@ -16,6 +16,7 @@ public:
 
     // Around each change of a sorted set. `path` is its key, and the name of a member if only that changes.
     void before_change(const map_store& root, std::span<const std::string_view> path);
+    // Follows each before_change, with the same path.
     void after_change(const map_store& root, std::span<const std::string_view> path);
 
     bool release(std::size_t& left); // see ordered_map

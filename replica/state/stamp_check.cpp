@@ -20,24 +20,24 @@ void stamp_check::step(std::size_t entries) {
             next_ = sides_[++pass_ % 2]->root().children().begin();
             continue;
         }
-        seen += look_into(next_->value);
+        seen += scan(next_->value);
         ++next_;
     }
 }
 
 // Gives the number of objects.
-std::size_t stamp_check::look_into(const object& one) {
+std::size_t stamp_check::scan(const object& one) {
     const object::data_type& content = one.unhidden().data();
     std::size_t objects = 1;
     if (const auto* map = std::get_if<map_store>(&content)) {
-        for (const auto& child : map->children()) objects += look_into(child.value);
+        for (const auto& child : map->children()) objects += scan(child.value);
     } else if (const auto* writes = std::get_if<register_store<value>>(&content)) {
-        for (const auto& write : *writes) look_at(write.at, write.payload.at);
+        for (const auto& write : *writes) check_write(write.at, write.payload.at);
     }
     return objects;
 }
 
-void stamp_check::look_at(dot at, hlc stamp) {
+void stamp_check::check_write(dot at, hlc stamp) {
     auto found = newest_.find(at.replica);
     if (found == newest_.end()) return;
     if (pass_ < 2) {

@@ -14,6 +14,7 @@ namespace weft {
 struct state_digest {
     std::array<std::uint64_t, 2> words{};
 
+    // `add` and `subtract` wrap around, so their order does not matter.
     void add(const state_digest& part);
     void subtract(const state_digest& part);
     bool operator==(const state_digest&) const = default;
@@ -27,6 +28,7 @@ struct path_hash {
     // The memory of the last part's entry in its map, without what the object holds.
     std::size_t entry_bytes = 0;
 
+    // The hash of the path that is one part longer.
     [[nodiscard]] path_hash child(std::string_view name, type_id type) const;
 };
 
@@ -37,14 +39,17 @@ struct object_weight {
     state_digest digest;
     std::uint64_t state_bytes = 0;
 
+    // `add` and `subtract` change both the digest and the memory.
     void add(const object_weight& part);
     void subtract(const object_weight& part);
     bool operator==(const object_weight&) const = default;
 };
+// The weight of one store at that path, counted from its content.
 [[nodiscard]] object_weight weigh(const path_hash& path, const register_store<value>& store);
 // The digest of a register that holds this write alone.
 [[nodiscard]] state_digest digest_of_write(const path_hash& path, dot at, hlc stamp,
                                            const value& content);
+// The same for the other stores.
 [[nodiscard]] object_weight weigh(const path_hash& path, const summed_register& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const expiry_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const creation_store& store);
@@ -52,6 +57,7 @@ struct object_weight {
 [[nodiscard]] object_weight weigh(const path_hash& path, const counter_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const bounded_store& store);
 [[nodiscard]] object_weight weigh(const path_hash& path, const sequence_store& store); // O(1)
+// The weight of one element of a set, from its adds or its marks. Null: the element is not there.
 [[nodiscard]] object_weight weigh_element(const path_hash& path, const value& element,
                                           const dot_set* adds);
 [[nodiscard]] object_weight weigh_element(const path_hash& path, const value& element,

@@ -21,6 +21,7 @@ struct image_origin { // what a replica knows of one replica id, beside its obje
     bool operator==(const image_origin&) const = default;
 };
 
+// What a state image says about its objects, and about the history that led to them.
 struct image_header {
     std::string cluster;
     log_index at{};            // of the log: the runs before it, and no others, are in the state
@@ -31,6 +32,7 @@ struct image_header {
     vector_chain dependencies;         // of the newest change of each, without its own entry
     version_vector floor;              // operations up to it may be missing in the log
 
+    // The operations that the state holds: the counters of `origins`.
     [[nodiscard]] version_vector vector() const;
     bool operator==(const image_header&) const = default;
 };
@@ -38,6 +40,7 @@ struct image_header {
 // How a header is written. 1 states the dependencies of each replica id whole, so it grows with the square of
 // the ids; 2 only their differences.
 enum class image_format : std::uint8_t { whole_vectors = 1, differences = 2 };
+// What is written when all members can read it.
 inline constexpr image_format newest_image_format = image_format::differences;
 // The format level of members that read it: base/format_level.hpp.
 constexpr std::uint32_t level_of(image_format format) { return static_cast<std::uint32_t>(format); }
@@ -62,9 +65,12 @@ void apply_change(state_image& to, replica_id origin, const change_view& change,
 // is changed. The header's `objects` and `digest` are never updated.
 [[nodiscard]] result<void> apply_run(state_image& to, const run_header& header,
                                      const shared_bytes& run);
+// The error over_limit for a state with more replica ids than limits::vector_entries_max.
 [[nodiscard]] error too_many_origins();
 
+// The header as bytes, in that format.
 [[nodiscard]] bytes encode(const image_header& header, image_format format);
+// Reads what `encode` wrote in that format. Other bytes give an error.
 [[nodiscard]] result<image_header> decode_image_header(byte_view data, image_format format);
 
 // Gives the objects of a frozen state as chunks of about `bytes_target`, in order; an object that is larger
@@ -78,6 +84,7 @@ public:
     image_chunks& operator=(const image_chunks&) = delete;
     ~image_chunks() = default;
 
+    // Whether all chunks were given.
     [[nodiscard]] bool done() const { return levels_.empty(); }
     [[nodiscard]] bytes next(); // not when done
     // Gives the state up, so that the caller can free it. No other call may follow.
@@ -126,6 +133,7 @@ struct image_part {
     type_id type;
     object fragment;
 };
+// Stops at the first error of `part`, and returns it.
 [[nodiscard]] result<void> read_image_chunk(byte_view chunk,
                                             const std::function<result<void>(image_part&&)>& part);
 

@@ -49,18 +49,18 @@ private:
                    typename Map::const_iterator their_first) {
             mine = my_first;
             theirs = their_first;
-            look();
+            compare_keys();
         }
         void advance() {
             if (here) ++mine;
             if (there) ++theirs;
-            look();
+            compare_keys();
         }
         [[nodiscard]] bool done() const { return !here && !there; }
         [[nodiscard]] const auto& key() const { return here ? mine->key : theirs->key; }
 
     private:
-        void look() {
+        void compare_keys() {
             typename Map::const_iterator end;
             here = mine != end && (theirs == end || !Less()(theirs->key, mine->key));
             there = theirs != end && (mine == end || !Less()(mine->key, theirs->key));

@@ -73,15 +73,19 @@ build_against_installed() {
     rm -rf "$scratch/apps"
 }
 
-# only_own_names <library>: programs may have other versions of the libraries that weft uses.
+# only_own_names <library>: programs may have other versions of the libraries that weft uses. The engine stays
+# inside, too.
 only_own_names() {
-    local foreign what='(vtable|typeinfo|typeinfo name|VTT|construction vtable|guard variable) for '
+    local foreign engine what='(vtable|typeinfo|typeinfo name|VTT|construction vtable|guard variable) for '
     # Some names of clang's are unknown to c++filt, and stay mangled.
     foreign=$(nm --dynamic --defined-only --format=posix "$1" | sed 's/ .*//' | c++filt --no-params |
         grep -vE "^($what|(non-)?virtual thunk to )?weft::|^_Z[A-Z]*4weft" || true)
     foreign+=$(nm --dynamic --defined-only --demangle "$1" | grep -E 'boost::|capnp::|kj::' || true)
     [[ -z $foreign ]] || die "$1 exports what is not weft's own: $(head -n 20 <<<"$foreign")"
     [[ $(nm --dynamic --defined-only "$1" | wc -l) -gt 1000 ]] || die "$1 exports too little"
+    engine=$(nm --dynamic --defined-only --format=posix "$1" | sed 's/ .*//' | c++filt --no-params |
+        grep -E "^($what)?weft::(core|driver|elector|history|sender|asio_loop::state)(::|$)" || true)
+    [[ -z $engine ]] || die "$1 exports the engine: $(head -n 20 <<<"$engine")"
 }
 
 # find_package takes the versions whose SONAME is the same, if they are not older than what is asked for.

@@ -9,6 +9,7 @@ replica_tests = {
   ),
   'replica/api': files(
     'api/application_test.cpp',
+    'api/durations_test.cpp',
     'api/first_programs_test.cpp',
     'api/frozen_state_test.cpp',
     'api/released_0_1_0_test.cpp',
