@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The Redis door beside Redis, both under redis-benchmark. Redis syncs its log each second, weft each 20 ms.
+"""The Redis server beside Redis, both under redis-benchmark. Redis syncs its log each second, weft each 20 ms.
 
 usage: bench/redis_server.py [--rounds N] [--weft PROGRAM] [part...]      parts: pipelined single second memory"""
 import argparse

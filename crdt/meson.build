@@ -6,6 +6,7 @@ crdt_sources = files(
   'dot_store.cpp',
   'grow.cpp',
   'json_array.cpp',
+  'json_scanner.cpp',
   'map.cpp',
   'object.cpp',
   'score_order.cpp',

@@ -77,14 +77,14 @@ std::vector<live_change> differences(const shown_rows& before, const shown_rows&
     }
 
     std::vector<live_change> out;
-    auto tell = [&](kind what, const shown_row& row, std::size_t from, std::size_t at) {
+    auto add_step = [&](kind what, const shown_row& row, std::size_t from, std::size_t at) {
         out.push_back({what, std::string(row.place.key.name()), at, from, false, {}});
     };
     filled_slots list(slots);
     for (std::size_t at = 0; at < slots.size(); ++at) {
         if (slots[at].now != nullptr || moves_on[at]) continue;
         std::size_t position = list.clear(at);
-        tell(kind::removed, *slots[at].before, position, position);
+        add_step(kind::removed, *slots[at].before, position, position);
     }
     for (std::size_t at = 0; at < slots.size(); ++at) {
         auto [old, fresh] = slots[at];
@@ -92,12 +92,12 @@ std::vector<live_change> differences(const shown_rows& before, const shown_rows&
         auto moved = left.find(fresh->place.key.name());
         if (old == nullptr && moved == left.end()) {
             std::size_t position = list.fill(at);
-            tell(kind::inserted, *fresh, position, position);
+            add_step(kind::inserted, *fresh, position, position);
             continue;
         }
         std::size_t from = list.clear(old != nullptr ? at : moved->second);
         std::size_t to = list.fill(at);
-        tell(from == to ? kind::changed : kind::moved, *fresh, from, to);
+        add_step(from == to ? kind::changed : kind::moved, *fresh, from, to);
     }
     if (!out.empty()) out.back().is_last = true;
     return out;

@@ -87,8 +87,8 @@ result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql
 }
 
 result<sql_answer> replica::sql(std::string_view query, const sql_options& how) const {
-    std::shared_ptr<void> turn = how.turns ? how.turns->take(how.stop) : nullptr;
-    if (how.turns && !turn) return fail(errc::aborted, "the query was stopped");
+    std::shared_ptr<void> slot = how.turns ? how.turns->take(how.stop) : nullptr;
+    if (how.turns && !slot) return fail(errc::aborted, "the query was stopped");
     if (!how.areas.empty()) return ask_areas(*this, query, how);
     auto state = freeze();
     if (!state) return fail(state.error());
@@ -120,7 +120,7 @@ std::vector<std::string> table_names(const frozen_state& of, std::string_view pr
 
 namespace {
 
-// Tells the thread of a watch that something has changed.
+// Notifies the thread of a watch that something has changed.
 class change_bell {
 public:
     void ring() {
@@ -168,7 +168,7 @@ struct watched_query {
     weak_replica of;
     std::string query;
     sql_options how;
-    sql_watch::callback whom;
+    sql_watch::callback on_answer;
     std::shared_ptr<change_bell> bell = std::make_shared<change_bell>();
     scoped_subscription touches = {};
     std::optional<std::string> followed = {}; // the prefix of `touches`
@@ -192,15 +192,15 @@ struct watched_query {
     }
     void run(const std::stop_token& stop) {
         how.stop = stop;
-        std::optional<std::uint64_t> told;
+        std::optional<std::uint64_t> reported_hash;
         for (bool polls = false; bell->wait(stop, polls);) {
             auto began = std::chrono::steady_clock::now();
             result<sql_answer> answer = ask();
             auto took = std::chrono::steady_clock::now() - began;
             if (stop.stop_requested()) return;
-            if (!answer) return whom(answer);
+            if (!answer) return on_answer(answer);
             std::uint64_t hash = hash_of_answer(*answer);
-            if (std::exchange(told, hash) != hash) whom(answer);
+            if (std::exchange(reported_hash, hash) != hash) on_answer(answer);
             polls = answer->depends_on_more;
             answer = sql_answer(); // its memory is not kept during the rest
             if (!bell->rest(stop, took)) return;
@@ -222,8 +222,9 @@ struct sql_watch::worker {
     }
 };
 
-result<sql_watch> sql_watch::open(replica& of, std::string query, sql_options how, callback whom) {
-    watched_query watched{weak_replica(of), std::move(query), std::move(how), std::move(whom)};
+result<sql_watch> sql_watch::open(replica& of, std::string query, sql_options how,
+                                  callback on_answer) {
+    watched_query watched{weak_replica(of), std::move(query), std::move(how), std::move(on_answer)};
     if (auto follows = watched.follow(of, watched.how.prefix); !follows)
         return fail(follows.error());
     auto running = std::make_unique<worker>();

@@ -92,11 +92,11 @@ private:
 
 result<std::size_t> leave_changes(const untyped_handle& map, std::vector<untyped_field>& fields) {
     record_comparison found;
-    auto looked = map.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = map.look([&](const state_view& now, std::span<const std::string_view> path) {
         const object* there = now.objects.find(path, {type_kind::map});
         if (there != nullptr && there->live()) found.compare(there->as<map_store>(), map, fields);
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     if (found.refused()) return fail(*found.refused());
     for (const untyped_handle& one : found.in_the_way()) {
         if (auto gone = one.remove(); !gone) return fail(gone.error());

@@ -248,8 +248,8 @@ private:
             const json::value* name = field == nullptr ? nullptr : field->if_contains("field");
             if (name == nullptr || !name->is_string())
                 return unfit(at.place() + ": each of \"fields\" names its \"field\"");
-            std::string_view given = name->get_string();
-            names_.push_back(are_members ? member_name(given) : std::string(given));
+            std::string_view input = name->get_string();
+            names_.push_back(are_members ? member_name(input) : std::string(input));
             if (auto done = write(at.field(names_.back()), *field); !done) return done;
             names_.pop_back();
         }

@@ -1,5 +1,7 @@
 #include "json/extended.hpp"
 
+#include "crdt/json_scanner.hpp"
+
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -89,12 +91,9 @@ std::optional<std::string> with_numbers_of_python(std::string_view json_text) {
     std::string out;
     std::size_t copied = 0;
     std::size_t arrays = 0; // that are open
-    bool in_string = false;
     for (std::size_t at = 0; at < json_text.size(); ++at) {
         char c = json_text[at];
-        if (in_string && c == '\\') ++at;
-        if (c == '"') in_string = !in_string;
-        if (in_string) continue;
+        if (c == '"') at = json_closing_quote(json_text, at + 1);
         if (c == '[') ++arrays;
         if (c == ']' && arrays > 0) --arrays;
         if (c != 'N' && c != 'I' && c != '-') continue;

@@ -9,9 +9,9 @@ error wrong_field(std::string_view field, const char* wanted) {
     return {errc::invalid_argument, "'" + std::string(field) + "' is " + wanted};
 }
 
-result<void> read_fields(const json::value& given,
+result<void> read_fields(const json::value& input,
                          const std::map<std::string_view, field_reader>& readers) {
-    const json::object* all = given.if_object();
+    const json::object* all = input.if_object();
     if (all == nullptr) return fail(errc::invalid_argument, "a JSON object belongs there");
     std::vector<std::string_view> names;
     for (const auto& [name, unused] : readers) names.push_back(name);
@@ -31,8 +31,8 @@ result<void> read_fields(std::string_view body,
 }
 
 field_reader texts(std::string_view name, std::vector<std::string>& into) {
-    return [name, &into](const json::value& given) -> result<void> {
-        const json::array* all = given.if_array();
+    return [name, &into](const json::value& input) -> result<void> {
+        const json::array* all = input.if_array();
         for (const json::value& one : all == nullptr ? json::array() : *all) {
             auto found = string_in(one);
             if (!found) return fail(wrong_field(name, "an array of texts"));

@@ -15,18 +15,18 @@
 namespace weft {
 
 using field_reader = std::function<result<void>(const boost::json::value&)>;
-[[nodiscard]] result<void> read_fields(const boost::json::value& given,
+[[nodiscard]] result<void> read_fields(const boost::json::value& input,
                                        const std::map<std::string_view, field_reader>& readers);
 [[nodiscard]] result<void> read_fields(std::string_view body,
                                        const std::map<std::string_view, field_reader>& readers);
 
-// "'name' is text", say: what belongs there.
+// The error for a field of the wrong kind, such as "'name' is text".
 [[nodiscard]] error wrong_field(std::string_view field, const char* wanted);
 
 template <class Text> // a string, or an optional one
 [[nodiscard]] field_reader text(std::string_view name, Text& into) {
-    return [name, &into](const boost::json::value& given) -> result<void> {
-        auto found = string_in(given);
+    return [name, &into](const boost::json::value& input) -> result<void> {
+        auto found = string_in(input);
         if (!found) return fail(wrong_field(name, "text"));
         into = std::string(*found);
         return {};
@@ -34,10 +34,10 @@ template <class Text> // a string, or an optional one
 }
 template <class Number>
 [[nodiscard]] field_reader count(std::string_view name, Number& into, std::uint32_t least = 1) {
-    return [name, &into, least](const boost::json::value& given) -> result<void> {
+    return [name, &into, least](const boost::json::value& input) -> result<void> {
         boost::system::error_code bad;
-        auto number = given.to_number<std::uint32_t>(bad);
-        if (bad || !given.is_number() || number < least)
+        auto number = input.to_number<std::uint32_t>(bad);
+        if (bad || !input.is_number() || number < least)
             return fail(
                 wrong_field(name, least == 0 ? "a whole number" : "a whole number of at least 1"));
         into = number;
@@ -47,9 +47,9 @@ template <class Number>
 [[nodiscard]] field_reader texts(std::string_view name, std::vector<std::string>& into);
 template <class Truth> // a bool, or an optional one
 [[nodiscard]] field_reader flag(std::string_view name, Truth& into) {
-    return [name, &into](const boost::json::value& given) -> result<void> {
-        if (!given.is_bool()) return fail(wrong_field(name, "true or false"));
-        into = given.as_bool();
+    return [name, &into](const boost::json::value& input) -> result<void> {
+        if (!input.is_bool()) return fail(wrong_field(name, "true or false"));
+        into = input.as_bool();
         return {};
     };
 }

@@ -1,6 +1,7 @@
 #include "json/text.hpp"
 
 #include "base/limits.hpp"
+#include "crdt/json_scanner.hpp"
 #include "crdt/value.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
@@ -181,12 +182,12 @@ private:
         stack_.push_string(source_.substr(kept_from_, size));
         return true;
     }
-    // The parser does not say where it is. But it tells of every bracket, so counting finds the newest one.
+    // The parser does not report its position, but it reports every bracket. Counting finds the newest one.
     std::size_t find_bracket() {
         for (;; ++at_) {
             char c = source_[at_];
             if (c == '"') {
-                while (source_[++at_] != '"') at_ += source_[at_] == '\\' ? 1 : 0;
+                at_ = json_closing_quote(source_, at_ + 1);
             } else if ((c == '[' || c == ']' || c == '{' || c == '}') && --brackets_ == 0) {
                 return at_++;
             }
@@ -199,8 +200,8 @@ private:
     verbatim keeps_;
     bool under_value_ = false;   // the newest name is "value", or this is an element of "result"
     bool under_result_ = false;  // the newest name is "result"
-    std::string name_;           // that is under way
-    std::string number_;         // that is under way
+    std::string name_;           // the parts read so far
+    std::string number_;         // the parts read so far
     std::size_t depth_ = 0;      // of what is open and not kept
     std::size_t kept_depth_ = 0; // of what is open and kept
     std::size_t kept_from_ = 0;  // where the outermost of that begins

@@ -82,8 +82,8 @@ std::size_t text_bytes(const value& content) {
     return to_string(content).size() + 1;
 }
 
-result<void> check_fields(const json::object& given, const std::vector<std::string_view>& known) {
-    for (const auto& field : given) {
+result<void> check_fields(const json::object& input, const std::vector<std::string_view>& known) {
+    for (const auto& field : input) {
         std::string_view name = field.key();
         if (std::find(known.begin(), known.end(), name) == known.end())
             return fail(errc::invalid_argument, unknown_name("field", name, known));

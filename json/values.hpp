@@ -16,7 +16,7 @@ namespace weft {
 // {"real":"nan"}, for what JSON lacks. invalid_argument for other arrays and objects, and for integers of
 // more than 64 bits.
 [[nodiscard]] result<value> value_of(const boost::json::value& content);
-// A JSON scalar alone.
+// Like value_of, but accepts only a JSON scalar.
 [[nodiscard]] result<value> scalar_of(const boost::json::value& content);
 [[nodiscard]] boost::json::value json_of(const value& content);
 
@@ -49,7 +49,7 @@ struct listed_object {
 [[nodiscard]] boost::json::object json_of(const error& failure); // {"error":{"code","detail"}}
 
 // invalid_argument, with the nearest known name, for a field that is none of those.
-[[nodiscard]] result<void> check_fields(const boost::json::object& given,
+[[nodiscard]] result<void> check_fields(const boost::json::object& input,
                                         const std::vector<std::string_view>& known);
 
 // How many bytes of text json_of(content) has, with a comma behind it.

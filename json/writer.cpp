@@ -175,13 +175,13 @@ result<std::vector<untyped_field>> content_of(const untyped_handle& map, const j
 }
 
 result<value> increment(const untyped_handle& target, const json::object& operation) {
-    const json::value* given = operation.if_contains("by");
+    const json::value* input = operation.if_contains("by");
     bool at_most = operation.contains("at_most");
     bool at_least = operation.contains("at_least");
     if (at_most && at_least) return bad("a counter has one bound: \"at_least\" or \"at_most\"");
     bool is_bounded = at_most || at_least;
-    if (given != nullptr && given->is_double() && !is_bounded)
-        return target.add_number(given->get_double());
+    if (input != nullptr && input->is_double() && !is_bounded)
+        return target.add_number(input->get_double());
     auto by = integer_at(operation, "by", 1);
     if (!by) return fail(by.error());
     if (!is_bounded) return target.add_number(*by);
@@ -215,13 +215,13 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
     if (which != nullptr && !name && !which->is_bool())
         return bad("\"document\" is true, or what the object was read with under that name");
     bool is_there = false;
-    auto looked = key.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = key.look([&](const state_view& now, std::span<const std::string_view> path) {
         const creation_store* made = now.objects.creations_of(path.front());
         is_there = made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
                        return !name || to_string(one.at) == *name;
                    });
     });
-    if (!looked || is_there) return looked;
+    if (!was_read || is_there) return was_read;
     return fail(
         errc::not_found,
         "the remove_wins_map " + key.place() +
@@ -232,26 +232,26 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
 } // namespace
 
 result<place_below> find_below(const object_scope& in, std::string_view key,
-                               const json::value* given, bool is_sorted_set) {
+                               const json::value* input, bool is_sorted_set) {
     place_below out{in.untyped(key), in.untyped(key)};
-    if (given == nullptr) return out;
-    json::array parts = given->is_array() ? given->get_array() : json::array{*given};
+    if (input == nullptr) return out;
+    json::array parts = input->is_array() ? input->get_array() : json::array{*input};
     if (auto member = parts.size() == 1 ? string_in(parts[0]) : std::nullopt) {
-        auto looked =
+        auto was_read =
             out.at.look([&](const state_view& now, std::span<const std::string_view> path) {
                 is_sorted_set =
                     is_sorted_set || (now.objects.root().may_hold(type_kind::sorted_set) &&
                                       now.objects.find(path, {type_kind::map}) == nullptr &&
                                       now.objects.find(path, {type_kind::sorted_set}) != nullptr);
             });
-        if (looked && is_sorted_set)
+        if (was_read && is_sorted_set)
             return place_below{out.at.field(member_name(*member)), out.list};
     }
     auto no_name = [] {
         return bad("\"field\" must be a name, or an array of names, and of positions in lists");
     };
     if (parts.empty()) return no_name();
-    // Each step looks from the key on, so a path that no object has is refused before the first. The place of
+    // Each step starts at the key, so a path that no object has is refused before the first. The place of
     // a value in a list may come behind the last name.
     if (parts.size() > limits::map_depth_max + 1)
         return fail(errc::over_limit, "\"field\" has " + std::to_string(parts.size()) +
@@ -287,9 +287,9 @@ result<void> json_writer::transfer(const json::object& operation) {
                    "name of a member or its replica id");
     }
     auto id = change_.id_of(*to);
-    auto given = parse_replica_id(*to);
-    if (!id && !given) return fail(id.error());
-    return change_.bounded_counter(*text_at(operation, "key")).transfer(id ? *id : *given, *amount);
+    auto input = parse_replica_id(*to);
+    if (!id && !input) return fail(id.error());
+    return change_.bounded_counter(*text_at(operation, "key")).transfer(id ? *id : *input, *amount);
 }
 
 namespace {
@@ -319,8 +319,8 @@ result<void> fill(const untyped_handle& fresh, type_kind kind, const json::value
 
 // Elements of a list, or text.
 result<void> insert_values(const untyped_handle& target, const json::object& operation) {
-    const json::value* given = operation.if_contains("values");
-    if (given == nullptr || !given->is_array()) return bad("\"insert\" needs \"values\", an array");
+    const json::value* input = operation.if_contains("values");
+    if (input == nullptr || !input->is_array()) return bad("\"insert\" needs \"values\", an array");
     auto at = integer_at(operation, "at", -1);
     if (!at) return fail(at.error());
     if (*at < 0 && operation.contains("at")) return bad("\"at\" counts from 0");
@@ -330,7 +330,7 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
         auto name = text_at(operation, "as");
         auto type = name ? parse_type(*name) : std::nullopt;
         if (!type) return bad("\"as\" names the type of the new objects: map, text, counter …");
-        for (const json::value& one : given->get_array()) {
+        for (const json::value& one : input->get_array()) {
             auto fresh = target.insert_object(place, type->kind);
             if (!fresh) return fail(fresh.error());
             if (auto done = fill(*fresh, type->kind, one); !done) return done;
@@ -339,7 +339,7 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
         return {};
     }
     std::vector<value> values;
-    for (const json::value& one : given->get_array()) {
+    for (const json::value& one : input->get_array()) {
         auto element = whole_value_of(one);
         if (!element) return failure_at(target, element.error());
         values.push_back(std::move(*element));
@@ -389,7 +389,7 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
     if (!content.as_json()) return out;
     auto reparsed = [](const json::value& one) { return *parse_json(to_text(one)); };
     std::unordered_multimap<json::value, value> objects;
-    auto looked = list.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = list.look([&](const state_view& now, std::span<const std::string_view> path) {
         const object* there = now.objects.find(path, {type_kind::list});
         if (there == nullptr || !holds_objects(*there, {type_kind::list})) return;
         json::array all = json_of(*now.objects.around(path), *there, {type_kind::list},
@@ -404,7 +404,7 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
                 return true;
             });
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     if (!objects.empty()) out = elements_of_json(content);
     if (!out) return out;
     for (value& one : *out) {
@@ -432,7 +432,7 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
                                  const json::value* wanted) {
     const transaction::blind_reads decides(change_, false);
     std::optional<json::value> found;
-    auto looked = target.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = target.look([&](const state_view& now, std::span<const std::string_view> path) {
         std::vector<type_id> there = now.objects.types_at(path);
         if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
         if (there.empty()) return;
@@ -443,7 +443,7 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
         found = json_of(around, *now.objects.find(path, there.front()), there.front(),
                         {path.begin(), path.end()}, now.conflicts);
     });
-    if (!looked) return looked;
+    if (!was_read) return was_read;
     if (read_bytes_ > limits::http_answer_bytes_max)
         return fail(errc::over_limit, target.place() + ": what one request expects is more than " +
                                           std::to_string(limits::http_answer_bytes_max) + " bytes");
@@ -454,8 +454,8 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
     return fail(errc::outdated, target.place() + " was changed meanwhile: read it again");
 }
 
-result<json::value> json_writer::apply(const json::value& given) {
-    const json::object* operation = given.if_object();
+result<json::value> json_writer::apply(const json::value& input) {
+    const json::object* operation = input.if_object();
     if (operation == nullptr) return bad("an operation must be an object");
     auto what = text_at(*operation, "op");
     if (!what) return fail(what.error());
@@ -522,10 +522,10 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         return json_of(*counted);
     }
     if (what == "set" || what == "put") {
-        const json::value* given_value = operation.if_contains("value");
-        if (given_value == nullptr) return bad("\"" + std::string(what) + "\" needs \"value\"");
+        const json::value* value_field = operation.if_contains("value");
+        if (value_field == nullptr) return bad("\"" + std::string(what) + "\" needs \"value\"");
         if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
-        auto content = value_of(*given_value);
+        auto content = value_of(*value_field);
         if (!content) return failure_at(target, content.error());
         if (to->is_value) {
             done = target.replace(*to->position, *content);

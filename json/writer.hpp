@@ -53,7 +53,7 @@ private:
     // Fails unless the target reads as `wanted`. If `wanted` is null, fails unless the target is absent.
     result<void> expect(const untyped_handle& target, std::optional<type_id> type,
                         const boost::json::value* wanted);
-    // Looks through all of a map for it.
+    // Converts the target. That scans a whole map, so one request may do it only a few times for one place.
     result<boost::json::value> convert(const untyped_handle& target, type_kind to);
 
     transaction& change_;

@@ -1,11 +1,11 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
-// The words of the command line that are about who is let in.
+// The commands and options for access control.
 namespace weft {
 
-void tls_words(CLI::App& serve, tls_files& into) {
+void add_tls_options(CLI::App& serve, tls_files& into) {
     auto file = [&](const char* name, std::string& where, const char* what) {
         return serve.add_option(name, where, what)->type_name("FILE");
     };
@@ -23,7 +23,7 @@ void tls_words(CLI::App& serve, tls_files& into) {
         ->needs(cert);
 }
 
-void log_words(CLI::App& serve, log_settings& into) {
+void add_log_options(CLI::App& serve, log_settings& into) {
     serve
         .add_option_function<std::string>(
             "--log-level",

@@ -1,10 +1,10 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <filesystem>
 
-// The words of the command line that are about archives and backups.
+// The commands and options for archives and backups.
 namespace weft {
 namespace {
 
@@ -15,9 +15,9 @@ void repository_url(CLI::App& to, std::string& url) {
 }
 
 void describe_backup(CLI::App& app, const chosen_command& chosen) {
-    auto [backup, given] =
+    auto [backup, args] =
         new_command<backup_command>(app, chosen, "backup", "make a backup, while everybody writes");
-    backup_command& to = given;
+    backup_command& to = args;
     backup.footer(
         "Example:\n  weft backup /backups/shop\n  weft backup s3://backups/shop --incremental");
     repository_url(backup, to.url);
@@ -45,7 +45,7 @@ void describe_backup(CLI::App& app, const chosen_command& chosen) {
         ->check(CLI::IsMember({"none", "lz4", "zstd", "gzip"}).description(""));
     // WEFT_AREA does not count: a backup must not lack areas because of a variable.
     backup.add_option("--area", to.area, "only that area; by default all areas")->type_name("NAME");
-    store_words(backup, to.options.store);
+    add_store_options(backup, to.options.store);
     backup.add_flag(
         "--new-archive", to.new_archive,
         "the archive that this node had there is gone for good: begin another one in its "
@@ -67,7 +67,7 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
         repository_url(made, to.url);
         if (asked != what::repair && asked != what::expire)
             made.add_option("--area", to.area, "the backups of that area")->type_name("NAME");
-        store_words(made, to.store);
+        add_store_options(made, to.store);
         if (json) made.add_flag("--json", to.json, "one JSON object");
         return {made, to};
     };
@@ -101,9 +101,9 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
 }
 
 void describe_restore(CLI::App& app, const chosen_command& chosen) {
-    auto [restore, given] = new_command<restore_command>(
+    auto [restore, args] = new_command<restore_command>(
         app, chosen, "restore", "make a directory for a node from a moment in an archive");
-    restore_command& to = given;
+    restore_command& to = args;
     restore.footer("Example:\n  weft restore /backups/shop --dir new --at 2026-11-22T22:40:00Z\n"
                    "  weft restore /backups/shop --dir new --replace oslo");
     repository_url(restore, to.url);
@@ -154,17 +154,17 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         .add_option("--name", o.name,
                     "of the member that will run there, where 'weft serve' gets one, too")
         ->type_name("NAME");
-    store_words(restore, o.store);
+    add_store_options(restore, o.store);
     restore.add_flag("--dry-run", o.dry_run, "do all but write");
     restore.add_flag("--json", to.json, "one JSON object");
 }
 
 void describe_revert(CLI::App& app, const chosen_command& chosen) {
-    auto [revert, given] = new_command<revert_command>(
+    auto [revert, args] = new_command<revert_command>(
         app, chosen, "revert",
         "bring back what was deleted, undo one change, or go back to a moment, while everybody "
         "writes");
-    revert_command& to = given;
+    revert_command& to = args;
     revert.footer("Example:\n  weft revert --prefix orders: --to 1h --dry-run\n"
                   "  weft revert --prefix orders: --to 1h --deleted\n"
                   "  weft revert --change 00c0ffee00c0ffee:42\n"
@@ -204,7 +204,7 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
                     "where it archives")
         ->type_name("URL")
         ->transform(whole_path());
-    store_words(revert, r.store);
+    add_store_options(revert, r.store);
     revert.add_flag("--dry-run", r.dry_run,
                     "say which keys would change, and who changed them since");
     revert
@@ -226,7 +226,7 @@ CLI::Validator whole_path() {
     return {read, ""};
 }
 
-void store_words(CLI::App& to, store_options& store) {
+void add_store_options(CLI::App& to, store_options& store) {
     auto path = [&](const char* name, std::string& into, const char* what) {
         to.add_option(name, into, what)->type_name("FILE")->transform(whole_path());
     };
@@ -245,7 +245,7 @@ void store_words(CLI::App& to, store_options& store) {
                 "the bucket's name always goes into the path, and never into the host's");
 }
 
-void archive_words(CLI::App& serve, archive_options& into) {
+void add_archive_options(CLI::App& serve, archive_options& into) {
     serve
         .add_option(
             "--archive", into.url,
@@ -260,7 +260,7 @@ void archive_words(CLI::App& serve, archive_options& into) {
         ->type_name("SECONDS")
         ->check(CLI::Range(0.1, 1e6).description(""))
         ->transform(seconds(1e6)); // CLI::Range lets "nan" pass
-    store_words(serve, into.store);
+    add_store_options(serve, into.store);
 }
 
 void describe_archive(CLI::App& app, const chosen_command& chosen) {

@@ -1,9 +1,9 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 #include "replica/api/area_status.hpp"
 
 #include <CLI/CLI.hpp>
 
-// The words of the command line that are about areas.
+// The commands and options for areas.
 namespace weft {
 namespace {
 
@@ -17,11 +17,12 @@ std::string wrong_with_area_or_common(const std::string& name) {
 }
 
 // The empty name has a meaning of its own, which CLI11's conversions would lose.
-void area_word(CLI::App& to, std::string& dir, const char* what,
-               const std::function<void(const std::string&)>& take, bool takes_pattern = false) {
+void add_area_option(CLI::App& to, std::string& dir, const char* what,
+                     const std::function<void(const std::string&)>& take,
+                     bool takes_pattern = false) {
     node_options(to, dir);
-    CLI::callback_t read = [take](const CLI::results_t& words) {
-        take(words.back());
+    CLI::callback_t read = [take](const CLI::results_t& values) {
+        take(values.back());
         return true;
     };
     to.add_option("--area", read, what)
@@ -62,16 +63,16 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
 }
 
 void describe_removal(CLI::App& area, const chosen_command& chosen) {
-    auto [remove, given] = new_command<area_remove_command>(
+    auto [remove, args] = new_command<area_remove_command>(
         area, chosen, "remove", "delete all objects of an area, and end it at all members");
     remove.footer("Example:\n  weft area remove site:42 --dry-run\n  weft area remove site:42\n\n"
                   "Partial members release the area. What a member has written there meanwhile "
                   "stays, and the area with it.");
-    node_options(remove, given.dir);
-    remove.add_option("AREA", given.area, "its name")->required()->check(wrong_with_area);
-    remove.add_flag("--dry-run", given.dry_run, "say what would go, and remove nothing");
-    yes_option(remove, given.yes);
-    ack_options(remove, given.ack, given.timeout_s);
+    node_options(remove, args.dir);
+    remove.add_option("AREA", args.area, "its name")->required()->check(wrong_with_area);
+    remove.add_flag("--dry-run", args.dry_run, "say what would go, and remove nothing");
+    yes_option(remove, args.yes);
+    ack_options(remove, args.ack, args.timeout_s);
 }
 
 void describe_move(CLI::App& app, const chosen_command& chosen) {
@@ -79,7 +80,7 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
         *app.add_subcommand("area", "move objects into another area, or remove an area");
     area.require_subcommand(1);
     describe_removal(area, chosen);
-    auto [move, given] = new_command<area_move_command>(
+    auto [move, args] = new_command<area_move_command>(
         area, chosen, "move", "move keys out of the common area, or out of --area, into another");
     std::string examples = "Example:\n  weft area move --prefix site:42: --to site:42 --dry-run\n"
                            "  weft area move --prefix site:42: --to site:42 --strip-prefix";
@@ -87,21 +88,21 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
     move.footer(examples +
                 "\n\nRun it at one member that holds both areas. A summary comes first. After an "
                 "interruption, run it again.\nExit status: 0 all moved, 2 some keys were left.");
-    node_and_area(move, given.from.dir, given.from.area);
+    node_and_area(move, args.from.dir, args.from.area);
     auto* prefix =
-        move.add_option("--prefix", given.prefix, "the keys that begin so")->type_name("P");
+        move.add_option("--prefix", args.prefix, "the keys that begin so")->type_name("P");
     auto* all = move.add_flag("--all")->description("all keys")->excludes(prefix);
-    move.add_option("--to", given.to, "the area that gets them; '' is the common one")
+    move.add_option("--to", args.to, "the area that gets them; '' is the common one")
         ->type_name("AREA")
         ->required()
         ->check(wrong_with_area_or_common);
-    move.add_flag("--strip-prefix", given.strip_prefix,
+    move.add_flag("--strip-prefix", args.strip_prefix,
                   "the keys lose the prefix; by default they stay as they are")
         ->needs(prefix);
-    move.add_flag("--dry-run", given.dry_run, "say what would move, and move nothing");
-    yes_option(move, given.yes);
-    ack_options(move, given.from.ack, given.from.timeout_s);
-    move.add_flag("--json", given.json, "one JSON object: what moved, and what was left");
+    move.add_flag("--dry-run", args.dry_run, "say what would move, and move nothing");
+    yes_option(move, args.yes);
+    ack_options(move, args.from.ack, args.from.timeout_s);
+    move.add_flag("--json", args.json, "one JSON object: what moved, and what was left");
     move.parse_complete_callback([prefix, all] {
         if (prefix->count() + all->count() == 0) throw CLI::RequiredError("--prefix P, or --all,");
         if (prefix->count() > 0 && prefix->as<std::string>().empty())
@@ -112,22 +113,23 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
 } // namespace
 
 void node_and_area(CLI::App& to, std::string& dir, std::string& area) {
-    area_word(to, dir, "the area; by default, and with '', the common one",
-              [&area](const std::string& name) { area = name; });
+    add_area_option(to, dir, "the area; by default, and with '', the common one",
+                    [&area](const std::string& name) { area = name; });
 }
 
 void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area) {
-    area_word(to, dir, "only this area; '' is the common one. By default all that the node holds",
-              [&area](const std::string& name) { area = name; });
+    add_area_option(to, dir,
+                    "only this area; '' is the common one. By default all that the node holds",
+                    [&area](const std::string& name) { area = name; });
 }
 
 void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern) {
-    area_word(
+    add_area_option(
         to, dir, "the area, or with 'shop:*' all that begin so; by default the common one",
         [&pattern](const std::string& name) { pattern = name; }, true);
 }
 
-void hold_words(CLI::App& serve, std::vector<std::string>& into) {
+void add_hold_option(CLI::App& serve, std::vector<std::string>& into) {
     CLI::callback_t read = [&into](const CLI::results_t& names) {
         into = names;
         return true;

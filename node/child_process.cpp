@@ -1,6 +1,6 @@
 #include "node/child_process.hpp"
 
-#include "node/process_facts.hpp"
+#include "node/process_info.hpp"
 
 #include <array>
 #include <cerrno>
@@ -18,10 +18,10 @@ extern char** environ; // NOLINT(readability-redundant-declaration): POSIX leave
 namespace weft {
 namespace {
 
-constexpr std::size_t said_bytes_max = 4'096;
+constexpr std::size_t output_bytes_max = 4'096;
 
 // Starts the program in a process group of its own. Its output and errors go to the descriptor `output`.
-result<pid_t> spawn(const program_words& what, int output) {
+result<pid_t> spawn(const process_command& what, int output) {
     std::vector<std::string> variables;
     for (char** one = environ; *one != nullptr; ++one) {
         std::string_view set = *one;
@@ -35,7 +35,7 @@ result<pid_t> spawn(const program_words& what, int output) {
         out.push_back(nullptr);
         return out;
     };
-    std::vector<char*> words = pointers(what.words);
+    std::vector<char*> argv = pointers(what.argv);
     std::vector<char*> environment = pointers(variables);
 
     posix_spawnattr_t how{};
@@ -56,12 +56,12 @@ result<pid_t> spawn(const program_words& what, int output) {
     posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
     posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
     pid_t id = 0;
-    int failed = ::posix_spawnp(&id, words.front(), &files, &how, words.data(), environment.data());
+    int failed = ::posix_spawnp(&id, argv.front(), &files, &how, argv.data(), environment.data());
     posix_spawnattr_destroy(&how);
     posix_spawn_file_actions_destroy(&files);
     if (failed == 0) return id;
     return fail(errc::io_failed,
-                "'" + what.words.front() + "' cannot be run: " + std::strerror(failed));
+                "'" + what.argv.front() + "' cannot be run: " + std::strerror(failed));
 }
 
 bool has_ended(pid_t id) {
@@ -76,13 +76,13 @@ int shell_status(int wait_status) {
     return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
 }
 
-program_words own_program(const std::vector<std::string>& words, const std::string& dir) {
-    program_words out{{path_of_program()}, {{"WEFT_DIR", dir}}};
-    out.words.insert(out.words.end(), words.begin(), words.end());
+process_command own_program(const std::vector<std::string>& argv, const std::string& dir) {
+    process_command out{{path_of_program()}, {{"WEFT_DIR", dir}}};
+    out.argv.insert(out.argv.end(), argv.begin(), argv.end());
     return out;
 }
 
-result<program_end> run_to_end(const program_words& what, std::chrono::milliseconds patience,
+result<program_end> run_to_end(const process_command& what, std::chrono::milliseconds patience,
                                const std::stop_token& stop) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0)
@@ -102,8 +102,9 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
         std::array<char, 4'096> part{};
         ssize_t size = ::read(ends[0], part.data(), part.size());
         open = size > 0;
-        if (open) out.said.append(part.data(), static_cast<std::size_t>(size));
-        if (out.said.size() > said_bytes_max) out.said.erase(0, out.said.size() - said_bytes_max);
+        if (open) out.output.append(part.data(), static_cast<std::size_t>(size));
+        if (out.output.size() > output_bytes_max)
+            out.output.erase(0, out.output.size() - output_bytes_max);
         return open;
     };
     // Waits for the program, not for the end of the pipe: a service that it started may keep the pipe open.
@@ -128,7 +129,7 @@ result<program_end> run_to_end(const program_words& what, std::chrono::milliseco
     return out;
 }
 
-result<background_program> background_program::start(const program_words& what,
+result<background_program> background_program::start(const process_command& what,
                                                      const std::string& log_file) {
     int log = ::open(log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (log < 0) return fail(errc::io_failed, log_file + ": " + std::strerror(errno));

@@ -11,32 +11,32 @@
 namespace weft {
 
 // A program with its arguments. The program is looked up in PATH, as a shell does.
-struct program_words {
-    std::vector<std::string> words;
-    std::map<std::string, std::string> environment = {}; // beside what this process has
+struct process_command {
+    std::vector<std::string> argv;
+    std::map<std::string, std::string> environment = {}; // added to the environment of this process
 };
-// The `weft` program itself, with `words` as its command and `dir` as WEFT_DIR.
-[[nodiscard]] program_words own_program(const std::vector<std::string>& words,
-                                        const std::string& dir);
+// The `weft` program itself, with `argv` as its arguments and `dir` as WEFT_DIR.
+[[nodiscard]] process_command own_program(const std::vector<std::string>& argv,
+                                          const std::string& dir);
 
 // The exit status that a shell reports for a status from waitpid: 128 plus the number after a signal.
 [[nodiscard]] int shell_status(int wait_status);
 
 struct program_end {
     int status = 0;           // as a shell gives it
-    std::string said;         // the end of its output and errors
+    std::string output;       // the end of its output and errors
     bool interrupted = false; // it was killed, after a timeout or on request
 };
 // Runs a program to its end. After `patience`, or when `stop` is requested, the program and all that it
 // started are killed. io_failed: the program cannot be run.
-[[nodiscard]] result<program_end> run_to_end(const program_words& what,
+[[nodiscard]] result<program_end> run_to_end(const process_command& what,
                                              std::chrono::milliseconds patience,
                                              const std::stop_token& stop = {});
 
 // A program that runs beside this process, until the object is destroyed.
 class background_program {
 public:
-    [[nodiscard]] static result<background_program> start(const program_words& what,
+    [[nodiscard]] static result<background_program> start(const process_command& what,
                                                           const std::string& log_file);
     background_program(background_program&& other) noexcept : id_(std::exchange(other.id_, 0)) {}
     background_program& operator=(background_program&& other) noexcept {

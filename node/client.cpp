@@ -4,10 +4,10 @@
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
 #include "json/text.hpp"
+#include "node/access_token_text.hpp"
 #include "node/http/server.hpp"
-#include "node/process_facts.hpp"
+#include "node/process_info.hpp"
 #include "node/terminal.hpp"
-#include "node/token_text.hpp"
 #include "transport/beast_stream.hpp"
 #include "transport/name_lookup.hpp"
 #include "transport/sockets.hpp"
@@ -60,7 +60,7 @@ bool is_url(std::string_view where) {
     return where.starts_with("http://") || where.starts_with("https://");
 }
 
-result<std::string> read_token(const char* file) {
+result<std::string> read_access_token(const char* file) {
     errno = 0;
     std::ifstream in(file);
     if (!in && errno == EACCES)
@@ -70,7 +70,7 @@ result<std::string> read_token(const char* file) {
     std::string out;
     in >> out;
     if (out.starts_with("\xEF\xBB\xBF")) out.erase(0, 3);
-    if (!hash_of_token(out).empty()) return out;
+    if (!hash_of_access_token(out).empty()) return out;
     return fail(errc::invalid_argument, std::string(file) +
                                             ": there is no token in it; 'weft token "
                                             "create NAME --file FILE' makes one");
@@ -89,17 +89,17 @@ bool is_this_machine(const net::ip::address& to) {
 
 // Whether the user gave --insecure-http: the network is private, or a proxy encrypts.
 bool plain_http_allowed() {
-    const char* said = std::getenv("WEFT_INSECURE_HTTP");
-    return said != nullptr && *said != '\0' && std::string_view(said) != "0";
+    const char* text = std::getenv("WEFT_INSECURE_HTTP");
+    return text != nullptr && *text != '\0' && std::string_view(text) != "0";
 }
 
 // Whether an answer to /livez says that the node's loop has stood still for so long that it will not recover.
-bool is_stuck(std::string_view said) {
+bool is_stuck(std::string_view text) {
     constexpr std::string_view begin = "the loop has not turned for ";
     constexpr int stuck_s = 60;
     int silent_s = 0;
-    if (!said.starts_with(begin)) return false;
-    std::from_chars(said.data() + begin.size(), said.data() + said.size(), silent_s);
+    if (!text.starts_with(begin)) return false;
+    std::from_chars(text.data() + begin.size(), text.data() + text.size(), silent_s);
     return silent_s >= stuck_s;
 }
 
@@ -159,7 +159,7 @@ struct client::state {
 
     const std::string where; // the control socket's path, or a URL
     std::string host = "localhost";
-    std::string token;
+    std::string bearer_token;
     std::string area;
     std::string authorities;
     bool wants_plain_token = false; // see asks_for_token
@@ -221,9 +221,11 @@ struct client::state {
         std::string why = found.problem;
         bool refused = false;
         for (const auto& one : found.at) {
-            bool exposes_token = !secured && !token.empty() && !is_this_machine(one.address()) &&
-                                 !plain_http_allowed() && !wants_plain_token;
-            if (exposes_token && !pin_in_token(token).empty()) return refuse_unencrypted();
+            bool exposes_token = !secured && !bearer_token.empty() &&
+                                 !is_this_machine(one.address()) && !plain_http_allowed() &&
+                                 !wants_plain_token;
+            if (exposes_token && !pin_in_access_token(bearer_token).empty())
+                return refuse_unencrypted();
             byte_stream::socket_type made(context);
             error_code failure = open_socket(made, {one.protocol().family(), 0});
             if (!failure) {
@@ -248,8 +250,9 @@ struct client::state {
                     where + ": " + why +
                         (refused ? "; a node listens there if it was started with --http" : ""));
     }
-    // Whether the node asks for a token over http:, as one that was started with --insecure-listen does. Only
-    // such a node is sent a token in the clear, and only a token without the pin of a cluster's HTTPS key.
+    // Whether the node asks for an access token over http:, as one that was started with --insecure-listen
+    // does. Only such a node is sent a token in the clear, and only a token without the pin of a cluster's
+    // HTTPS key.
     bool asks_for_token() {
         http::request<http::empty_body> request{http::verb::get, "/v1/status", 11};
         request.set(http::field::host, host);
@@ -266,7 +269,9 @@ struct client::state {
     [[nodiscard]] result<void> refuse_unencrypted() const {
         return fail(errc::invalid_argument,
                     where + ": http: would send the token to another machine unencrypted" +
-                        (pin_in_token(token).empty() ? "" : ", and this cluster speaks HTTPS") +
+                        (pin_in_access_token(bearer_token).empty()
+                             ? ""
+                             : ", and this cluster speaks HTTPS") +
                         "; say https" + where.substr(where.find(':')) +
                         ", or add --insecure-http if the network is private");
     }
@@ -275,14 +280,14 @@ struct client::state {
         if (!how) return fail(how.error());
         auto made = std::make_unique<tls_stream>(std::move(plain), *how, true);
         // If the user named authorities, they decide, and the token's pin is ignored.
-        made->expect(name, authorities.empty() ? pin_in_token(token) : std::string());
+        made->expect(name, authorities.empty() ? pin_in_access_token(bearer_token) : std::string());
         int handle = made->socket().native_handle();
         answer_deadline patience([handle] { ::shutdown(handle, SHUT_RDWR); }, hello_max);
         if (auto greeted = made->greet_here(); !greeted) {
             error why = patience.explain(greeted.error());
             bool refused = why.detail == greeted.error().detail;
             return fail(why.code, where + ": " + why.detail +
-                                      (token.empty() && refused
+                                      (bearer_token.empty() && refused
                                            ? ". With --token-file the token says whom to trust"
                                            : ""));
         }
@@ -318,7 +323,7 @@ struct client::state {
     // stuck.
     [[nodiscard]] bool lives() const {
         state other(where);
-        other.token = token;
+        other.bearer_token = bearer_token;
         other.authorities = authorities;
         other.wants_plain_token = wants_plain_token;
         if (!other.connect()) return false;
@@ -336,7 +341,8 @@ struct client::state {
             whole += (whole.find('?') == whole.npos ? "?area=" : "&area=") + percent_encoded(area);
         http::request<http::string_body> request{http::string_to_verb(method), whole, 11};
         request.set(http::field::host, host);
-        if (!token.empty()) request.set(http::field::authorization, "Bearer " + token);
+        if (!bearer_token.empty())
+            request.set(http::field::authorization, "Bearer " + bearer_token);
         request.body() = std::move(body);
         request.prepare_payload();
         error_code failure;
@@ -357,9 +363,9 @@ result<client> client::connect(const std::string& directory, std::chrono::millis
     if (is_url(directory)) {
         auto far = std::make_unique<state>(directory);
         if (const char* file = std::getenv("WEFT_TOKEN_FILE"); file != nullptr && *file != '\0') {
-            auto text = read_token(file);
+            auto text = read_access_token(file);
             if (!text) return fail(text.error());
-            far->token = std::move(*text);
+            far->bearer_token = std::move(*text);
             static std::once_flag once; // some commands connect several times
             std::call_once(once, [file] { warn_of_exposed(std::string(file)); });
         }

@@ -64,7 +64,7 @@ private:
     std::unique_ptr<state> state_;
 };
 
-// Ends a call that waits for a node that hangs. Such a node accepts connections and says nothing.
+// Ends a call that waits for a node that hangs. Such a node accepts connections and never answers.
 class answer_deadline {
 public:
     using milliseconds = std::chrono::milliseconds;
@@ -75,7 +75,7 @@ public:
     // Interrupts the client's call after `most` of silence.
     answer_deadline(client& with, milliseconds most)
         : answer_deadline([&with] { with.interrupt(); }, most) {}
-    // The node said something, so the silence counts from now.
+    // Restarts the wait. Call it whenever the node has sent something.
     void heard() { heard_at_ = std::chrono::steady_clock::now(); }
     // The error of a failed call. If the call was ended here, it says that the node does not answer.
     [[nodiscard]] error explain(error why) const;

@@ -1,4 +1,4 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -23,9 +23,9 @@ CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url) {
                       "the node's directory; or https://HOST:PORT, where its --http is reached");
     option->envname("WEFT_DIR")->type_name("DIR")->required();
     // Programs that the command starts reach the same node.
-    auto passed_on = [&](const char* word, const char* name, const char* what) {
+    auto passed_on = [&](const char* flag, const char* name, const char* what) {
         to.add_option_function<std::string>(
-              word, [name](const std::string& file) { ::setenv(name, file.c_str(), 1); }, what)
+              flag, [name](const std::string& file) { ::setenv(name, file.c_str(), 1); }, what)
             ->type_name("FILE");
     };
     passed_on("--token-file", "WEFT_TOKEN_FILE", "for https: the token");

@@ -51,7 +51,7 @@ result<std::string> content_of_file(const std::string& name) {
 }
 
 // A JSON scalar, or else text. An integer that is too large stays a number, so that the node refuses it.
-json::value scalar_given(const std::string& text) {
+json::value scalar_from_text(const std::string& text) {
     auto parsed = parse_json(text);
     if (parsed && (scalar_of(*parsed) || verbatim_text(*parsed))) return *parsed;
     return json::string(text);
@@ -65,7 +65,7 @@ result<void> check_directory(const std::string& dir) {
                 "--dir " + dir + " is a URL, and a directory belongs there");
 }
 
-std::string cluster_given(const std::string& name, const std::string& dir) {
+std::string cluster_name_or_default(const std::string& name, const std::string& dir) {
     if (!name.empty()) return name;
     std::string own = cluster_of(dir);
     return own.empty() ? "weft" : own;
@@ -94,9 +94,10 @@ std::string field_parameter(const std::vector<std::string>& fields) {
     return out.empty() ? std::string() : to_text(out);
 }
 
-result<json::value> value_given(const std::optional<std::string>& given, const write_options& how) {
-    std::string text = given.value_or("");
-    if (!given) {
+result<json::value> value_from_args(const std::optional<std::string>& argument,
+                                    const write_options& how) {
+    std::string text = argument.value_or("");
+    if (!argument) {
         auto content = content_of_file(how.file);
         if (!content) return fail(content.error());
         if (!is_utf8(*content))
@@ -109,7 +110,7 @@ result<json::value> value_given(const std::optional<std::string>& given, const w
     if (!how.as_json) {
         if (value::of_json(text)) // an array or object
             say_error("weft: kept as text; --json keeps it as an array or object");
-        return scalar_given(text);
+        return scalar_from_text(text);
     }
     if (!value::of_json(text)) { // a scalar, or wrong
         auto parsed = parse_json(text);
@@ -118,10 +119,10 @@ result<json::value> value_given(const std::optional<std::string>& given, const w
     return verbatim_part(text);
 }
 
-json::array members_given(const std::vector<std::string>& texts, bool as_string) {
+json::array members_from_args(const std::vector<std::string>& texts, bool as_string) {
     json::array out;
     for (const std::string& text : texts)
-        out.push_back(as_string ? json::value(json::string(text)) : scalar_given(text));
+        out.push_back(as_string ? json::value(json::string(text)) : scalar_from_text(text));
     return out;
 }
 
@@ -289,7 +290,7 @@ int follow(client& node, std::string_view target,
     constexpr std::chrono::seconds silence_max{20};
     std::optional<answer_deadline> patience;
     bool dropped = false;
-    auto tell = [&](std::string_view line) {
+    auto on_line = [&](std::string_view line) {
         if (patience) patience->heard();
         if (line == R"({"alive":true})") {
             if (!patience) patience.emplace(node, silence_max);
@@ -306,10 +307,10 @@ int follow(client& node, std::string_view target,
     };
     std::string asked(target);
     asked += asked.find('?') == asked.npos ? "?alive=5" : "&alive=5";
-    auto ended = node.stream(asked, tell);
+    auto ended = node.stream(asked, on_line);
     bool is_older = !ended && ended.error().code == errc::invalid_argument &&
                     ended.error().detail.find("'alive'") != std::string::npos;
-    if (is_older) ended = node.stream(target, tell);
+    if (is_older) ended = node.stream(target, on_line);
     if (dropped) return data_problem;
     if (ended) return complain({errc::unreachable, "the node stopped"});
     return complain(patience ? patience->explain(ended.error()) : ended.error());

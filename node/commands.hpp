@@ -9,77 +9,77 @@
 #include <string>
 #include <string_view>
 
-// One file per command, in node/commands/. Each answers the program's exit status.
+// One file per command, in node/commands/. Each returns the program's exit status.
 namespace weft {
 
 class client;
 
 enum exit_status : std::uint8_t { done = 0, wrong_usage = 1, data_problem = 2, no_node = 3 };
 
-int run(const serve_command& given);
-int run(const repair_command& given);
-int run(const link_command& given);
-int run(const snapshot_command& given);
-int run(const status_command& given);
-int run(const set_command& given);
-int run(const incr_command& given);
-int run(const expire_command& given);
-int run(const transfer_command& given);
-int run(const add_command& given);
-int run(const remove_command& given);
-int run(const insert_command& given);
-int run(const convert_command& given);
-int run(const edit_command& given);
-int run(const put_command& given);
-int run(const delete_command& given);
-int run(const get_command& given);
-int run(const keys_command& given);
-int run(const sql_command& given);
-int run(const index_command& given);
-int run(const export_command& given);
-int run(const watch_command& given);
-int run(const presence_command& given);
-int run(const publish_command& given);
-int run(const listen_command& given);
-int run(const import_command& given);
-int import_from_redis(const import_command& given);
-int run(const completion_command& given);
-int run(const conflicts_command& given);
-int run(const scenario_command& given);
-int run(const topology_command& given);
-int run(const members_command& given);
-int run(const audit_command& given);
-int run(const verify_command& given);
-int run(const backup_command& given);
-int run(const backups_command& given);
-int run(const restore_command& given);
-int run(const revert_command& given);
-int run(const claim_command& given);
-int run(const reset_command& given);
-int run(const void_command& given);
-int run(const primary_command& given);
-int run(const primary_run_command& given);
-int run(const health_command& given);
-int run(const stop_command& given);
-int run(const dr_command& given);
-int run(const reload_command& given);
-int run(const bundle_command& given);
-int run(const apply_command& given);
-int run(const secret_command& given);
-int run(const token_command& given);
-int run(const hold_command& given);
-int run(const release_command& given);
-int run(const areas_command& given);
-int run(const area_move_command& given);
-int run(const area_remove_command& given);
+int run(const serve_command& args);
+int run(const repair_command& args);
+int run(const link_command& args);
+int run(const snapshot_command& args);
+int run(const status_command& args);
+int run(const set_command& args);
+int run(const incr_command& args);
+int run(const expire_command& args);
+int run(const transfer_command& args);
+int run(const add_command& args);
+int run(const remove_command& args);
+int run(const insert_command& args);
+int run(const convert_command& args);
+int run(const edit_command& args);
+int run(const put_command& args);
+int run(const delete_command& args);
+int run(const get_command& args);
+int run(const keys_command& args);
+int run(const sql_command& args);
+int run(const index_command& args);
+int run(const export_command& args);
+int run(const watch_command& args);
+int run(const presence_command& args);
+int run(const publish_command& args);
+int run(const listen_command& args);
+int run(const import_command& args);
+int import_from_redis(const import_command& args);
+int run(const completion_command& args);
+int run(const conflicts_command& args);
+int run(const scenario_command& args);
+int run(const topology_command& args);
+int run(const members_command& args);
+int run(const audit_command& args);
+int run(const verify_command& args);
+int run(const backup_command& args);
+int run(const backups_command& args);
+int run(const restore_command& args);
+int run(const revert_command& args);
+int run(const claim_command& args);
+int run(const reset_command& args);
+int run(const void_command& args);
+int run(const primary_command& args);
+int run(const primary_run_command& args);
+int run(const health_command& args);
+int run(const stop_command& args);
+int run(const dr_command& args);
+int run(const reload_command& args);
+int run(const bundle_command& args);
+int run(const apply_command& args);
+int run(const secret_command& args);
+int run(const token_command& args);
+int run(const hold_command& args);
+int run(const release_command& args);
+int run(const areas_command& args);
+int run(const area_move_command& args);
+int run(const area_remove_command& args);
 
-// Says what went wrong on standard error; gives the exit status for it.
+// Prints the error on standard error, and returns the exit status for it.
 int complain(const error& why);
 
 // invalid_argument if `dir` is a URL: WEFT_DIR may hold one, and some commands need a directory.
 [[nodiscard]] result<void> check_directory(const std::string& dir);
 // `name` if it is not empty, else the name in the directory's files, else "weft".
-[[nodiscard]] std::string cluster_given(const std::string& name, const std::string& dir);
+[[nodiscard]] std::string cluster_name_or_default(const std::string& name, const std::string& dir);
 // The name of a member without --name: made of the host's name and the directory's.
 [[nodiscard]] std::string default_member_name(const std::string& dir);
 
@@ -88,13 +88,13 @@ int complain(const error& why);
 // The value that `text` gives, or else the file that `how` names, without the newline at the file's end. It
 // is a JSON scalar if it reads as one, and text otherwise. A file that is not UTF-8 gives its bytes. `how`
 // may demand text, or JSON; invalid_argument then says where the value is not JSON.
-[[nodiscard]] result<boost::json::value> value_given(const std::optional<std::string>& text,
-                                                     const write_options& how);
+[[nodiscard]] result<boost::json::value> value_from_args(const std::optional<std::string>& text,
+                                                         const write_options& how);
 // The members of a set: each is a JSON scalar or text, never an array or an object.
-[[nodiscard]] boost::json::array members_given(const std::vector<std::string>& texts,
-                                               bool as_string);
+[[nodiscard]] boost::json::array members_from_args(const std::vector<std::string>& texts,
+                                                   bool as_string);
 
-// not_here_yet while the node lacks the first state of its common area. Other areas refuse by themselves.
+// not_here_yet while the node lacks the initial state of its common area. Other areas refuse by themselves.
 [[nodiscard]] result<void> check_state_is_here(client& node, const std::string& area);
 // For commands that read all objects: prints that error as a warning. Notes an area that does not exist, too.
 void warn_if_state_is_awaited(client& node, const std::string& area);
@@ -121,7 +121,7 @@ bool note_missing_area(client& node, const std::string& area);
 // Warns if every user of this machine can read or change the store's key file or its credentials.
 void warn_of_exposed(const store_options& store);
 
-// What a node answers to GET /v1/`what`. unreachable also if it says nothing for 10 s.
+// Sends GET /v1/`what` and returns the answer. Fails with unreachable if the node is silent for 10 s.
 [[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what,
                                                      const std::string& area = {});
 

@@ -1,9 +1,9 @@
 #include "node/config.hpp"
 
 #include "base/known_names.hpp"
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 #include "node/config_file.hpp"
-#include "node/guarded_words.hpp"
+#include "node/escaped_arguments.hpp"
 #include "node/terminal.hpp"
 
 #include <CLI/CLI.hpp>
@@ -66,20 +66,20 @@ public:
         describe_completion();
         group_commands();
         keep_own_examples(app_);
-        restore_words(app_);
+        unescape_options(app_);
     }
 
-    std::variant<command, int> parse(int count, const char* const* words) {
-        auto dashes = std::find(words, words + count, std::string_view("--"));
-        words_after_dashes_ =
-            static_cast<std::size_t>(std::max<std::ptrdiff_t>(words + count - dashes - 1, 0));
-        if (auto configured = read_config(count, words); !configured) {
+    std::variant<command, int> parse(int count, const char* const* argv) {
+        auto dashes = std::find(argv, argv + count, std::string_view("--"));
+        args_after_dashes_ =
+            static_cast<std::size_t>(std::max<std::ptrdiff_t>(argv + count - dashes - 1, 0));
+        if (auto configured = read_config(count, argv); !configured) {
             say_error("weft serve: " + configured.error().detail);
             return 1;
         }
         try {
             std::vector<std::string> last_first;
-            for (int at = count - 1; at > 0; --at) last_first.push_back(protected_word(words[at]));
+            for (int at = count - 1; at > 0; --at) last_first.push_back(escape_argument(argv[at]));
             app_.parse(last_first);
         } catch (const CLI::Success& help) {
             return app_.exit(help);
@@ -90,18 +90,18 @@ public:
                 where += " " + one->get_name();
             }
             std::string problem = wrong.what();
-            std::erase(problem, word_guard);
+            std::erase(problem, argument_escape);
             if (problem == "--dir is required")
                 problem += ": the node's directory, which WEFT_DIR can name for all commands";
-            if (count > 1 && words[1][0] == '-') {
+            if (count > 1 && argv[1][0] == '-') {
                 problem += "; options go after the command";
             } else if (count > 1 && app_.get_subcommands().empty()) {
                 std::vector<std::string> all;
                 for (const CLI::App* one : app_.get_subcommands(nullptr))
                     all.push_back(one->get_name());
-                problem = unknown_name("command", words[1], {all.begin(), all.end()});
+                problem = unknown_name("command", argv[1], {all.begin(), all.end()});
             } else if (dynamic_cast<const CLI::ExtrasError*>(&wrong) != nullptr) {
-                problem = unknown_option({words + 2, words + count}).value_or(problem);
+                problem = unknown_option({argv + 2, argv + count}).value_or(problem);
             }
             say_error(where + ": " + problem);
             say_error("see '" + where + " --help'");
@@ -113,52 +113,52 @@ public:
 private:
     // What to say of the first option that the command does not have.
     [[nodiscard]] std::optional<std::string>
-    unknown_option(const std::vector<std::string_view>& words) const {
+    unknown_option(const std::vector<std::string_view>& argv) const {
         const CLI::App* chosen = &app_;
         while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
         std::vector<std::string> all;
         for (const CLI::Option* option : chosen->get_options()) {
             for (const std::string& name : option->get_lnames()) all.push_back("--" + name);
         }
-        for (std::string_view word : words) {
-            if (word == "--") break;
-            word = word.substr(0, word.find('='));
-            if (!word.starts_with("--") || std::find(all.begin(), all.end(), word) != all.end())
+        for (std::string_view arg : argv) {
+            if (arg == "--") break;
+            arg = arg.substr(0, arg.find('='));
+            if (!arg.starts_with("--") || std::find(all.begin(), all.end(), arg) != all.end())
                 continue;
-            return unknown_name("option", word, {all.begin(), all.end()});
+            return unknown_name("option", arg, {all.begin(), all.end()});
         }
         return std::nullopt;
     }
 
-    // The configuration file comes first, so that the command line has the last word.
-    result<void> read_config(int count, const char* const* words) {
+    // The configuration file comes first, so that the command line overrides it.
+    result<void> read_config(int count, const char* const* argv) {
         constexpr std::string_view option = "--config";
-        if (count < 2 || words[1] != std::string_view("serve")) return {};
+        if (count < 2 || argv[1] != std::string_view("serve")) return {};
         for (int i = 2; i < count; ++i) {
-            std::string_view word = words[i];
-            if (word == option && i + 1 < count) return read_config_file(words[i + 1], *serve_);
-            if (word.starts_with("--config="))
-                return read_config_file(std::string(word.substr(option.size() + 1)), *serve_);
+            std::string_view arg = argv[i];
+            if (arg == option && i + 1 < count) return read_config_file(argv[i + 1], *serve_);
+            if (arg.starts_with("--config="))
+                return read_config_file(std::string(arg.substr(option.size() + 1)), *serve_);
         }
         return {};
     }
-    // A command whose options fill a `Given`.
-    template <class Given>
-    std::pair<CLI::App&, Given&> add(const std::string& name, const std::string& what,
-                                     const std::string& example) {
-        auto given = std::make_shared<Given>();
+    // A command whose options fill a `Command`.
+    template <class Command>
+    std::pair<CLI::App&, Command&> add(const std::string& name, const std::string& what,
+                                       const std::string& example) {
+        auto args = std::make_shared<Command>();
         CLI::App* one = app_.add_subcommand(name, what);
         one->footer("Example:\n" + example);
-        one->callback([this, given] {
-            if constexpr (requires { given->members; }) {
-                take_rest(*app_.get_subcommands().front(), given->members);
+        one->callback([this, args] {
+            if constexpr (requires { args->members; }) {
+                take_rest(*app_.get_subcommands().front(), args->members);
             }
-            make_ = [given] { return command(*given); };
+            make_ = [args] { return command(*args); };
         });
-        return {*one, *given};
+        return {*one, *args};
     }
-    // An argument of one or more words. CLI11 would split "[a,b]" if this were a list option. So the option
-    // takes only the first word, and take_rest collects the words that CLI11 leaves over.
+    // An argument with one or more values. CLI11 would split "[a,b]" if this were a list option. So the
+    // option takes only the first value, and take_rest collects those that CLI11 leaves over.
     static void members(CLI::App& to, std::vector<std::string>& into, const char* name = "MEMBER",
                         const char* what = "one or more: JSON scalars, else text") {
         to.add_option_function<std::string>(
@@ -170,11 +170,11 @@ private:
         std::vector<std::string> rest = from.remaining();
         std::erase(rest, "--");
         for (std::size_t at = 0; at < rest.size(); ++at) {
-            const std::string& word = rest[at];
-            bool literal = at + words_after_dashes_ >= rest.size() || word.size() < 2;
-            bool option = !literal && word[0] == '-' && (word[1] < '0' || word[1] > '9');
-            if (option) throw CLI::ExtrasError(from.get_name(), {word});
-            into.push_back(restored_word(word));
+            const std::string& arg = rest[at];
+            bool literal = at + args_after_dashes_ >= rest.size() || arg.size() < 2;
+            bool option = !literal && arg[0] == '-' && (arg[1] < '0' || arg[1] > '9');
+            if (option) throw CLI::ExtrasError(from.get_name(), {arg});
+            into.push_back(unescape_argument(arg));
         }
     }
     void describe_serve();
@@ -189,20 +189,20 @@ private:
     CLI::App app_;
     std::function<command()> make_;
     serve_command* serve_ = nullptr; // lives in app_
-    std::size_t words_after_dashes_ = 0;
+    std::size_t args_after_dashes_ = 0;
 };
 
 void command_line::describe_serve() {
-    auto [serve, given] = add<serve_command>("serve", "run a node until it is stopped",
-                                             "  weft serve --dir /var/lib/weft --listen "
-                                             "tcp://127.0.0.1:7411 --peer tcp://127.0.0.1:7412");
-    serve_ = &given;
-    dir_option(serve, given.dir);
+    auto [serve, args] = add<serve_command>("serve", "run a node until it is stopped",
+                                            "  weft serve --dir /var/lib/weft --listen "
+                                            "tcp://127.0.0.1:7411 --peer tcp://127.0.0.1:7412");
+    serve_ = &args;
+    dir_option(serve, args.dir);
     serve
-        .add_option("--config", given.config_file,
+        .add_option("--config", args.config_file,
                     "these options and more, in TOML; the command line has the last word")
         ->type_name("FILE");
-    replica_options& o = given.options;
+    replica_options& o = args.options;
     serve
         .add_option(
             "--name", o.name,
@@ -262,7 +262,7 @@ void command_line::describe_serve() {
         ->type_name("CODEC")
         ->check(CLI::IsMember({"none", "lz4", "zstd", "gzip"}).description(""));
     serve
-        .add_option("--http", given.http,
+        .add_option("--http", args.http,
                     "serve HTTP and the web page there; port 0 takes a free one. Where other "
                     "machines reach that address, it needs TLS, and each request a token")
         ->type_name("HOST:PORT");
@@ -313,30 +313,30 @@ void command_line::describe_serve() {
             "memory for what is on its way, beside the state; 352MB by default, at least 160MB")
         ->transform(size_in_bytes())
         ->type_name("SIZE");
-    hold_words(serve, o.hold);
-    archive_words(serve, o.archive);
-    primary_words(serve, given);
-    tls_words(serve, o.tls);
-    log_words(serve, given.log);
-    serve.add_flag("--insecure-listen", given.insecure_listen,
+    add_hold_option(serve, o.hold);
+    add_archive_options(serve, o.archive);
+    add_primary_options(serve, args);
+    add_tls_options(serve, o.tls);
+    add_log_options(serve, args.log);
+    serve.add_flag("--insecure-listen", args.insecure_listen,
                    "allow --listen and --http on addresses that others reach, without TLS");
     serve.add_flag(
-        "--must-exist", given.must_exist,
+        "--must-exist", args.must_exist,
         "refuse a directory in which no replica was, instead of beginning a new one: its "
         "disk may not be mounted");
-    serve.add_flag("--repair", given.repair,
+    serve.add_flag("--repair", args.repair,
                    "if the directory is damaged, do first what 'weft repair' does");
 }
 
 void command_line::describe_repair() {
-    auto [repair, given] = add<repair_command>(
+    auto [repair, args] = add<repair_command>(
         "repair", "make a damaged directory open again, while nothing runs on it",
         "  weft repair --dir /var/lib/weft --dry-run\n\nWhat is good is kept, and the rest is put "
         "aside, in the same directory.");
-    dir_option(repair, given.dir);
-    repair.add_option("--cluster", given.cluster, "by default the directory's own")
+    dir_option(repair, args.dir);
+    repair.add_option("--cluster", args.cluster, "by default the directory's own")
         ->type_name("NAME");
-    repair.add_flag("--dry-run", given.dry_run, "say what it would do, and change nothing");
+    repair.add_flag("--dry-run", args.dry_run, "say what it would do, and change nothing");
 }
 
 void command_line::describe_reading() {
@@ -345,175 +345,175 @@ void command_line::describe_reading() {
                                                 "  weft link pause oslo");
         link.require_subcommand(1);
         for (bool pause : {true, false}) {
-            auto given = std::make_shared<link_command>();
-            given->pause = pause;
+            auto args = std::make_shared<link_command>();
+            args->pause = pause;
             CLI::App* one = link.add_subcommand(
                 pause ? "pause" : "resume",
                 pause ? "stop replication with PEER, until 'resume' or a restart of the node"
                       : "go on");
-            node_options(*one, given->dir);
-            one->add_option("PEER", given->peer, "its name, URL or replica id")->required();
-            one->callback([this, given] { make_ = [given] { return command(*given); }; });
+            node_options(*one, args->dir);
+            one->add_option("PEER", args->peer, "its name, URL or replica id")->required();
+            one->callback([this, args] { make_ = [args] { return command(*args); }; });
         }
         link.callback({});
     }
     {
-        auto [status, given] = add<status_command>("status", "show the node and its peers",
-                                                   "  weft status --json | jq .peers[].state");
-        node_and_area(status, given.dir, given.area);
-        status.add_flag("--json", given.json, "one JSON object");
+        auto [status, args] = add<status_command>("status", "show the node and its peers",
+                                                  "  weft status --json | jq .peers[].state");
+        node_and_area(status, args.dir, args.area);
+        status.add_flag("--json", args.json, "one JSON object");
     }
     {
-        auto [snapshot, given] = add<snapshot_command>(
+        auto [snapshot, args] = add<snapshot_command>(
             "snapshot", "write the state to disk now, so that the next start is quick",
             "  weft snapshot");
-        node_and_area(snapshot, given.dir, given.area);
+        node_and_area(snapshot, args.dir, args.area);
     }
     {
-        auto [verify, given] = add<verify_command>(
+        auto [verify, args] = add<verify_command>(
             "verify", "compare the whole state with that of each peer, while everybody writes",
             "  weft verify\n  weft verify --peer oslo --json\n\n"
             "Exit status: 0 all are equal, 2 one differs, 3 one could not be compared.");
-        node_and_area(verify, given.dir, given.area);
-        verify.add_option("--peer", given.peer, "only this one: its name, URL or replica id")
+        node_and_area(verify, args.dir, args.area);
+        verify.add_option("--peer", args.peer, "only this one: its name, URL or replica id")
             ->type_name("NAME");
-        verify.add_flag("--json", given.json, "one JSON object");
+        verify.add_flag("--json", args.json, "one JSON object");
     }
     {
-        auto [get, given] = add<get_command>("get", "print an object", "  weft get user:42 --json");
-        node_and_area(get, given.dir, given.area);
-        get.add_option("KEY", given.key, "the object's key")->required();
-        field_option(get, given.fields);
-        type_option(get, given.type);
-        get.add_flag("--siblings", given.siblings,
+        auto [get, args] = add<get_command>("get", "print an object", "  weft get user:42 --json");
+        node_and_area(get, args.dir, args.area);
+        get.add_option("KEY", args.key, "the object's key")->required();
+        field_option(get, args.fields);
+        type_option(get, args.type);
+        get.add_flag("--siblings", args.siblings,
                      "print all that was written concurrently to a register, or to those in a map, "
                      "by whom and when");
-        get.add_flag("--json", given.json, "one JSON object");
+        get.add_flag("--json", args.json, "one JSON object");
     }
     {
-        auto [keys, given] =
+        auto [keys, args] =
             add<keys_command>("keys", "list keys, in order", "  weft keys user: --count");
-        node_and_area(keys, given.dir, given.area);
-        prefix_option(keys, given.prefix);
-        auto* count = keys.add_flag("--count", given.count, "print how many there are");
-        keys.add_flag("--values", given.values, "print the values, too")->excludes(count);
-        keys.add_flag("--json", given.json, "a JSON line for each object: key, type and value")
+        node_and_area(keys, args.dir, args.area);
+        prefix_option(keys, args.prefix);
+        auto* count = keys.add_flag("--count", args.count, "print how many there are");
+        keys.add_flag("--values", args.values, "print the values, too")->excludes(count);
+        keys.add_flag("--json", args.json, "a JSON line for each object: key, type and value")
             ->excludes(count);
     }
     {
-        auto [objects, given] = add<export_command>(
+        auto [objects, args] = add<export_command>(
             "export", "print every object with its type, a JSON line each, for 'weft import'",
             "  weft export > all.jsonl\n  weft export user: | gzip > users.jsonl.gz");
-        node_and_area(objects, given.dir, given.area);
-        prefix_option(objects, given.prefix);
+        node_and_area(objects, args.dir, args.area);
+        prefix_option(objects, args.prefix);
     }
 }
 
 void command_line::describe_writing() {
     {
-        auto [set, given] =
+        auto [set, args] =
             add<set_command>("set", "write a register or a flag",
                              "  weft set greeting hello\n  weft set zip 01234 --string\n"
                              "  weft set place --json '[59.91, 10.75]'\n"
                              "  weft set notes --file notes.txt\n"
                              "  weft set maintenance true --type flag");
-        one_key_options(set, given.to);
-        field_option(set, given.to.fields);
-        value_or_file(set, given.value, given.to);
-        as_string_or_json(set, given.to);
-        expire_option(set, given.to.expire_ms);
+        one_key_options(set, args.to);
+        field_option(set, args.to.fields);
+        value_or_file(set, args.value, args.to);
+        as_string_or_json(set, args.to);
+        expire_option(set, args.to.expire_ms);
     }
     {
-        auto [incr, given] =
+        auto [incr, args] =
             add<incr_command>("incr", "add to a counter or a number, and print its value",
                               "  weft incr visits\n  weft incr visits -5\n"
                               "  weft incr stock 100 --at-least 0");
-        one_key_options(incr, given.to);
-        field_option(incr, given.to.fields);
-        amount_and_bound(incr, given);
-        expire_option(incr, given.to.expire_ms);
+        one_key_options(incr, args.to);
+        field_option(incr, args.to.fields);
+        amount_and_bound(incr, args);
+        expire_option(incr, args.to.expire_ms);
     }
     {
-        auto [transfer, given] =
+        auto [transfer, args] =
             add<transfer_command>("transfer", "give rights on a bounded counter to another member",
                                   "  weft transfer stock 20 oslo");
-        one_key_options(transfer, given.to);
-        transfer.add_option("N", given.amount, "how many, of those that are here")
+        one_key_options(transfer, args.to);
+        transfer.add_option("N", args.amount, "how many, of those that are here")
             ->required()
             ->transform(whole(1, INT64_MAX));
-        transfer.add_option("MEMBER", given.member, "its name or replica id")->required();
+        transfer.add_option("MEMBER", args.member, "its name or replica id")->required();
     }
     {
-        auto [add_members, given] =
+        auto [add_members, args] =
             add<add_command>("add", "add members to a set", "  weft add tags red green");
-        one_key_options(add_members, given.to);
-        field_option(add_members, given.to.fields);
-        members(add_members, given.members);
-        as_string(add_members, given.to.as_string);
-        expire_option(add_members, given.to.expire_ms);
+        one_key_options(add_members, args.to);
+        field_option(add_members, args.to.fields);
+        members(add_members, args.members);
+        as_string(add_members, args.to.as_string);
+        expire_option(add_members, args.to.expire_ms);
     }
     {
-        auto [remove, given] =
+        auto [remove, args] =
             add<remove_command>("remove", "remove members of a set, or elements of a list",
                                 "  weft remove tags red\n  weft remove shopping --at 2");
-        one_key_options(remove, given.to);
-        field_option(remove, given.to.fields);
-        members(remove, given.members);
-        as_string(remove, given.to.as_string);
-        position_options(remove, given.at, given.count);
+        one_key_options(remove, args.to);
+        field_option(remove, args.to.fields);
+        members(remove, args.members);
+        as_string(remove, args.to.as_string);
+        position_options(remove, args.at, args.count);
     }
     {
-        auto [insert, given] = add<insert_command>(
+        auto [insert, args] = add<insert_command>(
             "insert", "insert elements into a list, or text into a text",
             "  weft insert shopping bread milk\n  weft insert shopping eggs --at 0\n"
             "  weft insert todo --as map '{\"title\": \"Read\", \"done\": false}'\n"
             "  weft put todo done true --field 0");
-        one_key_options(insert, given.to);
-        field_option(insert, given.to.fields);
-        members(insert, given.members, "VALUE");
-        as_string_or_json(insert, given.to);
+        one_key_options(insert, args.to);
+        field_option(insert, args.to.fields);
+        members(insert, args.members, "VALUE");
+        as_string_or_json(insert, args.to);
         insert
-            .add_option("--at", given.at,
+            .add_option("--at", args.at,
                         "in front of position N, counted from 0; at the end by default")
             ->type_name("N")
             ->transform(whole(0, INT64_MAX));
-        as_option(insert, given.as);
-        expire_option(insert, given.to.expire_ms);
+        as_option(insert, args.as);
+        expire_option(insert, args.to.expire_ms);
     }
     {
-        auto [put, given] = add<put_command>(
+        auto [put, args] = add<put_command>(
             "put", "write one field of a map, or element of a list",
             "  weft put user:42 name Ada\n  weft put shopping 0 butter\n"
             "  weft put note:7 '{\"title\": \"Shopping\"}' --type remove_wins_map");
-        one_key_options(put, given.to);
-        field_option(put, given.to.fields);
-        put.add_option("FIELD", given.field, "the field's name, or the position in a list")
+        one_key_options(put, args.to);
+        field_option(put, args.to.fields);
+        put.add_option("FIELD", args.field, "the field's name, or the position in a list")
             ->required();
-        value_or_file(put, given.value, given.to);
-        as_string_or_json(put, given.to);
-        expire_option(put, given.to.expire_ms);
+        value_or_file(put, args.value, args.to);
+        as_string_or_json(put, args.to);
+        expire_option(put, args.to.expire_ms);
     }
     {
-        auto [erase, given] = add<delete_command>(
+        auto [erase, args] = add<delete_command>(
             "delete", "delete objects",
             "  weft delete tags\n  weft delete cart:17 cart:18 cart:42\n"
             "  weft delete --prefix cart: --dry-run\n  weft delete user:42 --field address");
-        many_keys_options(erase, given.to);
-        members(erase, given.members, "KEY", "one or more");
+        many_keys_options(erase, args.to);
+        members(erase, args.members, "KEY", "one or more");
         CLI::Option* key = erase.get_option("KEY")->required(false);
-        field_option(erase, given.to.fields);
-        auto* prefix = erase
-                           .add_option("--prefix", given.prefix,
-                                       "all keys that begin so, 1,000 in each change")
-                           ->type_name("P")
-                           ->excludes(key);
+        field_option(erase, args.to.fields);
+        auto* prefix =
+            erase
+                .add_option("--prefix", args.prefix, "all keys that begin so, 1,000 in each change")
+                ->type_name("P")
+                ->excludes(key);
         auto* all = erase.add_flag_callback(
-                             "--all", [&to = given] { to.prefix = ""; }, "all keys")
+                             "--all", [&to = args] { to.prefix = ""; }, "all keys")
                         ->excludes(key)
                         ->excludes(prefix);
-        erase.add_flag("--dry-run", given.dry_run, "say what would go, and delete nothing");
-        yes_option(erase, given.yes);
-        erase.add_flag("--json", given.json, "one JSON object: how many went");
+        erase.add_flag("--dry-run", args.dry_run, "say what would go, and delete nothing");
+        yes_option(erase, args.yes);
+        erase.add_flag("--json", args.json, "one JSON object: how many went");
         erase.parse_complete_callback([key, prefix, all] {
             if (key->count() + prefix->count() + all->count() == 0)
                 throw CLI::RequiredError("KEY, or --prefix P,");
@@ -524,54 +524,54 @@ void command_line::describe_writing() {
 }
 
 void command_line::describe_import() {
-    auto [lines, given] =
+    auto [lines, args] =
         add<import_command>("import", "make a map of every record of a file: JSON, CSV or TSV",
                             "  weft import cities.jsonl.gz --prefix city: --key id\n"
                             "  weft import people.csv --numbers salary\n"
                             "  bzcat dump.bz2 | weft import -\n"
                             "  weft import redis://127.0.0.1:6379");
-    node_and_area(lines, given.dir, given.area);
-    lines.get_option("--area")->each([&to = given](const std::string&) { to.names_area = true; });
+    node_and_area(lines, args.dir, args.area);
+    lines.get_option("--area")->each([&to = args](const std::string&) { to.names_area = true; });
     lines
-        .add_option("FILE", given.file,
+        .add_option("FILE", args.file,
                     "plain, gzip or Zstd, told by its content; - is standard input; or a Redis as "
                     "redis://HOST:PORT")
         ->required();
-    lines.add_option("--prefix", given.prefix, "put before every key")->type_name("P");
+    lines.add_option("--prefix", args.prefix, "put before every key")->type_name("P");
     lines
-        .add_option("--key", given.key_field,
+        .add_option("--key", args.key_field,
                     "the field that holds the key; by default id, or _id where there is no other")
         ->type_name("FIELD");
     lines
         .add_option_function<std::string>(
-            "--types", [&to = given](const std::string& kind) { to.all_is_text = kind == "text"; },
+            "--types", [&to = args](const std::string& kind) { to.all_is_text = kind == "text"; },
             "in a table: numbers, true and false as such (found, the default), or text")
         ->type_name("KIND")
         ->check(CLI::IsMember({"found", "text"}).description(""));
     auto columns = [&to = lines](const char* name, std::vector<std::string>& of, const char* what) {
         to.add_option(name, of, what)->type_name("COLUMN,...")->expected(1)->take_all();
     };
-    columns("--numbers", given.numbers, "columns of numbers, also in quotes and as $1,234.50");
-    columns("--comma-numbers", given.comma_numbers, "the same with a decimal comma: 1.234,50 €");
-    lines.add_option("--batch", given.batch_lines, "lines in one transaction; 1000 by default")
+    columns("--numbers", args.numbers, "columns of numbers, also in quotes and as $1,234.50");
+    columns("--comma-numbers", args.comma_numbers, "the same with a decimal comma: 1.234,50 €");
+    lines.add_option("--batch", args.batch_lines, "lines in one transaction; 1000 by default")
         ->type_name("N")
         ->transform(whole(1, 100'000));
     lines
-        .add_option("--arrays", given.arrays,
+        .add_option("--arrays", args.arrays,
                     "what an array becomes: one value (value, the default), a set or a list")
         ->type_name("KIND")
         ->check(CLI::IsMember({"value", "set", "list"}).description(""));
-    type_of_records(lines, given.type);
-    expire_option(lines, given.expire_ms);
-    ack_options(lines, given.ack, given.timeout_s);
-    lines.add_flag("--progress", given.progress,
+    type_of_records(lines, args.type);
+    expire_option(lines, args.expire_ms);
+    ack_options(lines, args.ack, args.timeout_s);
+    lines.add_flag("--progress", args.progress,
                    "show rate and time left, also if this is no terminal");
-    lines.add_flag("--json", given.json, "one JSON object that says what was done");
+    lines.add_flag("--json", args.json, "one JSON object that says what was done");
 }
 
 void command_line::describe_completion() {
-    auto [completion, given] = add<completion_command>("completion", "print completions for bash",
-                                                       "  source <(weft completion bash)");
+    auto [completion, args] = add<completion_command>("completion", "print completions for bash",
+                                                      "  source <(weft completion bash)");
     completion.add_option_function<std::string>(
                   "SHELL", [](const std::string&) {}, "bash")
         ->required()
@@ -602,7 +602,7 @@ void command_line::group_commands() {
 }
 
 std::string command_line::completion_script() const {
-    auto words = [this](const CLI::App* of) {
+    auto argv = [this](const CLI::App* of) {
         std::set<std::string> out;
         auto add_options = [&out](const CLI::App* from) {
             for (const CLI::Option* option : from->get_options()) {
@@ -615,13 +615,13 @@ std::string command_line::completion_script() const {
             if (of != &app_) add_options(sub); // link pause --dir
         }
         std::string text;
-        for (const std::string& word : out) text += word + " ";
+        for (const std::string& arg : out) text += arg + " ";
         return text;
     };
     std::string cases;
     for (const CLI::App* one : app_.get_subcommands(nullptr)) {
         std::string also = one->get_name() == "completion" ? "bash " : "";
-        cases += "        " + one->get_name() + ") words='" + also + words(one) + "' ;;\n";
+        cases += "        " + one->get_name() + ") words='" + also + argv(one) + "' ;;\n";
     }
     return R"(# bash completion for weft; made by 'weft completion bash'
 _weft() {
@@ -635,11 +635,11 @@ _weft() {
         import) mapfile -t COMPREPLY < <(compgen -f -- "$current"); return ;;
         *) case ${COMP_WORDS[1]} in
 )" + cases +
-           "        *) words='" + words(&app_) + R"(' ;;
+           "        *) words='" + argv(&app_) + R"(' ;;
         esac ;;
     esac
     ((COMP_CWORD == 1)) && words=')" +
-           words(&app_) + R"('
+           argv(&app_) + R"('
     mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
 }
 complete -F _weft weft)";
@@ -647,9 +647,9 @@ complete -F _weft weft)";
 
 } // namespace
 
-std::variant<command, int> parse_command_line(int count, const char* const* words) {
+std::variant<command, int> parse_command_line(int count, const char* const* argv) {
     // Options that name the node may also stand before the command. They then set the environment variables.
-    std::vector<const char*> all(words, words + count);
+    std::vector<const char*> all(argv, argv + count);
     const std::map<std::string_view, const char*> places = {{"--dir", "WEFT_DIR"},
                                                             {"--url", "WEFT_DIR"},
                                                             {"--token-file", "WEFT_TOKEN_FILE"},
@@ -660,38 +660,37 @@ std::variant<command, int> parse_command_line(int count, const char* const* word
     }
     std::vector<const char*> area;
     while (all.size() > 2) {
-        std::string_view word = all[1];
-        if (word == "--insecure-http") {
+        std::string_view arg = all[1];
+        if (arg == "--insecure-http") {
             ::setenv("WEFT_INSECURE_HTTP", "1", 1);
             all.erase(all.begin() + 1);
             continue;
         }
-        if (word.substr(0, word.find('=')) ==
-            "--area") { // goes to the command, which may refuse it
-            auto behind = all.begin() + (word == "--area" ? 3 : 2);
+        if (arg.substr(0, arg.find('=')) == "--area") { // goes to the command, which may refuse it
+            auto behind = all.begin() + (arg == "--area" ? 3 : 2);
             area.insert(area.end(), all.begin() + 1, behind);
             all.erase(all.begin() + 1, behind);
             continue;
         }
-        auto place = places.find(word.substr(0, word.find('=')));
+        auto place = places.find(arg.substr(0, arg.find('=')));
         if (place == places.end()) break;
-        bool joined = place->first != word;
+        bool joined = place->first != arg;
         ::setenv(place->second, joined ? all[1] + place->first.size() + 1 : all[2], 1);
         all.erase(all.begin() + 1, all.begin() + (joined ? 2 : 3));
     }
     all.insert(std::find(all.begin(), all.end(), std::string_view("--")), area.begin(), area.end());
-    words = all.data();
+    argv = all.data();
     // What stands behind -- belongs to the program that 'weft primary run' runs.
-    const char* const* end = words + all.size();
-    auto dashes = std::find(words, end, std::string_view("--"));
-    bool runs = all.size() > 2 && words[1] == std::string_view("primary") &&
-                words[2] == std::string_view("run") && dashes != end;
-    auto given = command_line().parse(static_cast<int>((runs ? dashes : end) - words), words);
-    auto* chosen = std::get_if<command>(&given);
+    const char* const* end = argv + all.size();
+    auto dashes = std::find(argv, end, std::string_view("--"));
+    bool runs = all.size() > 2 && argv[1] == std::string_view("primary") &&
+                argv[2] == std::string_view("run") && dashes != end;
+    auto args = command_line().parse(static_cast<int>((runs ? dashes : end) - argv), argv);
+    auto* chosen = std::get_if<command>(&args);
     if (auto* to = chosen == nullptr ? nullptr : std::get_if<primary_run_command>(chosen);
         to && runs)
         to->program.assign(dashes + 1, end);
-    return given;
+    return args;
 }
 
 } // namespace weft

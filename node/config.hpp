@@ -1,5 +1,5 @@
 #pragma once
-#include "node/archive_words.hpp"
+#include "node/archive_args.hpp"
 #include "node/event_log.hpp"
 #include "node/redis/settings.hpp"
 #include "node/runbooks/outside.hpp"
@@ -13,12 +13,12 @@
 #include <variant>
 #include <vector>
 
-// What the command line says. docs/commands.md describes every command.
+// The parsed arguments of each command. docs/commands.md describes every command.
 namespace weft {
 
 // The table [dr] of the configuration: what a disaster may cost, and in which region other services are.
 struct dr_settings {
-    bool given = false;
+    bool configured = false;
     std::uint64_t rto_s = 0;                        // the time until work goes on; 0: not set
     std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
     bool primary_moves = false;                     // the role may move to another region by itself
@@ -36,7 +36,7 @@ struct serve_command {
     bool insecure_listen = false;
     bool repair = false;          // repair a damaged directory first
     bool must_exist = false;      // refuse a directory without a replica
-    std::string config_file;      // the command line has the last word
+    std::string config_file;      // the command line overrides it
     std::string config_text = {}; // as it was read
     log_settings log = {};
     redis_settings redis = {};
@@ -144,9 +144,9 @@ struct put_command {
 struct delete_command {
     write_options to;                       // without a key
     std::vector<std::string> members = {};  // the keys to delete
-    std::optional<std::string> prefix = {}; // instead of `members`: all keys that begin so
+    std::optional<std::string> prefix = {}; // instead of `members`: all keys with this prefix
     bool dry_run = false;
-    bool yes = false; // nobody is asked
+    bool yes = false; // ask for no confirmation
     bool json = false;
 };
 
@@ -225,7 +225,7 @@ struct primary_command {
     what asked{};
     std::string dir;
     bool json = false;
-    // Of enable and set: what is given.
+    // For enable and set: the settings that the user named.
     std::optional<std::string> promote;
     std::optional<double> failback_s; // below 0: never
     std::optional<double> stop_s;
@@ -235,14 +235,14 @@ struct primary_command {
     bool again = false;
     std::string name; // of transfer and is
     double drain_s = 0;
-    std::uint64_t token = 0; // of check
+    std::uint64_t fencing_token = 0; // for check
 };
 
 struct dr_command {
     enum class what : std::uint8_t { status, run, drill, list, show, clean };
     what asked{};
     std::string dir;
-    std::string book; // the name of one that comes with weft, or a file
+    std::string book; // the name of a shipped runbook, or a file
     std::map<std::string, std::string> variables;
     bool dry_run = false;
     bool here = false;  // run: by this command, and not by the primary
@@ -268,7 +268,7 @@ struct stop_command {
 struct primary_run_command {
     std::string dir;
     std::vector<std::string> program; // and its arguments
-    bool once = false;                // ends with the role
+    bool once = false;                // exit when the node loses the role
     std::string job;                  // if not empty, it runs once in the cluster under that name
     double wait_s = 3'600;            // how long to wait for somebody to begin that job
 };
@@ -379,7 +379,7 @@ struct secret_command {
     std::string file; // empty: standard output
 };
 
-// The tokens with which other machines use the nodes.
+// Manages the access tokens with which other machines use the nodes.
 struct token_command {
     enum class what : std::uint8_t { list, create, revoke };
     what asked{};
@@ -410,11 +410,11 @@ struct reset_command {
     std::string from;
     bool dry_run = false;
     bool accept_loss = false;
-    bool yes = false; // no summary, and nobody is asked
+    bool yes = false; // print no summary, and ask for no confirmation
     bool json = false;
 };
 
-struct void_command { // without `retry` and `drop` it lists
+struct void_command { // without `retry` and `drop` it lists the void changes
     std::string dir;
     std::string area;
     std::string retry; // a change, or "all"
@@ -457,7 +457,7 @@ struct area_move_command {
     std::string to;
     bool strip_prefix = false;
     bool dry_run = false;
-    bool yes = false; // no summary, and nobody is asked
+    bool yes = false; // print no summary, and ask for no confirmation
     bool json = false;
 };
 
@@ -479,6 +479,6 @@ using command = std::variant<
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.
-[[nodiscard]] std::variant<command, int> parse_command_line(int count, const char* const* words);
+[[nodiscard]] std::variant<command, int> parse_command_line(int count, const char* const* argv);
 
 } // namespace weft

@@ -17,7 +17,7 @@ class config_reader : public toml_reader {
 public:
     using toml_reader::toml_reader;
 
-    setters store_words(store_options& into) const {
+    setters add_store_options(store_options& into) const {
         return {
             {"key_file", text(into.key_file)}, {"endpoint", text(into.endpoint)},
             {"region", text(into.region)},     {"credentials_file", text(into.credentials_file)},
@@ -75,7 +75,7 @@ public:
     // The table [archive].
     auto archive(archive_options& into) const {
         return [this, &into](const toml::node& there) {
-            setters known = store_words(into.store);
+            setters known = add_store_options(into.store);
             known["url"] = text(into.url);
             known["interval_s"] = duration(into.interval_ms, 1'000, seconds_max, 1);
             return read_table(there, "option of [archive]", known);
@@ -85,7 +85,7 @@ public:
     auto backups(backup_schedule& into) const {
         return [this, &into](const toml::node& there) {
             into.every_ms = 86'400'000;
-            setters known = store_words(into.store);
+            setters known = add_store_options(into.store);
             known["url"] = text(into.url);
             known["every_s"] = duration(into.every_ms, 1'000, seconds_max, 1);
             known["full_every_days"] = whole(into.full_every_ms, 86'400'000, days_max);
@@ -98,7 +98,7 @@ public:
     // The table [dr].
     auto disaster(dr_settings& into) const {
         return [this, &into](const toml::node& there) {
-            into.given = true;
+            into.configured = true;
             auto places = [this, &into](const toml::node& all) -> result<void> {
                 const toml::table* table = all.as_table();
                 if (table == nullptr)
@@ -288,7 +288,7 @@ result<std::vector<std::string>> changed_options(std::string_view before, std::s
     auto fresh = parse_toml(now, "the configuration");
     if (!fresh) return fail(fresh.error());
     // Compares options as the library prints them, because two files may spell the same value differently.
-    auto said = [](const toml::table& all, std::string_view name) {
+    auto setting_of = [](const toml::table& all, std::string_view name) {
         std::ostringstream out;
         if (const toml::node* there = all.get(name)) out << toml::table{{"it", *there}};
         return out.str();
@@ -299,7 +299,7 @@ result<std::vector<std::string>> changed_options(std::string_view before, std::s
     }
     std::vector<std::string> out;
     for (const std::string& name : names) {
-        if (said(*old, name) != said(*fresh, name)) out.push_back(name);
+        if (setting_of(*old, name) != setting_of(*fresh, name)) out.push_back(name);
     }
     return out;
 }

@@ -9,10 +9,11 @@
 
 namespace weft {
 
-// What a node's configuration file says, in TOML: the options of 'weft serve' by their names, and the rules
-// for conflicts. docs/commands.md, "Configuration file".
+// Parses a node's configuration file. It is TOML, with the options of 'weft serve' by their names, and the
+// rules for conflicts. See docs/commands.md, "Configuration file".
 //
-//   errors  invalid_argument: file, line, what is wrong and what belongs there. not_found: no such file
+//   errors  invalid_argument names the file, the line, the problem and what is expected
+//           not_found: no such file
 [[nodiscard]] result<void> parse_config(std::string_view text, const std::string& file_name,
                                         serve_command& into);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);

@@ -1,4 +1,4 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-// The words of the command line that are about conflicts.
+// The commands and options for conflicts.
 namespace weft {
 namespace {
 
@@ -22,46 +22,46 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
                      "  weft conflicts resolve place:1 --take 2");
     conflicts.require_subcommand(1);
     auto sub = [&](what asked, const std::string& name, const std::string& does) {
-        auto [one, given] = new_command<conflicts_command>(conflicts, chosen, name, does);
-        given.asked = asked;
-        node_and_area(one, given.to.dir, given.to.area);
-        return std::pair(&one, &given);
+        auto [one, args] = new_command<conflicts_command>(conflicts, chosen, name, does);
+        args.asked = asked;
+        node_and_area(one, args.to.dir, args.to.area);
+        return std::pair(&one, &args);
     };
     {
-        auto [list, given] =
+        auto [list, args] =
             sub(what::list, "list", "list what waits for a person, in order of keys");
-        prefix_option(*list, given->to.key);
-        list->add_flag("--all", given->all, "also what a rule has resolved");
-        list->add_option("--limit", given->limit, "no more than so many; all by default")
+        prefix_option(*list, args->to.key);
+        list->add_flag("--all", args->all, "also what a rule has resolved");
+        list->add_option("--limit", args->limit, "no more than so many; all by default")
             ->type_name("N")
             ->transform(whole(1, count_max));
-        list->add_flag("--json", given->json, "a JSON line for each");
+        list->add_flag("--json", args->json, "a JSON line for each");
     }
     {
-        auto [show, given] =
+        auto [show, args] =
             sub(what::show, "show", "show the conflicts of a key and of its fields");
-        show->add_option("KEY", given->to.key, "the object's key")->required();
-        show->add_flag("--json", given->json, "a JSON line for each");
+        show->add_option("KEY", args->to.key, "the object's key")->required();
+        show->add_flag("--json", args->json, "a JSON line for each");
     }
     {
-        auto [watch, given] =
+        auto [watch, args] =
             sub(what::watch, "watch", "print what opens, changes and closes, a JSON line each");
-        prefix_option(*watch, given->to.key);
+        prefix_option(*watch, args->to.key);
     }
     {
-        auto [resolve, given] = sub(what::resolve, "resolve", "settle a conflict");
-        resolve->add_option("KEY", given->to.key, "the object's key")->required();
-        auto* take = resolve->add_option("--take", given->take, "keep sibling N")
+        auto [resolve, args] = sub(what::resolve, "resolve", "settle a conflict");
+        resolve->add_option("KEY", args->to.key, "the object's key")->required();
+        auto* take = resolve->add_option("--take", args->take, "keep sibling N")
                          ->type_name("N")
                          ->transform(whole(1, count_max));
         auto* content =
-            resolve->add_option("--value", given->value, "another value: a JSON scalar, else text")
+            resolve->add_option("--value", args->value, "another value: a JSON scalar, else text")
                 ->type_name("V");
         auto* merge = resolve
-                          ->add_option("--merge", given->merge_file,
+                          ->add_option("--merge", args->merge_file,
                                        "the same, from a file; - is standard input")
                           ->type_name("FILE");
-        auto* remove = resolve->add_flag("--remove", given->remove, "remove it");
+        auto* remove = resolve->add_flag("--remove", args->remove, "remove it");
         std::array all{take, content, merge, remove};
         for (auto* a : all) {
             for (auto* b : all) {
@@ -69,33 +69,33 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
             }
         }
         resolve
-            ->add_option("--seen", given->seen,
+            ->add_option("--seen", args->seen,
                          "the conflict's id, as list and show print it: if the conflict has "
                          "changed since, nothing is done. Needed where a key has several")
             ->type_name("ID");
-        resolve->add_option("--who", given->who, "who decides; the user's name by default")
+        resolve->add_option("--who", args->who, "who decides; the user's name by default")
             ->type_name("NAME");
-        as_string_or_json(*resolve, given->to);
-        ack_options(*resolve, given->to.ack, given->to.timeout_s);
+        as_string_or_json(*resolve, args->to);
+        ack_options(*resolve, args->to.ack, args->to.timeout_s);
     }
 
-    auto [audit, given] = new_command<audit_command>(
+    auto [audit, args] = new_command<audit_command>(
         app, chosen, "audit", "show what was decided about conflicts, by which rule or person");
     audit.footer("Example:\n  weft audit --since 2h --strategy manual\n"
                  "  weft audit --key place:1 --json");
-    node_and_area(audit, given.dir, given.area);
+    node_and_area(audit, args.dir, args.area);
     const std::string times = "a time (2026-11-22T22:40:11Z) or an age (90s, 30m, 2h, 7d)";
-    audit.add_option("--since", given.since, times)->type_name("T");
-    audit.add_option("--until", given.until, times)->type_name("T");
-    audit.add_option("--key", given.key, "only that key")->type_name("K");
-    audit.add_option("--prefix", given.prefix, "only keys that begin so")->type_name("P");
-    audit.add_option("--strategy", given.strategy, "last_writer_wins, priority, manual, …")
+    audit.add_option("--since", args.since, times)->type_name("T");
+    audit.add_option("--until", args.until, times)->type_name("T");
+    audit.add_option("--key", args.key, "only that key")->type_name("K");
+    audit.add_option("--prefix", args.prefix, "only keys that begin so")->type_name("P");
+    audit.add_option("--strategy", args.strategy, "last_writer_wins, priority, manual, …")
         ->type_name("S");
     audit
-        .add_option("--replica", given.replica,
+        .add_option("--replica", args.replica,
                     "only conflicts in which that member or replica id wrote")
         ->type_name("R");
-    audit.add_flag("--json", given.json, "a JSON line for each entry");
+    audit.add_flag("--json", args.json, "a JSON line for each entry");
 }
 
 } // namespace weft

@@ -1,10 +1,10 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <utility>
 
-// The words of the command line that are about disasters.
+// The commands and options for disasters.
 namespace weft {
 
 void describe_dr(CLI::App& app, const chosen_command& chosen) {

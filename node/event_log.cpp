@@ -39,7 +39,7 @@ void event_log::operator()(const log_event& event) const {
     std::string stamp = to_string(hlc::at_ms(static_cast<std::uint64_t>(now.count())));
     stamp.resize(stamp.find('+'));
     if (how.json) {
-        // What a peer or a file said may be no UTF-8, and then it cannot stand in JSON as it is.
+        // Text from a peer or a file may be invalid UTF-8, which JSON cannot hold.
         std::string line = boost::json::serialize(
             boost::json::object{{"time", stamp},
                                 {"level", to_string(event.level)},

@@ -1,11 +1,11 @@
 #include "clock/duration_text.hpp"
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <cmath>
 
-// The words of the command line that are about expiry.
+// The commands and options for expiry.
 namespace weft {
 namespace {
 
@@ -13,10 +13,10 @@ CLI::Validator duration() {
     auto read = [](std::string& text) -> std::string {
         constexpr double ms_max = 365'250 * 86'400'000.0;
         auto ms = read_duration_ms(text);
-        std::string word = "'" + text + "' ";
-        if (!ms) return word + "is no length of time such as " + std::string(duration_examples);
-        if (*ms < 1) return word + "is no time at all; 'weft delete' removes an object at once";
-        if (*ms > ms_max) return word + "is more than 1,000 years; 'weft persist' means for ever";
+        std::string quoted = "'" + text + "' ";
+        if (!ms) return quoted + "is no length of time such as " + std::string(duration_examples);
+        if (*ms < 1) return quoted + "is no time at all; 'weft delete' removes an object at once";
+        if (*ms > ms_max) return quoted + "is more than 1,000 years; 'weft persist' means for ever";
         text = std::to_string(std::llround(*ms));
         return {};
     };

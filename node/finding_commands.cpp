@@ -1,13 +1,13 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
-// The words of the command line that find objects: SQL and indexes.
+// The commands that find objects: SQL and indexes.
 namespace weft {
 namespace {
 
 void describe_sql(CLI::App& app, const chosen_command& chosen) {
-    auto [sql, given] = new_command<sql_command>(
+    auto [sql, args] = new_command<sql_command>(
         app, chosen, "sql", "ask in SQLite's SQL; keys that begin with task: are the table task");
     sql.footer(
         "Example:\n  weft sql\n"
@@ -17,19 +17,19 @@ void describe_sql(CLI::App& app, const chosen_command& chosen) {
         "  weft sql --watch \"select key, title from task where done = 0 order by due\"\n\n"
         "A table has the columns key, json and the fields of its maps. weft('PREFIX') is a "
         "table of key, type and json. Nothing can be written.");
-    node_and_areas(sql, given.dir, given.area);
-    auto* query = sql.add_option("QUERY", given.query,
+    node_and_areas(sql, args.dir, args.area);
+    auto* query = sql.add_option("QUERY", args.query,
                                  "without one there is a prompt, or standard input is read");
-    sql.add_option("VALUE", given.values, "one for each ? of the query");
-    as_string(sql, given.as_string);
-    auto* csv = sql.add_flag("--csv", given.csv, "comma-separated, with a line of names first");
+    sql.add_option("VALUE", args.values, "one for each ? of the query");
+    as_string(sql, args.as_string);
+    auto* csv = sql.add_flag("--csv", args.csv, "comma-separated, with a line of names first");
     auto* sheet =
-        sql.add_flag("--spreadsheet", given.spreadsheet,
+        sql.add_flag("--spreadsheet", args.spreadsheet,
                      "as --csv, with a ' before each text that would be read as a formula");
-    sql.add_flag("--json", given.json, "one JSON object: columns, rows and notes")
+    sql.add_flag("--json", args.json, "one JSON object: columns, rows and notes")
         ->excludes(csv, sheet);
-    auto* plan = sql.add_flag("--plan", given.plan, "say which keys and indexes it would read");
-    sql.add_flag("--watch", given.watch, "print the answer again whenever it changes")
+    auto* plan = sql.add_flag("--plan", args.plan, "say which keys and indexes it would read");
+    sql.add_flag("--watch", args.watch, "print the answer again whenever it changes")
         ->excludes(plan)
         ->needs(query);
 }
@@ -44,13 +44,13 @@ void describe_index(CLI::App& app, const chosen_command& chosen) {
                  "with and without it.");
     index.require_subcommand(1);
     auto sub = [&](what asked, const char* name, const char* does) {
-        auto [one, given] = new_command<index_command>(index, chosen, name, does);
-        given.asked = asked;
-        node_and_area(one, given.dir, given.area);
-        one.add_flag("--json", given.json, "one JSON object: all indexes");
+        auto [one, args] = new_command<index_command>(index, chosen, name, does);
+        args.asked = asked;
+        node_and_area(one, args.dir, args.area);
+        one.add_flag("--json", args.json, "one JSON object: all indexes");
         if (asked == what::list) return;
-        one.add_option("PREFIX", given.prefix, "of the keys, such as task:")->required();
-        one.add_option("FIELD", given.field, "of their maps")->required();
+        one.add_option("PREFIX", args.prefix, "of the keys, such as task:")->required();
+        one.add_option("FIELD", args.field, "of their maps")->required();
     };
     sub(what::add, "add", "add an index, and wait until this node has built it");
     sub(what::list, "list", "show the indexes, with their memory at this node");

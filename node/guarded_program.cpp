@@ -32,7 +32,7 @@ constexpr int no_program = 127;
 struct order {
     enum class kind : std::uint8_t { start, permit, stop };
     kind what{};
-    std::uint64_t token = 0;
+    std::uint64_t fencing_token = 0;
     std::int64_t until_ns = 0;
     std::int64_t ms = 0;
     bool again = false;
@@ -71,8 +71,8 @@ void signal_all(int signal) {
 
 class overseer {
 public:
-    overseer(int link, const std::vector<std::string>& words, const sigset_t& before)
-        : link_(link), words_(words), signal_mask_(before) {}
+    overseer(int link, const std::vector<std::string>& argv, const sigset_t& before)
+        : link_(link), argv_(argv), signal_mask_(before) {}
 
     [[noreturn]] void run() {
         ::prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -98,22 +98,23 @@ public:
 
 private:
     void take_orders() {
-        order said;
+        order received;
         for (;;) {
-            ssize_t size = ::recv(link_, &said, sizeof said, MSG_DONTWAIT);
+            ssize_t size = ::recv(link_, &received, sizeof received, MSG_DONTWAIT);
             if (size == 0) parent_gone_ = true;
-            if (size != sizeof said) return;
-            milliseconds time(said.ms);
-            if (said.what == order::kind::stop) {
+            if (size != sizeof received) return;
+            milliseconds time(received.ms);
+            if (received.what == order::kind::stop) {
                 end_within(time);
                 continue;
             }
-            until_ = steady::time_point(std::chrono::nanoseconds(said.until_ns));
+            until_ = steady::time_point(std::chrono::nanoseconds(received.until_ns));
             stop_time_ = time;
-            if (said.what == order::kind::start && program_ == 0) start(said.token, said.again);
+            if (received.what == order::kind::start && program_ == 0)
+                start(received.fencing_token, received.again);
         }
     }
-    void start(std::uint64_t token, bool again) {
+    void start(std::uint64_t fencing_token, bool again) {
         status_.reset();
         kill_at_.reset();
         program_ = ::fork();
@@ -125,17 +126,17 @@ private:
         }
         if (program_ != 0) return;
         ::setpgid(0, 0);
-        ::setenv("WEFT_TOKEN", std::to_string(token).c_str(), 1);
+        ::setenv("WEFT_TOKEN", std::to_string(fencing_token).c_str(), 1);
         ::unsetenv("WEFT_AGAIN");
         if (again) ::setenv("WEFT_AGAIN", "1", 1);
         for (int one : {SIGPIPE, SIGHUP, SIGTERM, SIGINT}) std::signal(one, SIG_DFL);
         ::sigprocmask(SIG_SETMASK, &signal_mask_, nullptr);
         std::vector<char*> arguments;
-        for (const std::string& word : words_) arguments.push_back(const_cast<char*>(word.c_str()));
+        for (const std::string& arg : argv_) arguments.push_back(const_cast<char*>(arg.c_str()));
         arguments.push_back(nullptr);
         ::execvp(arguments.front(), arguments.data());
         int reason = errno;
-        const std::string& name = words_.front();
+        const std::string& name = argv_.front();
         bool by_path = name.find('/') != name.npos;
         std::string why =
             "weft: " + one_line(by_path ? path_text(name) : "'" + name + "'") + " cannot be run: " +
@@ -178,7 +179,7 @@ private:
     }
 
     int link_;
-    const std::vector<std::string>& words_;
+    const std::vector<std::string>& argv_;
     const sigset_t& signal_mask_;
     bool parent_gone_ = false; // the process that forked this one has ended
     pid_t program_ = 0;
@@ -190,7 +191,7 @@ private:
 
 } // namespace
 
-guarded_program::guarded_program(const std::vector<std::string>& words, const sigset_t& before) {
+guarded_program::guarded_program(const std::vector<std::string>& argv, const sigset_t& before) {
     // If the watching process is killed, this process inherits its descendants, and ends them.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     std::array<int, 2> ends{};
@@ -198,7 +199,7 @@ guarded_program::guarded_program(const std::vector<std::string>& words, const si
     overseer_ = ::fork();
     if (overseer_ == 0) {
         ::close(ends[0]);
-        overseer(ends[1], words, before).run();
+        overseer(ends[1], argv, before).run();
     }
     ::close(ends[1]);
     link_ = ends[0];
@@ -213,17 +214,18 @@ guarded_program::~guarded_program() {
 
 namespace {
 
-void send_order(int link, order::kind what, std::uint64_t token, guarded_program::time until,
-                milliseconds time, bool again = false) {
+void send_order(int link, order::kind what, std::uint64_t fencing_token,
+                guarded_program::time until, milliseconds time, bool again = false) {
     auto until_ns = std::chrono::duration_cast<std::chrono::nanoseconds>(until.time_since_epoch());
-    order all{what, token, until_ns.count(), time.count(), again};
+    order all{what, fencing_token, until_ns.count(), time.count(), again};
     (void)::send(link, &all, sizeof all, MSG_NOSIGNAL);
 }
 
 } // namespace
 
-void guarded_program::start(std::uint64_t token, time until, milliseconds stop, bool again) {
-    send_order(link_, order::kind::start, token, until, stop, again);
+void guarded_program::start(std::uint64_t fencing_token, time until, milliseconds stop,
+                            bool again) {
+    send_order(link_, order::kind::start, fencing_token, until, stop, again);
 }
 
 void guarded_program::permit(time until, milliseconds stop) {

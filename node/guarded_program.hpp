@@ -17,14 +17,14 @@ public:
 
     // Forks the watching process, so it must be called before any thread exists. `before` is the signal mask
     // that the program gets.
-    guarded_program(const std::vector<std::string>& words, const sigset_t& before);
+    guarded_program(const std::vector<std::string>& argv, const sigset_t& before);
     ~guarded_program();
     guarded_program(const guarded_program&) = delete;
     guarded_program& operator=(const guarded_program&) = delete;
 
-    // Starts the program; an earlier run must have ended. WEFT_TOKEN holds `token`. WEFT_AGAIN is 1 if
-    // `again`, and unset otherwise.
-    void start(std::uint64_t token, time until, std::chrono::milliseconds stop, bool again);
+    // Starts the program; an earlier program must have ended. WEFT_TOKEN holds `fencing_token`. WEFT_AGAIN is
+    // 1 if `again`, and unset otherwise.
+    void start(std::uint64_t fencing_token, time until, std::chrono::milliseconds stop, bool again);
     // Moves the deadline to `until`. If no later call moves it again, the program then has `stop` to end.
     void permit(time until, std::chrono::milliseconds stop);
     // SIGTERM at once, and SIGKILL for what is left after three quarters of the time.

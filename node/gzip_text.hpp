@@ -7,7 +7,8 @@
 
 namespace weft {
 
-// Unpacks gzip as it comes: one member or several, perhaps with zeros behind the last, as tapes have them.
+// Decompresses a gzip stream piece by piece. It may have several members, and zeros as padding after the
+// last.
 class gzip_text {
 public:
     enum class outcome : std::uint8_t { good, damaged, too_large };

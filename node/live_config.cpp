@@ -29,12 +29,12 @@ result<void> check_listen(const std::string& url) {
 
 } // namespace
 
-result<void> check_places(const serve_command& given) {
-    for (const std::string& url : given.options.listen) {
+result<void> check_places(const serve_command& args) {
+    for (const std::string& url : args.options.listen) {
         auto safe = check_listen(url);
-        if (!safe && !given.insecure_listen) return safe;
+        if (!safe && !args.insecure_listen) return safe;
     }
-    for (const std::string& name : given.http_names) {
+    for (const std::string& name : args.http_names) {
         if (auto good = check_http_name(name); !good) return good;
     }
     return {};
@@ -76,7 +76,7 @@ result<reloaded> live_config::reload() {
     if (auto good = parse_config(*text, file_, from_file); !good) return fail(good.error());
     auto changed = changed_options(text_, *text);
     if (!changed) return fail(changed.error());
-    from_file.insecure_listen |= insecure_listen_; // which the command line may have said
+    from_file.insecure_listen |= insecure_listen_; // which the command line may have set
     if (has(*changed, "listen") || has(*changed, "http_name")) { // before a restart fails
         if (auto good = check_places(from_file); !good) return fail(good.error());
     }

@@ -10,14 +10,14 @@
 
 namespace weft {
 
-// What reading the configuration file again did: names of options.
+// The outcome of a reload, as lists of option names.
 struct reloaded {
     std::vector<std::string> applied;
     std::vector<std::string> need_restart;
 };
 
-// invalid_argument if the node may not listen where `given` says, or if an --http-name is not a valid name.
-[[nodiscard]] result<void> check_places(const serve_command& given);
+// invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
+[[nodiscard]] result<void> check_places(const serve_command& args);
 
 // Applies what can change while a node runs: its peers, more areas to hold, and what it logs. Any thread.
 class live_config {
@@ -35,12 +35,12 @@ private:
     replica& node_;
     event_log& log_;
     std::string file_;
-    std::string started_text_;         // what the file said at the start
-    std::string text_;                 // what the file said when it was last read
+    std::string started_text_;         // the file's text at the start
+    std::string text_;                 // the file's text when it was last read
     std::vector<std::string> waiting_; // options that needed a restart then
     std::vector<std::string> peers_;   // now
     std::vector<std::string> areas_;   // that the file named when it was last applied
-    // True for options that the command line set. It has the last word, so the file does not change them.
+    // True for options that the command line set. The file does not override them.
     bool peers_overridden_ = false;
     bool areas_overridden_ = false;
     bool log_overridden_ = false;

@@ -7,7 +7,7 @@
 #include <exception>
 #include <openssl/crypto.h>
 
-int main(int count, char** words) try {
+int main(int argc, char** argv) try {
     weft::streams_reserved until_the_end; // keeps 0 to 2 taken, even if they were closed
     std::signal(SIGPIPE, SIG_IGN);        // a write fails with EPIPE instead
     std::set_new_handler([] { // in any thread, where the exception may end the process unseen
@@ -18,11 +18,11 @@ int main(int count, char** words) try {
     // A thread that talks to an archive may use OpenSSL while the program ends, so OpenSSL must not clean up
     // at exit.
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-    auto given = weft::parse_command_line(count, words);
-    const int* ended = std::get_if<int>(&given);
+    auto parsed = weft::parse_command_line(argc, argv);
+    const int* ended = std::get_if<int>(&parsed);
     int status = ended != nullptr ? *ended
                                   : std::visit([](const auto& one) { return weft::run(one); },
-                                               std::get<weft::command>(given));
+                                               std::get<weft::command>(parsed));
     weft::flush_output();
     return status;
 } catch (const weft::output_lost& why) {

@@ -9,17 +9,18 @@
 
 namespace weft {
 
-// Has a node give back what a peak took, such as many watchers, an import or a state transfer. Allocators
-// keep freed memory for whoever asks next, and a node that became quiet asks for none.
+// Makes a node return the memory that a peak took, such as many watchers, an import or a state transfer.
+// Allocators keep freed memory for later requests, and a quiet node makes none.
 //
-//   cost    a look: microseconds. Giving back takes some milliseconds of each thread for 1 GiB in use. It
-//           only happens while much is unused, and seldom where it does not help
+//   cost    a check takes microseconds. Returning memory takes some milliseconds of each thread for 1 GiB in
+//           use. It only happens while much is unused, and seldom where it does not help
 class memory_watch {
 public:
     // `server` runs a task soon on each of its threads.
     memory_watch(replica& node, std::function<void(const std::function<void()>&)> server);
 
-    // Looks whether much is unused, and takes the next step. Says when to call it again, on the same thread.
+    // Checks whether much memory is unused, and takes the next step. Returns the time until the next call,
+    // which must come from the same thread.
     [[nodiscard]] std::chrono::milliseconds look();
 
 private:
@@ -34,10 +35,10 @@ private:
     replica& node_;
     std::function<void(const std::function<void()>&)> server_;
     std::shared_ptr<answer> answer_ = std::make_shared<answer>();
-    unsigned round_;     // of giving back, that comes next; give_back_rounds if none does
-    unsigned looks_ = 0; // in a row that found much unused
-    unsigned patience_;  // after so many it is given back
-    std::uint64_t unused_before_ = 0; // when it was given back last
+    unsigned round_;     // the next round of returning memory; give_back_rounds if none is due
+    unsigned looks_ = 0; // consecutive checks that found much unused memory
+    unsigned patience_;  // memory is returned after this many checks
+    std::uint64_t unused_before_ = 0; // when memory was last returned
 };
 
 } // namespace weft

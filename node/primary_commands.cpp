@@ -1,6 +1,6 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -9,42 +9,42 @@
 #include <utility>
 #include <vector>
 
-// The words of the command line that are about the primary.
+// The commands and options for the primary.
 namespace weft {
 namespace {
 
 // How the primary is elected: options of enable and set.
-void describe_settings(CLI::App& to, primary_command& given) {
+void describe_settings(CLI::App& to, primary_command& args) {
     auto time = [&](const char* name, std::optional<double>& into, const char* what) {
         to.add_option(name, into, what)->type_name("SECONDS")->transform(seconds(31'536'000));
     };
-    to.add_option("--promote", given.promote,
+    to.add_option("--promote", args.promote,
                   "who is next: the highest priority (default), the least lag, the least load, or "
                   "nobody before you say so (hand)")
         ->check(CLI::IsMember({"priority", "lag", "load", "hand"}).description(""))
         ->type_name("BY");
     to.add_option_function<std::string>(
           "--failback",
-          [&given](const std::string& text) {
+          [&args](const std::string& text) {
               std::string number = text;
               if (text == "never") {
-                  given.failback_s = -1;
+                  args.failback_s = -1;
               } else if (std::string wrong = seconds(31'536'000)(number); !wrong.empty()) {
                   throw CLI::ValidationError("--failback", wrong + ", nor 'never'");
               } else {
-                  given.failback_s = std::stod(number);
+                  args.failback_s = std::stod(number);
               }
           },
           "a member of a higher priority takes the role back after so long; 60 by default")
         ->type_name("SECONDS|never");
-    time("--stop", given.stop_s,
+    time("--stop", args.stop_s,
          "what runs only on the primary ends within so long after it is told to; 5 by default");
-    time("--heartbeat", given.heartbeat_s,
+    time("--heartbeat", args.heartbeat_s,
          "how often the primary says that it lives; 0.1 by default");
-    time("--silence", given.silence_s, "how long the primary may say nothing; 1 by default");
+    time("--silence", args.silence_s, "how long the primary may say nothing; 1 by default");
     auto stays = [&](const char* name, bool stay, const char* what) {
         return to.add_flag_function(
-            name, [&given, stay](std::int64_t) { given.stay_in_region = stay; }, what);
+            name, [&args, stay](std::int64_t) { args.stay_in_region = stay; }, what);
     };
     auto* here = stays("--stay-in-region", true, "the role moves to another region only by hand");
     stays("--leave-region", false,
@@ -61,7 +61,7 @@ std::string check_job_name(const std::string& name) {
 
 } // namespace
 
-void primary_words(CLI::App& serve, serve_command& into) {
+void add_primary_options(CLI::App& serve, serve_command& into) {
     replica_options& o = into.options;
     serve
         .add_option("--priority", o.priority,
@@ -106,26 +106,26 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
     health.add_flag("--json", shown.json, "one JSON object");
     health.add_flag("--strict", shown.strict, "exit status 2 for warnings, too");
 
-    auto [stop, given] =
+    auto [stop, args] =
         new_command<stop_command>(app, chosen, "stop", "stop the node, without clients noticing");
     stop.footer("Example:\n  weft stop --when-idle --after 60\n\nThe node says that it is not "
                 "ready, ends what it is doing, and hands over the role of the primary. An archive "
                 "may lack its last 20 seconds; 'weft backup' copies them before.");
-    node_options(stop, given.dir);
-    stop.add_option("--after", given.after_s,
+    node_options(stop, args.dir);
+    stop.add_option("--after", args.after_s,
                     "give load balancers and clients so long; 0 by default")
         ->type_name("SECONDS")
         ->transform(whole_units(1, 86'400));
-    stop.add_flag("--when-idle", given.when_idle,
+    stop.add_flag("--when-idle", args.when_idle,
                   "stop as soon as no client is connected, at the latest after --after");
 }
 
 void describe_reload(CLI::App& app, const chosen_command& chosen) {
-    auto [reload, given] = new_command<reload_command>(
+    auto [reload, args] = new_command<reload_command>(
         app, chosen, "reload", "have the node read its configuration file again");
     reload.footer("Example:\n  weft reload\n\nIts peers and what it logs change at once; what "
                   "needs a restart is named. SIGHUP does the same.");
-    node_options(reload, given.dir);
+    node_options(reload, args.dir);
 }
 
 void describe_primary(CLI::App& app, const chosen_command& chosen) {
@@ -153,10 +153,10 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
             one.add_flag("--json", to.json, "one JSON object");
         return {one, to};
     };
-    auto [enable, founding] =
+    auto [enable, enable_args] =
         sub(what::enable, "enable", "have the cluster elect a primary; say it at one member, once");
-    describe_settings(enable, founding);
-    enable.add_flag("--again", founding.again,
+    describe_settings(enable, enable_args);
+    enable.add_flag("--again", enable_args.again,
                     "begin anew, where most of those that elect are lost for good");
     auto [set, other] = sub(what::set, "set", "change how the primary is elected");
     describe_settings(set, other);
@@ -169,17 +169,17 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
         ->type_name("SECONDS")
         ->transform(seconds(86'400));
     to.drain_s = 5;
-    auto [is, who] = sub(what::is, "is",
-                         "ask whether NAME is the primary, or anybody. Exit status: 0 yes, 2 no");
-    is.add_option("NAME", who.name, "the member");
+    auto [is, is_args] = sub(
+        what::is, "is", "ask whether NAME is the primary, or anybody. Exit status: 0 yes, 2 no");
+    is.add_option("NAME", is_args.name, "the member");
     auto [check, asked] =
         sub(what::check, "check",
             "ask whether a token is out of date. Exit status: 0 no later one is known, 2 it is");
-    check.add_option("TOKEN", asked.token, "as WEFT_TOKEN has it")
+    check.add_option("TOKEN", asked.fencing_token, "as WEFT_TOKEN has it")
         ->required()
         ->transform(whole(1, INT64_MAX));
 
-    auto [run, given] = new_command<primary_run_command>(
+    auto [run, args] = new_command<primary_run_command>(
         primary, chosen, "run", "run a program only while this node is the primary");
     run.footer("Example:\n  weft primary run --job nightly-$(date +%F) -- ./pay.sh\n  weft primary "
                "run -- ./serve-all-day.sh\n\nWEFT_TOKEN holds the token of the primary. When the "
@@ -187,15 +187,15 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
                "--job, for cron on every member: the primary runs the program, and the others end "
                "with 0 once it has ended. If the primary dies on the way, the next one runs it "
                "again, with WEFT_AGAIN=1.\nExit status: the program's own.");
-    node_options(run, given.dir);
-    run.add_flag("--once", given.once,
+    node_options(run, args.dir);
+    run.add_flag("--once", args.once,
                  "end with status 2 when the role ends; else wait for it to come back");
     CLI::Option* job =
-        run.add_option("--job", given.job,
+        run.add_option("--job", args.job,
                        "run it once in the cluster under that name, which is remembered for a week")
             ->type_name("NAME")
             ->check(check_job_name);
-    run.add_option("--wait", given.wait_s,
+    run.add_option("--wait", args.wait_s,
                    "with --job: end with status 2 if nobody begins it for so long; 3600 by default")
         ->type_name("SECONDS")
         ->transform(seconds(604'800))

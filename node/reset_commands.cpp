@@ -1,13 +1,13 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
-// The words of the command line that are about forks, and about a member's earlier replica ids.
+// The commands and options for forks, and about a member's earlier replica ids.
 namespace weft {
 namespace {
 
 void describe_claim(CLI::App& app, const chosen_command& chosen) {
-    auto [claim, given] = new_command<claim_command>(
+    auto [claim, args] = new_command<claim_command>(
         app, chosen, "claim",
         "take over the rights on bounded counters that this member's earlier replica ids had");
     claim.footer(
@@ -16,9 +16,9 @@ void describe_claim(CLI::App& app, const chosen_command& chosen) {
         "moved to another machine or restored, or was lost. Only for the one copy that lives "
         "on: nothing may start again from another copy, nor under the name of a member that is "
         "gone.");
-    node_and_area(claim, given.dir, given.area);
+    node_and_area(claim, args.dir, args.area);
     claim
-        .add_option("--gone", given.gone,
+        .add_option("--gone", args.gone,
                     "a member that never comes back: take over its rights, too")
         ->type_name("NAME");
 }
@@ -27,7 +27,7 @@ void describe_claim(CLI::App& app, const chosen_command& chosen) {
 
 void describe_reset(CLI::App& app, const chosen_command& chosen) {
     describe_claim(app, chosen);
-    auto [reset, given] = new_command<reset_command>(
+    auto [reset, args] = new_command<reset_command>(
         app, chosen, "reset",
         "take another member's state of an area, after a fork or where two states differ");
     reset.footer(
@@ -37,15 +37,15 @@ void describe_reset(CLI::App& app, const chosen_command& chosen) {
         "go on. Changes that only this member has are kept, or written again; other members on its "
         "side of a fork follow by themselves.\nExit status: 0 done, 2 not done, or some changes "
         "stay listed: see 'weft void'.");
-    node_and_area(reset, given.dir, given.area);
-    reset.add_option("--from", given.from, "the linked member whose history stays")
+    node_and_area(reset, args.dir, args.area);
+    reset.add_option("--from", args.from, "the linked member whose history stays")
         ->type_name("MEMBER")
         ->required();
-    reset.add_flag("--dry-run", given.dry_run, "say what would happen, and change nothing");
-    reset.add_flag("--accept-loss", given.accept_loss,
+    reset.add_flag("--dry-run", args.dry_run, "say what would happen, and change nothing");
+    reset.add_flag("--accept-loss", args.accept_loss,
                    "go on though operations that are here only as state would be lost");
-    yes_option(reset, given.yes);
-    reset.add_flag("--json", given.json, "one JSON object: what became of the changes");
+    yes_option(reset, args.yes);
+    reset.add_flag("--json", args.json, "one JSON object: what became of the changes");
 
     auto [listing, listed] = new_command<void_command>(
         app, chosen, "void", "list, retry or drop changes that a reset could not write again");

@@ -32,7 +32,7 @@ service_state::service_state() : socket_(take_variable("NOTIFY_SOCKET")) {
     if (ours && us > 0) watchdog_ = std::chrono::milliseconds(std::max(us / 3'000, 1L));
 }
 
-void service_state::tell(const std::string& lines) const {
+void service_state::notify(const std::string& lines) const {
     sockaddr_un to{};
     to.sun_family = AF_UNIX;
     if (socket_.empty() || socket_.size() >= sizeof to.sun_path) return;
@@ -48,12 +48,12 @@ void service_state::tell(const std::string& lines) const {
 
 more_time::more_time(const service_state& service, std::function<bool()> lives,
                      std::chrono::milliseconds most) {
-    if (!service.is_heard()) return;
+    if (!service.is_enabled()) return;
     constexpr std::chrono::milliseconds usual(5'000);
     constexpr std::chrono::microseconds more = 6 * usual;
     std::string lines = "EXTEND_TIMEOUT_USEC=" + std::to_string(more.count()) + "\nWATCHDOG=1";
     auto pause = std::min(usual, service.watchdog().value_or(usual));
-    service.tell(lines);
+    service.notify(lines);
     reporter_ = std::jthread([&service, lives = std::move(lives), most, pause,
                               lines = std::move(lines)](const std::stop_token& end) {
         auto until = std::chrono::steady_clock::now() + most;
@@ -64,7 +64,7 @@ more_time::more_time(const service_state& service, std::function<bool()> lives,
             wake.wait_for(hold, end, pause, [] { return false; });
             if (end.stop_requested() || std::chrono::steady_clock::now() >= until || !lives())
                 return;
-            service.tell(lines);
+            service.notify(lines);
         }
     });
 }

@@ -42,9 +42,9 @@ void flush_output() {
 bool confirm(std::string_view question) {
     if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return true;
     std::fputs((one_line(question) + " [y/N] ").c_str(), stderr);
-    std::array<char, 8> said{};
-    if (std::fgets(said.data(), said.size(), stdin) == nullptr) std::fputs("\n", stderr);
-    return said[0] == 'y' || said[0] == 'Y';
+    std::array<char, 8> answer{};
+    if (std::fgets(answer.data(), answer.size(), stdin) == nullptr) std::fputs("\n", stderr);
+    return answer[0] == 'y' || answer[0] == 'Y';
 }
 
 void say_as_is(std::string_view text) {

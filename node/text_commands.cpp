@@ -1,8 +1,8 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
-// The words of the command line that are about texts and lists.
+// The commands and options for texts and lists.
 namespace weft {
 
 void describe_texts(CLI::App& app, const chosen_command& chosen) {

@@ -15,8 +15,8 @@
 
 namespace weft {
 
-// Reads the tables of a TOML file into what the caller gives, name by name. Each problem is told with file
-// and line.
+// Reads the tables of a TOML file into the caller's variables, name by name. Each error names the file and
+// the line.
 class toml_reader {
 public:
     explicit toml_reader(const std::string& file_name) : file_name_(file_name) {}
@@ -93,9 +93,9 @@ public:
     [[nodiscard]] auto duration(Number& into, std::uint64_t times, std::uint64_t most,
                                 std::uint64_t least = 0) const {
         return [=, this, &into](const toml::node& there) -> result<void> {
-            auto words = there.value_exact<std::string>();
-            if (!words) return whole(into, times, most, least)(there);
-            double units = read_duration_ms(*words).value_or(-1) / 1'000;
+            auto written = there.value_exact<std::string>();
+            if (!written) return whole(into, times, most, least)(there);
+            double units = read_duration_ms(*written).value_or(-1) / 1'000;
             if (units < static_cast<double>(least) || units > static_cast<double>(most)) {
                 return fail(at(there, "a whole number from " + std::to_string(least) + " to " +
                                           std::to_string(most) +

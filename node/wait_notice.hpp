@@ -7,8 +7,8 @@
 
 namespace weft {
 
-// Says on standard error what a command waits for, once the wait gets long. Unlike a progress line, this also
-// reaches cron's mail and the journal. Any thread.
+// Prints on standard error what a command waits for, once the wait gets long. Unlike a progress line, this
+// also reaches cron's mail and the journal. Any thread.
 class wait_notice {
 public:
     // `what` is waited for: "s3://backups/shop".

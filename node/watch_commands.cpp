@@ -1,30 +1,30 @@
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <memory>
 #include <utility>
 
-// The words of the command line that are about what happens now: changes, presence and messages.
+// The commands and options for live events: changes, presence and messages.
 namespace weft {
 namespace {
 
 void describe_watch(CLI::App& app, const chosen_command& chosen) {
-    auto [watch, given] = new_command<watch_command>(
-        app, chosen, "watch", "print changes as they come, a JSON line each");
+    auto [watch, args] = new_command<watch_command>(app, chosen, "watch",
+                                                    "print changes as they come, a JSON line each");
     watch.footer("Example:\n  weft watch user: | jq -c '[.key, .origin]'\n"
                  "  weft watch --from state\n  weft watch --presence\n\n"
                  "The last line of a change has its \"position\": with --from another watch goes "
                  "on behind it, here or at another member.");
-    node_and_area(watch, given.dir, given.area);
-    prefix_option(watch, given.prefix);
+    node_and_area(watch, args.dir, args.area);
+    prefix_option(watch, args.prefix);
     auto* from = watch
-                     .add_option("--from", given.from,
+                     .add_option("--from", args.from,
                                  "where to begin: state (all that there is), now, or a position. "
                                  "Then positions are printed, too")
                      ->type_name("PLACE");
     watch
-        .add_flag("--presence", given.presence,
+        .add_flag("--presence", args.presence,
                   "print who is present instead, and then each member whose entries change")
         ->excludes(from)
         ->excludes("--prefix");
@@ -55,14 +55,14 @@ void describe_presence(CLI::App& app, const chosen_command& chosen) {
     });
     auto sub = [&](what asked, const char* name,
                    const char* does) -> std::pair<CLI::App&, presence_command&> {
-        auto [one, given] = new_command<presence_command>(presence, chosen, name, does);
-        given.asked = asked;
-        node_and_area(one, given.to.dir, given.to.area);
-        if (asked == what::clear) return {one, given};
-        one.add_option("NAME", given.name, "the entry's name")
+        auto [one, args] = new_command<presence_command>(presence, chosen, name, does);
+        args.asked = asked;
+        node_and_area(one, args.to.dir, args.to.area);
+        if (asked == what::clear) return {one, args};
+        one.add_option("NAME", args.name, "the entry's name")
             ->required()
             ->check([](const std::string& text) { return text.empty() ? "it is empty" : ""; });
-        return {one, given};
+        return {one, args};
     };
     auto [put, entry] = sub(what::put, "put", "set one entry of the node");
     value_or_file(put, entry.value, entry.to);
@@ -75,29 +75,30 @@ void describe_presence(CLI::App& app, const chosen_command& chosen) {
 }
 
 void describe_messages(CLI::App& app, const chosen_command& chosen) {
-    auto [publish, said] = new_command<publish_command>(
+    auto [publish, publish_args] = new_command<publish_command>(
         app, chosen, "publish", "send a message to whoever listens now, at any member");
     publish.footer("Example:\n  weft publish door open\n  date | weft publish clock --file -\n\n"
                    "The message is not logged, and nobody confirms it. A member without a link "
                    "misses it.");
-    node_and_area(publish, said.to.dir, said.to.area);
-    publish.add_option("TOPIC", said.topic, "what the message is about")->required();
-    auto* text = publish.add_option("TEXT", said.text, "the message");
-    auto* file =
-        publish.add_option("--file", said.to.file, "read TEXT from that file; - is standard input")
-            ->type_name("FILE")
-            ->excludes(text);
+    node_and_area(publish, publish_args.to.dir, publish_args.to.area);
+    publish.add_option("TOPIC", publish_args.topic, "what the message is about")->required();
+    auto* text = publish.add_option("TEXT", publish_args.text, "the message");
+    auto* file = publish
+                     .add_option("--file", publish_args.to.file,
+                                 "read TEXT from that file; - is standard input")
+                     ->type_name("FILE")
+                     ->excludes(text);
     publish.parse_complete_callback([text, file] {
         if (text->count() + file->count() == 0) throw CLI::RequiredError("TEXT, or --file FILE,");
     });
 
-    auto [listen, heard] = new_command<listen_command>(
+    auto [listen, listen_args] = new_command<listen_command>(
         app, chosen, "listen", "print messages as they are published, a line each");
     listen.footer("Example:\n  weft listen door\n  weft listen 'robot:*' --json | jq .text");
-    node_and_area(listen, heard.dir, heard.area);
-    listen.add_option("TOPIC", heard.topic,
+    node_and_area(listen, listen_args.dir, listen_args.area);
+    listen.add_option("TOPIC", listen_args.topic,
                       "only this topic; with * at its end, all that begin so. By default all");
-    listen.add_flag("--json", heard.json, "a JSON line for each message");
+    listen.add_flag("--json", listen_args.json, "a JSON line for each message");
 }
 
 } // namespace

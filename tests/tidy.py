@@ -79,7 +79,7 @@ FOREIGN = [
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
-                   "node/token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
+                   "node/access_token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
     (r"fmt/", ["*.cpp"]),
     (r"expat", ["recovery/stores/s3_document.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
@@ -107,7 +107,7 @@ DOORS = re.compile(
 LINUX_FILES = ["base/descriptors.cpp", "base/file_owner.cpp", "base/frame.cpp", "transport/sockets.cpp",
                "recovery/stores/directory_store.cpp", "recovery/disk/filesystem_id.cpp",
                "recovery/disk/posix_disk.cpp", "recovery/working_memory.cpp", "node/guarded_program.cpp",
-               "node/large_pages.cpp", "node/process_facts.cpp", "node/unused_memory_mimalloc.cpp"]
+               "node/large_pages.cpp", "node/process_info.cpp", "node/unused_memory_mimalloc.cpp"]
 LINUX = re.compile(
     r"\b(O_PATH|O_TMPFILE|TIOCOUTQ|AT_EMPTY_PATH|statx|renameat2|prctl|signalfd|eventfd|timerfd_\w+|epoll_\w+|"
     r"inotify_\w+|fstatfs|statfs|sendfile|copy_file_range|getrandom|gettid|malloc_trim|sync_file_range)\s*[(|,;)]"

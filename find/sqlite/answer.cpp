@@ -9,15 +9,16 @@
 namespace weft {
 namespace {
 
-result<void> bind_parameters(sqlite3_stmt* code, const std::vector<value>& given, bool may_lack) {
+result<void> bind_parameters(sqlite3_stmt* code, const std::vector<value>& parameters,
+                             bool may_lack) {
     auto wanted = static_cast<std::size_t>(sqlite3_bind_parameter_count(code));
-    if (given.size() > wanted || (given.size() < wanted && !may_lack)) {
+    if (parameters.size() > wanted || (parameters.size() < wanted && !may_lack)) {
         return fail(errc::invalid_argument, "the query has " + std::to_string(wanted) +
                                                 " parameters, and values for " +
-                                                std::to_string(given.size()) + " are given");
+                                                std::to_string(parameters.size()) + " are given");
     }
     int number = 0;
-    for (const value& each : given) {
+    for (const value& each : parameters) {
         value one = comparable(each);
         int status = SQLITE_OK;
         ++number;
@@ -82,8 +83,8 @@ void format_plan(sql_answer& plan) {
         std::string text(row[3].as_text().value_or(""));
         constexpr std::string_view ours = " VIRTUAL TABLE INDEX ";
         if (std::size_t at = text.find(ours); at != text.npos) {
-            std::size_t words = text.find(':', at) + 1;
-            text.replace(at, words - at, words < text.size() ? ": " : "");
+            std::size_t detail_at = text.find(':', at) + 1;
+            text.replace(at, detail_at - at, detail_at < text.size() ? ": " : "");
         }
         row = {value(std::string(2 * depth, ' ') + text)};
     }
@@ -98,18 +99,19 @@ std::string prefix_of(const prepared_statements::statement& asked, std::string_v
     return is_narrower ? only->prefix : std::string(scope);
 }
 
-bool depends_on_more(const prepared_statements::statement& asked, const query_run& run,
+bool depends_on_more(const prepared_statements::statement& asked, const query_context& context,
                      const std::vector<value>& parameters) {
     auto is_now = [](const value& one) { return lower_case(one.as_text().value_or("")) == "now"; };
     return asked.traits.uses_time || std::ranges::any_of(parameters, is_now) ||
-           run.sources.shows_areas || run.common.has_value();
+           context.sources.shows_areas || context.common.has_value();
 }
 
-result<sql_answer> answer_query(const std::string& text, const sql_options& how, query_run& run) {
+result<sql_answer> answer_query(const std::string& text, const sql_options& how,
+                                query_context& context) {
     thread_local prepared_statements prepared;
-    auto asked = prepared.prepare(text, run);
+    auto asked = prepared.prepare(text, context);
     if (!asked) return fail(with_hint(asked.error(), text));
-    run.shows_all_columns = (*asked)->traits.shows_all_columns;
+    context.shows_all_columns = (*asked)->traits.shows_all_columns;
     // The statement lets go of the state, however this function ends.
     auto let_go = [](sqlite3_stmt* code) {
         sqlite3_reset(code);
@@ -118,11 +120,11 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
     std::unique_ptr<sqlite3_stmt, decltype(let_go)> code((*asked)->code.get(), let_go);
     if (auto bound = bind_parameters(code.get(), how.parameters, how.plan); !bound)
         return fail(bound.error());
-    auto out = gather_rows(code.get(), run.bounds);
+    auto out = gather_rows(code.get(), context.bounds);
     if (!out) return out;
     if (how.plan) format_plan(*out);
-    add_notes(*out, **asked, run, how.parameters);
-    out->depends_on_more = depends_on_more(**asked, run, how.parameters);
+    add_notes(*out, **asked, context, how.parameters);
+    out->depends_on_more = depends_on_more(**asked, context, how.parameters);
     out->prefix = prefix_of(**asked, how.prefix);
     return out;
 }
@@ -139,9 +141,9 @@ result<sql_answer> sql(const sql_sources& of, std::string_view query, const sql_
     if (!is_utf8(query) || query.find('\0') != query.npos)
         return fail(errc::invalid_argument, "the query is not UTF-8; convert it with iconv");
     query_bounds bounds(how);
-    query_run run(of, how.prefix, bounds);
+    query_context context(of, how.prefix, bounds);
     std::string text = with_common_tables_quoted(query, is_sql_keyword);
-    auto out = answer_query((how.plan ? "explain query plan " : "") + text, how, run);
+    auto out = answer_query((how.plan ? "explain query plan " : "") + text, how, context);
     if (!out && !bounds.may_go_on()) return fail(*bounds.crossed());
     return out;
 }

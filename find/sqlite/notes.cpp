@@ -24,8 +24,8 @@ std::string first_names(const Names& all) {
 
 class note_writer {
 public:
-    note_writer(sql_answer& to, const query_traits& traits, query_run& run)
-        : to_(to), traits_(traits), run_(run) {}
+    note_writer(sql_answer& to, const query_traits& traits, query_context& context)
+        : to_(to), traits_(traits), context_(context) {}
 
     void note_table(const sql_table& table) {
         if (!table.has_rows) note_empty(table);
@@ -40,7 +40,7 @@ public:
         for (const std::string& field : table.shadowed) {
             if (traits_.shows_all_columns || traits_.has_name(field)) note_shadowed(table, field);
         }
-        query_run::table_findings& found = run_.found[&table];
+        query_context::table_findings& found = context_.found[&table];
         for (std::size_t at = 0; at < found.fields.size(); ++at) {
             const column_findings& one = found.fields[at];
             columns_.emplace(lower_case(table.fields[at]), named_column{&table.fields[at], &one});
@@ -62,10 +62,10 @@ public:
         bool with_number = asked.what == with::number;
         bool with_text = asked.what == with::number_as_text;
         if (asked.what == with::parameter && asked.parameter < parameters.size()) {
-            column_findings given;
-            given.note(parameters[asked.parameter]);
-            with_number = given.has_number;
-            with_text = !given.number_as_text.empty();
+            column_findings of_parameter;
+            of_parameter.note(parameters[asked.parameter]);
+            with_number = of_parameter.has_number;
+            with_text = !of_parameter.number_as_text.empty();
         }
         for (auto [at, end] = columns_.equal_range(asked.other); at != end; ++at) {
             with_number = with_number || at->second.found->has_number;
@@ -116,18 +116,18 @@ private:
 
     void note_empty(const sql_table& table) {
         std::string out = "no key begins with '" + table.prefix + "'";
-        if (!run_.scope.empty())
-            out += " among those that begin with '" + std::string(run_.scope) + "'";
+        if (!context_.scope.empty())
+            out += " among those that begin with '" + std::string(context_.scope) + "'";
         std::set<std::string> others;
-        for (const table_part& part : run_.parts_of(table)) {
+        for (const table_part& part : context_.parts_of(table)) {
             for (std::string& one :
-                 table_names(part.frozen, run_.scope, limits::sql_tables_searched))
+                 table_names(part.frozen, context_.scope, limits::sql_tables_searched))
                 others.insert(std::move(one));
         }
         if (!others.empty()) out += "; tables with rows: " + first_names(others);
         std::string in_common = std::string(common_table_prefix) + table.name;
-        if (!table.is_common && run_.sources.common &&
-            sql_table::find(run_, in_common, false).value_or(sql_table{}).has_rows)
+        if (!table.is_common && context_.sources.common &&
+            sql_table::find(context_, in_common, false).value_or(sql_table{}).has_rows)
             out += "; " + in_common + " has those of the common area";
         add(std::move(out));
     }
@@ -145,8 +145,8 @@ private:
 
     sql_answer& to_;
     const query_traits& traits_;
-    query_run& run_;
-    std::multimap<std::string, named_column> columns_; // by name in small letters
+    query_context& context_;
+    std::multimap<std::string, named_column> columns_; // by name in lower case
 };
 
 // `address.city` as `address ->> 'city'`.
@@ -158,7 +158,7 @@ std::string hint_for_dots(std::string_view name) {
            (below.find('.') == below.npos ? "" : "$.") + std::string(below) + "'";
 }
 
-// For a name that SQL takes for one of its words, or takes apart.
+// For a name that SQL reads as a keyword, or splits into several tokens.
 std::string hint_for_syntax(std::string_view near, std::string_view query) {
     std::vector<sql_token> all = tokens_of(query);
     for (std::size_t at = 1; at < all.size(); ++at) {
@@ -182,9 +182,9 @@ std::string hint_for_syntax(std::string_view near, std::string_view query) {
 
 } // namespace
 
-void add_notes(sql_answer& to, const prepared_statements::statement& asked, query_run& run,
+void add_notes(sql_answer& to, const prepared_statements::statement& asked, query_context& context,
                const std::vector<value>& parameters) {
-    note_writer notes(to, asked.traits, run);
+    note_writer notes(to, asked.traits, context);
     for (const sql_table* table : asked.tables) {
         if (!table->is_function()) notes.note_table(*table);
     }

@@ -1,11 +1,11 @@
 #pragma once
 #include "find/sqlite/statements.hpp"
 
-// Says where an answer may not be what the query meant, and what a query that failed may have meant.
+// Notes and hints for the user: where an answer may differ from what the query meant, and why a query failed.
 namespace weft {
 
-// After the query has run.
-void add_notes(sql_answer& to, const prepared_statements::statement& asked, query_run& run,
+// Adds the notes to an answer. Call it after the query has run.
+void add_notes(sql_answer& to, const prepared_statements::statement& asked, query_context& context,
                const std::vector<value>& parameters);
 
 // Adds a hint to an error of SQLite's, where there is one.

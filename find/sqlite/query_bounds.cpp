@@ -92,17 +92,17 @@ database_pointer open_sandboxed_database() {
     // Else a field in double quotes that no object has yet would be a text.
     sqlite3_db_config(database, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     sqlite3_set_authorizer(database, authorize, nullptr);
-    constexpr int steps_between_looks = 200;
+    constexpr int steps_between_checks = 200;
     sqlite3_progress_handler(
-        database, steps_between_looks,
+        database, steps_between_checks,
         [](void*) { return query_bounds::running_may_go_on() ? 0 : 1; }, nullptr);
     return out;
 }
 
-query_bounds::query_bounds(const sql_options& given)
-    : given_(given),
+query_bounds::query_bounds(const sql_options& options)
+    : options_(options),
       end_(std::chrono::steady_clock::now() +
-           std::chrono::milliseconds(std::min<std::int64_t>(given.time_ms_max, INT32_MAX))),
+           std::chrono::milliseconds(std::min<std::int64_t>(options.time_ms_max, INT32_MAX))),
       used_before_(counts_allocations() ? 0 : sqlite3_memory_used()) {
     running_query = this;
 }
@@ -113,14 +113,14 @@ bool query_bounds::running_may_go_on() {
     return running_query == nullptr || running_query->may_go_on();
 }
 
-// SQLite holds its own lock when it calls this, so `may_go_on` makes the error later. SQLite looks at the
-// time only between rows, and one row may call many functions on large values. These fail here.
+// SQLite holds its own lock when it calls this, so `may_go_on` makes the error later. SQLite checks the time
+// only between rows, and one row may call many functions on large values. These fail here.
 bool query_bounds::take(std::int64_t size) {
     constexpr std::int64_t large_bytes = 100'000;
     if (size > large_bytes &&
-        (given_.stop.stop_requested() || std::chrono::steady_clock::now() > end_))
+        (options_.stop.stop_requested() || std::chrono::steady_clock::now() > end_))
         return false;
-    bool fits = size <= 0 || std::cmp_less_equal(taken_ + size, given_.memory_bytes_max);
+    bool fits = size <= 0 || std::cmp_less_equal(taken_ + size, options_.memory_bytes_max);
     taken_ += fits ? size : 0;
     is_full_ = is_full_ || !fits;
     return fits;
@@ -135,13 +135,13 @@ bool query_bounds::may_go_on() {
     if (is_full_) {
         crossed_ =
             error{errc::over_limit,
-                  "the query needs more than " + std::to_string(given_.memory_bytes_max >> 20U) +
+                  "the query needs more than " + std::to_string(options_.memory_bytes_max >> 20U) +
                       " MiB of memory; ask for fewer rows or columns, or sort and group less"};
-    } else if (given_.stop.stop_requested()) {
+    } else if (options_.stop.stop_requested()) {
         crossed_ = error{errc::aborted, "the query was stopped"};
     } else if (std::chrono::steady_clock::now() > end_) {
         crossed_ = error{errc::timed_out,
-                         "the query took more than " + std::to_string(given_.time_ms_max) +
+                         "the query took more than " + std::to_string(options_.time_ms_max) +
                              " ms; a condition on key, or an index, makes it read less"};
     }
     return !crossed_;

@@ -27,7 +27,7 @@ using database_pointer = std::unique_ptr<sqlite3, close_database>;
 // SQLite takes in the process meanwhile counts, and it is checked only between the steps of a query.
 class query_bounds {
 public:
-    explicit query_bounds(const sql_options& given);
+    explicit query_bounds(const sql_options& options);
     query_bounds(const query_bounds&) = delete;
     query_bounds& operator=(const query_bounds&) = delete;
     ~query_bounds();
@@ -36,12 +36,12 @@ public:
     [[nodiscard]] bool take(std::int64_t size);
     // False once a bound is crossed.
     [[nodiscard]] bool may_go_on();
-    // The same of this thread's query; true if there is none.
+    // may_go_on for the query of this thread; true if there is none.
     [[nodiscard]] static bool running_may_go_on();
     [[nodiscard]] const std::optional<error>& crossed() const { return crossed_; }
 
 private:
-    const sql_options& given_;
+    const sql_options& options_;
     std::chrono::steady_clock::time_point end_;
     std::int64_t taken_ = 0;
     std::int64_t used_before_ = 0; // by SQLite in the process

@@ -111,8 +111,8 @@ public:
         for (std::ptrdiff_t at = 0; at < all_.size(); ++at) note_names(at);
         for (std::ptrdiff_t at = 0; at < all_.size(); ++at) {
             if (all_[at].is_name() && !all_[at - 1].is(".") && !computes(all_[at - 1]))
-                look_at_column(at);
-            if (all_[at].is("order") && all_[at + 1].is("by")) look_at_order(at + 2);
+                inspect_column(at);
+            if (all_[at].is("order") && all_[at + 1].is("by")) inspect_order(at + 2);
         }
         return std::move(found_);
     }
@@ -153,7 +153,7 @@ private:
         return alias == aliases_.end() ? all_[at].content : alias->second;
     }
 
-    void look_at_order(std::ptrdiff_t first) {
+    void inspect_order(std::ptrdiff_t first) {
         std::vector<std::ptrdiff_t> items;
         each_item(first, items);
         for (std::ptrdiff_t at : items) {
@@ -166,7 +166,7 @@ private:
         }
     }
 
-    void look_at_column(std::ptrdiff_t first) {
+    void inspect_column(std::ptrdiff_t first) {
         auto name = plain_column(first);
         if (!name) return;
         std::ptrdiff_t next = all_.last_name(first) + 1;

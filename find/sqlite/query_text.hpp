@@ -4,13 +4,13 @@
 #include <string_view>
 #include <vector>
 
-// What the text of a query tells that SQLite does not tell its tables. Nothing here knows SQLite.
+// Finds in the text of a query what SQLite does not pass to its virtual tables. Nothing here uses SQLite.
 namespace weft {
 
 struct sql_token {
     enum class kind : std::uint8_t { word, quoted_name, text, number, parameter, sign, end };
     kind what = kind::end;
-    std::string content = {}; // without quotes; a word or a name in small letters
+    std::string content = {}; // without quotes; a word or a name in lower case
     std::size_t at = 0;
     std::size_t size = 0;
 
@@ -33,7 +33,7 @@ struct sql_comparison {
         column,
         its_own_values, // in a sort, min or max
     };
-    std::string column; // in small letters, like `other`
+    std::string column; // in lower case, like `other`
     with what{};
     std::string other = {};    // the column
     std::size_t parameter = 0; // from 0 on
@@ -42,14 +42,14 @@ struct sql_comparison {
 struct query_traits {
     bool has_cast = false;
     bool has_collation = false;
-    bool has_join = false; // by that word
+    bool has_join = false; // the keyword JOIN occurs
     bool has_subquery = false;
     bool takes_all_columns = false; // by * or a natural join
     bool shows_all_columns = false; // by *
     bool reads_several_tables = false;
     bool uses_time = false;
     std::string rounded_number = {};     // a whole number in the query that has more than 64 bits
-    std::vector<std::string> names = {}; // sorted, in small letters
+    std::vector<std::string> names = {}; // sorted, in lower case
     std::vector<sql_comparison> comparisons = {};
 
     [[nodiscard]] static query_traits of(std::string_view query);

@@ -21,11 +21,11 @@ std::optional<std::string_view> named_in(const error& why, std::string_view befo
     return text.substr(before.size(), text.size() - before.size() - behind.size());
 }
 
-bool some_row_has(const sql_table& table, std::string_view field, const query_run& run) {
+bool some_row_has(const sql_table& table, std::string_view field, const query_context& context) {
     key_range keys;
     keys.only_prefix(table.prefix);
-    keys.only_prefix(run.scope);
-    return std::ranges::any_of(run.parts_of(table), [&](const table_part& part) {
+    keys.only_prefix(context.scope);
+    return std::ranges::any_of(context.parts_of(table), [&](const table_part& part) {
         row_reader rows;
         rows.begin(part.state.objects.root(), keys, false);
         while (rows.row() != nullptr && field_in(*rows.row(), field) == nullptr) rows.next();
@@ -58,14 +58,14 @@ void prepared_statements::forget() {
 // Only the state of one area is followed. A table that depends on other areas is found anew for each query.
 bool prepared_statements::is_current(const sql_table& table, bool exactly) {
     if (table.is_function()) return true;
-    if (table.is_common || (!table.has_rows && run_->sources.common)) return false;
-    const keyspace& state = run_->areas.front().state.objects;
+    if (table.is_common || (!table.has_rows && context_->sources.common)) return false;
+    const keyspace& state = context_->areas.front().state.objects;
     if (table.indexed != sql_table::indexed_fields(state, table.prefix)) return false;
     known_table& known = *std::ranges::find(tables_, &table, [](auto& one) { return &one.table; });
     if (known.digest == state.digest() && known.objects == state.objects()) return true;
     auto now = std::chrono::steady_clock::now();
     if (!exactly && table.has_rows && now < known.found_at + columns_trusted) return true;
-    sql_table fresh = sql_table::find(*run_, table.name, false).value_or(sql_table{});
+    sql_table fresh = sql_table::find(*context_, table.name, false).value_or(sql_table{});
     if (fresh.prefix != table.prefix || fresh.has_rows != table.has_rows ||
         fresh.twin != table.twin || fresh.shadowed != table.shadowed ||
         fresh.has_more_rows != table.has_more_rows ||
@@ -78,12 +78,12 @@ bool prepared_statements::is_current(const sql_table& table, bool exactly) {
 }
 
 result<const prepared_statements::statement*> prepared_statements::prepare(const std::string& text,
-                                                                           query_run& run) {
-    run_ = &run;
-    replica_id self = run.sources.shows_areas ? replica_id{} : run.areas.front().state.self;
-    if (self == replica_id{} || of_replica_ != self || scope_ != run.scope) forget();
+                                                                           query_context& context) {
+    context_ = &context;
+    replica_id self = context.sources.shows_areas ? replica_id{} : context.areas.front().state.self;
+    if (self == replica_id{} || of_replica_ != self || scope_ != context.scope) forget();
     of_replica_ = self;
-    scope_ = run.scope;
+    scope_ = context.scope;
     auto fits = [&](const statement& one, bool exactly) {
         return std::ranges::all_of(one.tables,
                                    [&](const sql_table* t) { return is_current(*t, exactly); });
@@ -120,7 +120,7 @@ result<prepared_statements::statement> prepared_statements::prepare_anew(const s
             close();
             continue;
         }
-        if (made || !run_->bounds.may_go_on()) return made;
+        if (made || !context_->bounds.may_go_on()) return made;
         const error& why = made.error();
         bool learned = false;
         if (auto table = named_in(why, "no such table: ")) {
@@ -152,7 +152,7 @@ bool prepared_statements::learn_shadowed(const std::vector<const sql_table*>& us
         for (const sql_table* other : used) {
             for (const std::string& field : other->fields) {
                 if (own.has_column(field) || !traits_.has_name(field) ||
-                    !some_row_has(own, field, *run_))
+                    !some_row_has(own, field, *context_))
                     continue;
                 own.fields.push_back(field);
                 learned = true;
@@ -168,12 +168,12 @@ result<bool> prepared_statements::learn_table(std::string_view name) {
         return lower_case(one.table.name) == lower_case(name);
     };
     if (std::ranges::any_of(tables_, is_it)) return false;
-    auto found = sql_table::find(*run_, std::string(name), traits_.reads_several_tables);
+    auto found = sql_table::find(*context_, std::string(name), traits_.reads_several_tables);
     if (!found) return fail(found.error());
-    const keyspace& state = run_->areas.front().state.objects;
+    const keyspace& state = context_->areas.front().state.objects;
     tables_.push_back(
         {std::move(*found), state.digest(), state.objects(), std::chrono::steady_clock::now()});
-    return add_table(database_.get(), tables_.back().table, &run_);
+    return add_table(database_.get(), tables_.back().table, &context_);
 }
 
 // The error does not say which table the column belongs to, nor whether a dot is part of its name. So each
@@ -188,8 +188,8 @@ bool prepared_statements::learn_column(std::string_view name, const std::string&
         if (!one.table.is_function()) tables.push_back(&one.table);
     }
     if (tables.size() > 1 && name.find('.') == name.npos)
-        std::ranges::stable_partition(tables,
-                                      [&](auto* one) { return some_row_has(*one, name, *run_); });
+        std::ranges::stable_partition(
+            tables, [&](auto* one) { return some_row_has(*one, name, *context_); });
     for (std::size_t dot = 0; dot != name.npos; dot = name.find('.', dot + 1)) {
         std::string_view field = name.substr(dot == 0 ? 0 : dot + 1);
         for (sql_table* one : tables) {
@@ -210,7 +210,7 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
         database_ = open_sandboxed_database();
         for (known_table& one : tables_) {
             one.table.accesses.clear();
-            if (database_ && !add_table(database_.get(), one.table, &run_)) database_.reset();
+            if (database_ && !add_table(database_.get(), one.table, &context_)) database_.reset();
         }
         if (!database_) return fail(errc::over_limit, "no memory for SQLite");
     }

@@ -25,8 +25,8 @@ public:
         query_traits traits = {};
     };
 
-    // Valid until the next call. `run` has to outlive each step of the statement.
-    [[nodiscard]] result<const statement*> prepare(const std::string& text, query_run& run);
+    // Valid until the next call. `context` has to outlive each step of the statement.
+    [[nodiscard]] result<const statement*> prepare(const std::string& text, query_context& context);
 
 private:
     struct known_table {
@@ -49,7 +49,7 @@ private:
 
     replica_id of_replica_{};
     std::string scope_;
-    query_run* run_ = nullptr;
+    query_context* context_ = nullptr;
     query_traits traits_; // of the query that is being prepared
     std::list<known_table> tables_;
     database_pointer database_;

@@ -20,7 +20,7 @@ public:
         for (const std::string& name : table.fields) taken_.insert(name);
     }
 
-    void look_into(const map_store& root, std::string_view scope, std::size_t rows_max) {
+    void sample(const map_store& root, std::string_view scope, std::size_t rows_max) {
         key_range keys;
         keys.only_prefix(table_.prefix);
         keys.only_prefix(scope);
@@ -28,13 +28,14 @@ public:
         rows.begin(root, std::move(keys), false);
         table_.has_rows = table_.has_rows || rows.row() != nullptr;
         for (; rows_max > 0 && rows.row() != nullptr; --rows_max, rows.next()) {
-            if (const auto* map = std::get_if<map_store>(&rows.row()->value.data())) look_at(*map);
+            if (const auto* map = std::get_if<map_store>(&rows.row()->value.data()))
+                sample_row(*map);
         }
         table_.has_more_rows = table_.has_more_rows || rows.row() != nullptr;
     }
 
 private:
-    void look_at(const map_store& row) {
+    void sample_row(const map_store& row) {
         auto same_field = [](const child_entry& a, const child_entry& b) {
             return a.key == b.key && a.value.live();
         };
@@ -42,9 +43,9 @@ private:
             std::ranges::equal(before_->children(), row.children(), same_field))
             return;
         before_ = &row;
-        std::size_t looked_at = 0;
+        std::size_t visited = 0;
         for (const auto& field : row.children()) {
-            if (seen_.size() == limits::sql_columns_max || ++looked_at > limits::sql_columns_max) {
+            if (seen_.size() == limits::sql_columns_max || ++visited > limits::sql_columns_max) {
                 table_.has_more_rows = true;
                 return;
             }
@@ -62,17 +63,17 @@ private:
     const map_store* before_ = nullptr;
 };
 
-void find_fields(sql_table& table, const query_run& in) {
+void find_fields(sql_table& table, const query_context& in) {
     constexpr std::size_t rows_min = 10; // of each area
     std::span<const table_part> parts = in.parts_of(table);
     field_sampler sampler(table);
     for (const table_part& one : parts) {
-        sampler.look_into(one.state.objects.root(), in.scope,
-                          std::max(limits::sql_objects_sampled / parts.size(), rows_min));
+        sampler.sample(one.state.objects.root(), in.scope,
+                       std::max(limits::sql_objects_sampled / parts.size(), rows_min));
     }
 }
 
-sql_table find_table(const query_run& in, std::string name, const std::string& of_keys,
+sql_table find_table(const query_context& in, std::string name, const std::string& of_keys,
                      bool is_common) {
     sql_table out{.name = std::move(name), .prefix = of_keys + ':', .is_common = is_common};
     if (in.sources.shows_areas && !is_common) {
@@ -148,7 +149,7 @@ struct offer {
 };
 
 offer best_offer(const sql_table& table, const std::map<int, table_access::condition>& usable) {
-    using way = table_access::way;
+    using method = table_access::method;
     offer best;
     for (const auto& [number, one] : usable) {
         offer next{{}, is_equality(one.relation) ? 1 : rows_in_range};
@@ -157,10 +158,10 @@ offer best_offer(const sql_table& table, const std::map<int, table_access::condi
                 one.column == table.area_column)
                 continue;
             if (std::ranges::count(table.indexed, table.field_at(one.column)) > 0) {
-                next = {{way::by_index, one.column},
+                next = {{method::by_index, one.column},
                         is_equality(one.relation) ? rows_of_value : 2 * rows_in_range};
             } else if (is_equality(one.relation) && table.is_found(one.column)) {
-                next = {{way::by_equal_field, one.column}, rows_of_unindexed_value};
+                next = {{method::by_equal_field, one.column}, rows_of_unindexed_value};
             } else {
                 continue;
             }
@@ -172,21 +173,22 @@ offer best_offer(const sql_table& table, const std::map<int, table_access::condi
 
 // Whether the rows can come in the order that the query asks for. Changes the access so that they do.
 bool serve_order(const sql_table& table, sqlite3_index_info& asked, offer& chosen) {
-    using way = table_access::way;
+    using method = table_access::method;
     if (asked.nOrderBy != 1 || table.area_column != sql_table::no_column) return false;
     const auto& by = asked.aOrderBy[0];
     table_access& access = chosen.access;
-    bool has_one_rank = access.how == way::by_index && chosen.rows == rows_of_value;
+    bool has_one_rank = access.how == method::by_index && chosen.rows == rows_of_value;
     if (by.iColumn == sql_table::key_column) {
-        if ((access.how == way::by_index && !has_one_rank) || (table.is_function() && by.desc != 0))
+        if ((access.how == method::by_index && !has_one_rank) ||
+            (table.is_function() && by.desc != 0))
             return false;
-    } else if (access.how != way::by_index || access.column != by.iColumn) {
+    } else if (access.how != method::by_index || access.column != by.iColumn) {
         // An index is slower than a sort of all rows, but a limit may end it early.
         bool is_indexed = !table.is_function() && by.iColumn >= sql_table::first_field &&
                           std::ranges::count(table.indexed, table.field_at(by.iColumn)) > 0;
         if (!is_indexed || chosen.rows != all_rows || sqlite3_vtab_distinct(&asked) != 0)
             return false;
-        access = {way::by_index, by.iColumn};
+        access = {method::by_index, by.iColumn};
     }
     access.backwards = by.desc != 0;
     return true;
@@ -194,13 +196,13 @@ bool serve_order(const sql_table& table, sqlite3_index_info& asked, offer& chose
 
 } // namespace
 
-query_run::query_run(const sql_sources& of, std::string_view scope_given,
-                     query_bounds& bounds_given)
-    : sources(of), scope(scope_given), bounds(bounds_given) {
+query_context::query_context(const sql_sources& of, std::string_view key_scope,
+                             query_bounds& limits_of_query)
+    : sources(of), scope(key_scope), bounds(limits_of_query) {
     for (const auto& one : of.areas) areas.push_back({one.name, one.state, one.state.view()});
 }
 
-result<void> query_run::freeze_common() {
+result<void> query_context::freeze_common() {
     if (common) return {};
     auto state = sources.common ? sources.common() : sources.areas.front().state;
     if (!state) return fail(state.error());
@@ -219,7 +221,7 @@ void column_findings::note(const value& content) {
     }
 }
 
-result<sql_table> sql_table::find(query_run& in, std::string name, bool may_be_common) {
+result<sql_table> sql_table::find(query_context& in, std::string name, bool may_be_common) {
     if (lower_case(name) == "weft") {
         return sql_table{.name = std::move(name),
                          .prefix = {},
@@ -301,8 +303,9 @@ std::string sql_table::describe(const table_access& access) const {
             keys = one.column == key_column && is_equality(one.relation) ? "one key"
                                                                          : "a range of keys";
     }
-    if (access.how == table_access::way::by_key) return keys;
-    if (access.how == table_access::way::by_index) return "the index of " + field_at(access.column);
+    if (access.how == table_access::method::by_key) return keys;
+    if (access.how == table_access::method::by_index)
+        return "the index of " + field_at(access.column);
     return keys + ", for no index has " + field_at(access.column);
 }
 

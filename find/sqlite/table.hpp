@@ -14,7 +14,7 @@ namespace weft {
 
 // How SQLite reads a table in one loop of a query.
 struct table_access {
-    enum class way : std::uint8_t {
+    enum class method : std::uint8_t {
         by_key,
         by_index,
         // By key at first. If the loop repeats often, by an index that is built for this query.
@@ -25,7 +25,7 @@ struct table_access {
         int relation; // SQLITE_INDEX_CONSTRAINT_...
         bool operator==(const condition&) const = default;
     };
-    way how{};
+    method how{};
     int column = 0; // of the field, unless it goes by key
     bool backwards = false;
     std::vector<condition> conditions = {}; // one for each value that SQLite gives
@@ -33,7 +33,7 @@ struct table_access {
     bool operator==(const table_access&) const = default;
 };
 
-struct query_run;
+struct query_context;
 
 // The keys with one prefix as a table; or the function weft(PREFIX).
 struct sql_table {
@@ -43,13 +43,15 @@ struct sql_table {
     static constexpr int prefix_column = 3;
     static constexpr int no_column = -2;
 
-    std::string name;       // as the query spells it
-    std::string prefix;     // empty for the function
-    bool is_common = false; // it is read from the common area, and the query from another
-    // In a table it takes the place of the first field; in the function it follows `prefix`.
+    std::string name;   // as the query spells it
+    std::string prefix; // empty for the function
+    bool is_common =
+        false; // the table is read from the common area, though the query is about another area
+    // The column that holds the area's name. In a table it comes before the fields. In the function it
+    // follows `prefix`.
     int area_column = no_column;
     bool has_rows = false;
-    bool has_more_rows = false; // than were sampled for their fields
+    bool has_more_rows = false; // there are more rows than were sampled for fields
     std::string twin = {};      // a table with rows whose name differs only in its capitals
     // The first `found_fields` were found in the sampled rows. The others are only names that a query uses,
     // and `select *` does not show them.
@@ -67,8 +69,8 @@ struct sql_table {
     bool is_planned = false; // `plan` was called since this was reset
 
     // Finds the table's prefix, fields and indexes. With `may_be_common`, a table that has rows only in the
-    // common area is that one.
-    [[nodiscard]] static result<sql_table> find(query_run& in, std::string name,
+    // common area is read from there.
+    [[nodiscard]] static result<sql_table> find(query_context& in, std::string name,
                                                 bool may_be_common);
     [[nodiscard]] static std::vector<std::string> indexed_fields(const keyspace& in,
                                                                  std::string_view prefix);
@@ -83,7 +85,7 @@ struct sql_table {
     [[nodiscard]] std::string declaration() const;
     // Answers SQLite's question how the table is best read.
     [[nodiscard]] int plan(sqlite3_index_info& asked);
-    // For people.
+    // Describes an access, for people.
     [[nodiscard]] std::string describe(const table_access& access) const;
 };
 
@@ -106,7 +108,7 @@ struct column_findings {
 };
 
 // What the tables share while one query runs.
-struct query_run {
+struct query_context {
     struct field_order {
         int loops = 0;
         std::optional<ranked_keys> keys;
@@ -116,7 +118,7 @@ struct query_run {
         std::set<std::string, std::less<>> left_out; // some fields that `select *` does not show
     };
 
-    query_run(const sql_sources& of, std::string_view scope_given, query_bounds& bounds_given);
+    query_context(const sql_sources& of, std::string_view key_scope, query_bounds& limits_of_query);
     [[nodiscard]] std::span<const table_part> parts_of(const sql_table& table) const {
         return table.is_common ? std::span(&*common, 1) : std::span(areas);
     }
@@ -134,7 +136,7 @@ struct query_run {
     std::map<const sql_table*, table_findings> found;
 };
 
-// Makes `table` known to SQLite. It reads `*run`. The table and `run` must outlive the database.
-[[nodiscard]] bool add_table(sqlite3* database, sql_table& table, query_run* const* run);
+// Makes `table` known to SQLite. It reads `*run`. The table and `context` must outlive the database.
+[[nodiscard]] bool add_table(sqlite3* database, sql_table& table, query_context* const* context);
 
 } // namespace weft

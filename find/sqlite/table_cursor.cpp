@@ -15,18 +15,18 @@ constexpr int loops_without_index = 4;
 
 struct table_source {
     sql_table& table;
-    query_run* const* run;
+    query_context* const* context;
 };
 struct virtual_table : sqlite3_vtab {
     table_source source;
 };
 struct table_cursor : sqlite3_vtab_cursor {
     const sql_table& table;
-    query_run& run;
-    query_run::table_findings& found;
+    query_context& context;
+    query_context::table_findings& found;
     row_reader rows = {};
     std::string argument = {}; // of the function
-    // Of the loop that is under way.
+    // The state of the current loop.
     std::span<const table_part> parts = {}; // the first is being read
     const table_access* access = nullptr;
     key_range keys = {};
@@ -45,19 +45,19 @@ int guarded(Work work) noexcept {
     }
 }
 
-std::string_view text_of(sqlite3_value* given) {
-    const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(given));
-    return {text == nullptr ? "" : text, static_cast<std::size_t>(sqlite3_value_bytes(given))};
+std::string_view text_of(sqlite3_value* input) {
+    const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(input));
+    return {text == nullptr ? "" : text, static_cast<std::size_t>(sqlite3_value_bytes(input))};
 }
 
-value rank_of(sqlite3_value* given) {
-    switch (sqlite3_value_type(given)) {
-        case SQLITE_INTEGER: return sqlite3_value_int64(given);
-        case SQLITE_FLOAT: return sqlite3_value_double(given);
-        case SQLITE_TEXT: return text_of(given);
+value rank_of(sqlite3_value* input) {
+    switch (sqlite3_value_type(input)) {
+        case SQLITE_INTEGER: return sqlite3_value_int64(input);
+        case SQLITE_FLOAT: return sqlite3_value_double(input);
+        case SQLITE_TEXT: return text_of(input);
         case SQLITE_BLOB: {
-            const auto* first = static_cast<const std::byte*>(sqlite3_value_blob(given));
-            return value::of_bytes({first, static_cast<std::size_t>(sqlite3_value_bytes(given))});
+            const auto* first = static_cast<const std::byte*>(sqlite3_value_blob(input));
+            return value::of_bytes({first, static_cast<std::size_t>(sqlite3_value_bytes(input))});
         }
         default: return {};
     }
@@ -83,30 +83,30 @@ void narrow_by_pattern(key_range& keys, std::string_view pattern, bool is_like,
 }
 
 // SQLite checks each row again, so a range may hold too much.
-void narrow(key_range& keys, int relation, sqlite3_value* given, const std::string& prefix) {
-    int type = sqlite3_value_type(given);
+void narrow(key_range& keys, int relation, sqlite3_value* input, const std::string& prefix) {
+    int type = sqlite3_value_type(input);
     if (type == SQLITE_NULL || relation == SQLITE_INDEX_CONSTRAINT_ISNULL)
         return keys.only_before("");
     if (relation == SQLITE_INDEX_CONSTRAINT_EQ || relation == SQLITE_INDEX_CONSTRAINT_IS) {
         if (type != SQLITE_TEXT)
             return keys.only_before(prefix.empty() ? "\xFF" : ""); // ':' is in no number
-        keys.only_from(text_of(given));
-        return keys.only_upto(text_of(given));
+        keys.only_from(text_of(input));
+        return keys.only_upto(text_of(input));
     }
     if (type != SQLITE_TEXT) return;
     switch (relation) {
         case SQLITE_INDEX_CONSTRAINT_GT:
-        case SQLITE_INDEX_CONSTRAINT_GE: return keys.only_from(text_of(given));
+        case SQLITE_INDEX_CONSTRAINT_GE: return keys.only_from(text_of(input));
         case SQLITE_INDEX_CONSTRAINT_LT:
-        case SQLITE_INDEX_CONSTRAINT_LE: return keys.only_upto(text_of(given));
+        case SQLITE_INDEX_CONSTRAINT_LE: return keys.only_upto(text_of(input));
         default:
-            return narrow_by_pattern(keys, text_of(given), relation == SQLITE_INDEX_CONSTRAINT_LIKE,
+            return narrow_by_pattern(keys, text_of(input), relation == SQLITE_INDEX_CONSTRAINT_LIKE,
                                      prefix);
     }
 }
 
-void narrow(rank_range& ranks, int relation, sqlite3_value* given) {
-    value rank = relation == SQLITE_INDEX_CONSTRAINT_ISNULL ? value() : rank_of(given);
+void narrow(rank_range& ranks, int relation, sqlite3_value* input) {
+    value rank = relation == SQLITE_INDEX_CONSTRAINT_ISNULL ? value() : rank_of(input);
     bool takes_null =
         relation == SQLITE_INDEX_CONSTRAINT_IS || relation == SQLITE_INDEX_CONSTRAINT_ISNULL;
     if (!takes_null) ranks.only_above({value(), false});
@@ -120,7 +120,7 @@ void narrow(rank_range& ranks, int relation, sqlite3_value* given) {
 key_range all_keys(const table_cursor& at) {
     key_range out;
     out.only_prefix(at.table.prefix);
-    out.only_prefix(at.run.scope);
+    out.only_prefix(at.context.scope);
     return out;
 }
 
@@ -131,10 +131,10 @@ column_findings& findings_of(table_cursor& at, int column) {
 // An index hides the rows of the other kind. Numbers come first in it, and then the texts that begin like
 // one.
 void note_kinds(column_findings& into, const ranked_keys& index) {
-    constexpr int looked_at_max = 8;
+    constexpr int visited_max = 8;
     for (const value& from : {value(-HUGE_VAL), value("-"), value("0")}) {
         auto one = index.lower_bound(rank_probe{from, {}, false});
-        for (int left = looked_at_max; left > 0 && one != index.end(); --left, ++one)
+        for (int left = visited_max; left > 0 && one != index.end(); --left, ++one)
             into.note(one->key.rank);
     }
 }
@@ -142,17 +142,17 @@ void note_kinds(column_findings& into, const ranked_keys& index) {
 // The index for the access in the area that is being read; null if it goes by key.
 const ranked_keys* order_for(table_cursor& at) {
     const table_access& access = *at.access;
-    if (access.how == table_access::way::by_key) return nullptr;
+    if (access.how == table_access::method::by_key) return nullptr;
     const table_part& part = at.parts.front();
-    query_run::field_order& order = at.run.orders[{&at.table, &part, access.column}];
+    query_context::field_order& order = at.context.orders[{&at.table, &part, access.column}];
     if (order.keys) return &*order.keys;
     const std::string& field = at.table.field_at(access.column);
     const cell_reader cells{part.state};
-    auto may_grow = [&bounds = at.run.bounds](const value& rank) {
+    auto may_grow = [&bounds = at.context.bounds](const value& rank) {
         return bounds.take(std::int64_t(field_index::entry_bytes + rank.allocated_bytes())) &&
                bounds.may_go_on();
     };
-    if (access.how == table_access::way::by_index) {
+    if (access.how == table_access::method::by_index) {
         order.keys = cells.complete(
             *index_for(part.state.objects.indexes(), at.table.prefix, field), may_grow);
         note_kinds(findings_of(at, access.column), *order.keys);
@@ -173,16 +173,16 @@ int begin_part(table_cursor& at) {
         }
         if (at.rows.row() != nullptr) break;
     }
-    return at.run.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
+    return at.context.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
 }
 
-int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** given) {
+int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** input) {
     at.access = &access;
-    at.parts = at.run.parts_of(at.table);
+    at.parts = at.context.parts_of(at.table);
     at.keys = all_keys(at);
     at.ranks = {};
     for (const auto& [column, relation] : access.conditions) {
-        sqlite3_value* one = *given++;
+        sqlite3_value* one = *input++;
         if (column == sql_table::key_column) {
             narrow(at.keys, relation, one, at.table.prefix);
         } else if (column == at.table.area_column) {
@@ -285,9 +285,9 @@ int give_cell(table_cursor& at, sqlite3_context* to, int column) {
     } else if (column == sql_table::prefix_column) {
         made = at.argument;
     } else {
-        if (at.run.shows_all_columns && at.table.has_more_rows) note_left_out(at, row);
+        if (at.context.shows_all_columns && at.table.has_more_rows) note_left_out(at, row);
         content = cell_reader{at.parts.front().state}.json(row, made);
-        if (!at.run.bounds.may_go_on()) return SQLITE_INTERRUPT;
+        if (!at.context.bounds.may_go_on()) return SQLITE_INTERRUPT;
     }
     if (content != nullptr) {
         give(to, *content, content != &made);
@@ -324,9 +324,9 @@ sqlite3_module table_module() {
     out.xOpen = [](sqlite3_vtab* table, sqlite3_vtab_cursor** made) {
         return guarded([&] {
             const table_source& of = source_of(table);
-            query_run::table_findings& found = (*of.run)->found[&of.table];
+            query_context::table_findings& found = (*of.context)->found[&of.table];
             found.fields.resize(of.table.fields.size());
-            *made = new table_cursor{{}, of.table, **of.run, found};
+            *made = new table_cursor{{}, of.table, **of.context, found};
             return SQLITE_OK;
         });
     };
@@ -334,10 +334,10 @@ sqlite3_module table_module() {
         delete &cursor_of(at);
         return SQLITE_OK;
     };
-    out.xFilter = [](sqlite3_vtab_cursor* at, int number, const char*, int, sqlite3_value** given) {
+    out.xFilter = [](sqlite3_vtab_cursor* at, int number, const char*, int, sqlite3_value** input) {
         table_cursor& cursor = cursor_of(at);
         const table_access& access = cursor.table.accesses[static_cast<std::size_t>(number)];
-        return guarded([&] { return begin_loop(cursor, access, given); });
+        return guarded([&] { return begin_loop(cursor, access, input); });
     };
     out.xNext = [](sqlite3_vtab_cursor* at) {
         return guarded([&] { return next_row(cursor_of(at)); });
@@ -356,10 +356,10 @@ sqlite3_module table_module() {
 
 } // namespace
 
-bool add_table(sqlite3* database, sql_table& table, query_run* const* run) {
+bool add_table(sqlite3* database, sql_table& table, query_context* const* context) {
     static const sqlite3_module functions = table_module();
     return sqlite3_create_module_v2(
-               database, table.name.c_str(), &functions, new table_source{table, run},
+               database, table.name.c_str(), &functions, new table_source{table, context},
                [](void* own) { delete static_cast<table_source*>(own); }) == SQLITE_OK;
 }
 

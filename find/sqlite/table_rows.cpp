@@ -38,13 +38,13 @@ void key_range::only_prefix(std::string_view prefix) {
     only_before(std::string(prefix) + '\xFF');
 }
 
-void rank_range::only_above(end given) {
-    auto order = compare_as_sql(given.rank, low.rank);
-    if (std::is_gt(order) || (std::is_eq(order) && !given.is_in)) low = std::move(given);
+void rank_range::only_above(end bound) {
+    auto order = compare_as_sql(bound.rank, low.rank);
+    if (std::is_gt(order) || (std::is_eq(order) && !bound.is_in)) low = std::move(bound);
 }
-void rank_range::only_below(end given) {
-    auto order = high ? compare_as_sql(given.rank, high->rank) : std::weak_ordering::less;
-    if (std::is_lt(order) || (std::is_eq(order) && !given.is_in)) high = std::move(given);
+void rank_range::only_below(end bound) {
+    auto order = high ? compare_as_sql(bound.rank, high->rank) : std::weak_ordering::less;
+    if (std::is_lt(order) || (std::is_eq(order) && !bound.is_in)) high = std::move(bound);
 }
 
 // ---- rows

@@ -22,7 +22,7 @@ struct key_range {
     [[nodiscard]] bool holds(std::string_view key) const { return key >= first && key < end; }
 };
 
-// The ranks between two ends. A new one has all ranks that an index knows.
+// The ranks between two ends. By default it covers all ranks that an index knows.
 struct rank_range {
     struct end {
         value rank;
@@ -31,8 +31,8 @@ struct rank_range {
     end low;
     std::optional<end> high = {};
 
-    void only_above(end given);
-    void only_below(end given);
+    void only_above(end bound);
+    void only_below(end bound);
 };
 
 // Goes through the rows of a table. A row is the map of a key, or else the key's first object.

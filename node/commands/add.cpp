@@ -2,9 +2,9 @@
 
 namespace weft {
 
-int run(const add_command& given) {
-    return run_operation(given.to, "add",
-                         {{"members", members_given(given.members, given.to.as_string)}});
+int run(const add_command& args) {
+    return run_operation(args.to, "add",
+                         {{"members", members_from_args(args.members, args.to.as_string)}});
 }
 
 } // namespace weft

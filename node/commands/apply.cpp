@@ -14,11 +14,11 @@
 namespace weft {
 namespace json = boost::json;
 
-int run(const apply_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const apply_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     int status = done;
-    for (const std::string& file : given.files) {
+    for (const std::string& file : args.files) {
         std::ostringstream text;
         std::ifstream opened;
         if (file != "-") opened.open(file, std::ios::binary);

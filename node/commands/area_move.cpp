@@ -17,22 +17,21 @@ struct move_tally {
     std::optional<error> failed; // it ended early
 };
 
-move_tally move_keys(client& node, const area_move_command& given, bool dry_run) {
+move_tally move_keys(client& node, const area_move_command& args, bool dry_run) {
     move_tally out;
     progress_line progress = progress_line::for_terminal();
-    std::string timeout_ms = ms_parameter(given.from.timeout_s);
+    std::string timeout_ms = ms_parameter(args.from.timeout_s);
     for (std::string after;;) {
-        std::string target =
-            target_of({"move"}, {{"prefix", given.prefix},
-                                 {"to", given.to},
-                                 {"strip_prefix", given.strip_prefix ? "true" : ""},
-                                 {"dry_run", dry_run ? "true" : "false"},
-                                 {"after", after},
-                                 {"ack", given.from.ack},
-                                 {"timeout_ms", timeout_ms}});
+        std::string target = target_of({"move"}, {{"prefix", args.prefix},
+                                                  {"to", args.to},
+                                                  {"strip_prefix", args.strip_prefix ? "true" : ""},
+                                                  {"dry_run", dry_run ? "true" : "false"},
+                                                  {"after", after},
+                                                  {"ack", args.from.ack},
+                                                  {"timeout_ms", timeout_ms}});
         // The node requires these two parameters, and target_of leaves empty ones out.
-        if (given.prefix.empty()) target += "&prefix=";
-        if (given.to.empty()) target += "&to=";
+        if (args.prefix.empty()) target += "&prefix=";
+        if (args.to.empty()) target += "&to=";
         auto batch = node.ask("POST", target);
         if (!batch) {
             out.failed = batch.error();
@@ -54,7 +53,7 @@ std::string area_for_people(const std::string& name) {
     return name.empty() ? "the common area" : "the area " + name;
 }
 
-void print_tally(const move_tally& tally, const area_move_command& given, bool dry_run) {
+void print_tally(const move_tally& tally, const area_move_command& args, bool dry_run) {
     constexpr std::size_t left_shown = 20;
     std::string verb = dry_run ? "would be left: " : "left: ";
     for (std::size_t at = 0; at < tally.left.size() && at < left_shown; ++at)
@@ -62,41 +61,41 @@ void print_tally(const move_tally& tally, const area_move_command& given, bool d
     if (tally.left.size() > left_shown)
         say("… and " + std::to_string(tally.left.size() - left_shown) + " more; --json names all");
     say(counted(tally.keys, "key") + " (" + bytes_text(static_cast<double>(tally.bytes)) + ") " +
-        (dry_run ? "would move" : "moved") + " from " + area_for_people(given.from.area) + " to " +
-        area_for_people(given.to) +
-        (given.strip_prefix ? ", without the prefix '" + given.prefix + "'" : "") +
+        (dry_run ? "would move" : "moved") + " from " + area_for_people(args.from.area) + " to " +
+        area_for_people(args.to) +
+        (args.strip_prefix ? ", without the prefix '" + args.prefix + "'" : "") +
         (tally.left.empty() ? "" : "; " + counted(tally.left.size(), "key") + " left"));
 }
 
 } // namespace
 
-int run(const area_move_command& given) {
-    auto node = connect_to_write(given.from);
+int run(const area_move_command& args) {
+    auto node = connect_to_write(args.from);
     if (!node) return complain(node.error());
-    if (!given.dry_run && !given.json && !given.yes) {
-        move_tally plan = move_keys(*node, given, true);
+    if (!args.dry_run && !args.json && !args.yes) {
+        move_tally plan = move_keys(*node, args, true);
         if (plan.failed) return complain(*plan.failed);
-        print_tally(plan, given, true);
+        print_tally(plan, args, true);
         if (plan.keys == 0) return plan.left.empty() ? done : data_problem;
-        if (!confirm("Only members that hold " + area_for_people(given.to) +
+        if (!confirm("Only members that hold " + area_for_people(args.to) +
                      " will have these keys. Go on?")) {
             say_error("weft: nothing was moved");
             return data_problem;
         }
     }
-    move_tally tally = move_keys(*node, given, given.dry_run);
-    if (given.json) {
+    move_tally tally = move_keys(*node, args, args.dry_run);
+    if (args.json) {
         say_content(to_text(json::object{{"keys", tally.keys},
                                          {"bytes", tally.bytes},
                                          {"changes", tally.changes},
                                          {"left", tally.left},
-                                         {"dry_run", given.dry_run}}));
+                                         {"dry_run", args.dry_run}}));
     } else if (!tally.failed || tally.keys > 0) {
-        print_tally(tally, given, given.dry_run);
+        print_tally(tally, args, args.dry_run);
     }
     if (!tally.failed) return tally.left.empty() ? done : data_problem;
     int status = complain(*tally.failed);
-    if (tally.keys > 0 && !given.dry_run)
+    if (tally.keys > 0 && !args.dry_run)
         say_error("weft: each key is in one of the two areas; the same command moves the rest");
     return status;
 }

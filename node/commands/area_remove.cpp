@@ -6,24 +6,24 @@
 
 namespace weft {
 
-int run(const area_remove_command& given) {
-    auto node = client::connect(given.dir);
+int run(const area_remove_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto area = node->ask("GET", target_of({"areas", given.area}));
+    auto area = node->ask("GET", target_of({"areas", args.area}));
     if (!area) return complain(area.error());
-    std::string what = "area '" + given.area + "' with " +
+    std::string what = "area '" + args.area + "' with " +
                        counted(area->at("objects").to_number<std::uint64_t>(), "object") +
                        ", held by " + plain_list(area->at("holders"));
-    if (given.dry_run) {
-        if (note_missing_area(*node, given.area)) return data_problem;
+    if (args.dry_run) {
+        if (note_missing_area(*node, args.area)) return data_problem;
         say("would remove " + what);
         return done;
     }
-    if (!given.yes && ::isatty(STDIN_FILENO) == 1 && !confirm("Remove " + what + "?"))
+    if (!args.yes && ::isatty(STDIN_FILENO) == 1 && !confirm("Remove " + what + "?"))
         return data_problem;
     auto removed = node->ask(
-        "DELETE", target_of({"areas", given.area},
-                            {{"ack", given.ack}, {"timeout_ms", ms_parameter(given.timeout_s)}}));
+        "DELETE", target_of({"areas", args.area},
+                            {{"ack", args.ack}, {"timeout_ms", ms_parameter(args.timeout_s)}}));
     if (!removed) return complain(removed.error());
     say("removed " + what);
     return done;

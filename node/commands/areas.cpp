@@ -17,14 +17,14 @@ std::string holders_of(const json::object& area) {
 
 } // namespace
 
-int run(const areas_command& given) {
-    auto node = client::connect(given.dir);
+int run(const areas_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     std::vector<std::vector<std::string>> table{
         {"AREA", "STATE", "HOLDERS", "OBJECTS", "ON DISK", "OPS ONLY HERE", "CONFLICTS"}};
     std::vector<std::string> problems;
-    auto listed = each_area(*node, given.prefix, [&](const json::object& area) {
-        if (given.json) return say_content(to_text(area));
+    auto listed = each_area(*node, args.prefix, [&](const json::object& area) {
+        if (args.json) return say_content(to_text(area));
         table.push_back({plain(area.at("name")), plain(area.at("state")), holders_of(area),
                          plain(area.at("objects")),
                          bytes_text(area.at("disk_bytes").to_number<double>()),
@@ -33,13 +33,12 @@ int run(const areas_command& given) {
             problems.push_back(plain(area.at("name")) + ": " + plain(area.at("error")));
     });
     if (!listed) return complain(listed.error());
-    if (given.json) return done;
+    if (args.json) return done;
     if (table.size() > 1) {
         print_table(table, 3);
     } else {
-        say(given.prefix.empty()
-                ? "the node holds only the common area"
-                : "the node holds no area that begins with '" + given.prefix + "'");
+        say(args.prefix.empty() ? "the node holds only the common area"
+                                : "the node holds no area that begins with '" + args.prefix + "'");
     }
     for (const std::string& line : problems) say(line);
     return done;

@@ -11,10 +11,10 @@ namespace {
 
 // The given time in Unix milliseconds, as text. Without an offset the time is UTC. A stamp from --json, such
 // as "…Z+3", is accepted too; its counter, which orders the changes of one millisecond, is ignored.
-result<std::string> time_given(const std::string& given) {
-    if (given.empty()) return given;
-    std::size_t stamp = given.find("Z+");
-    std::string text = given.substr(0, stamp == given.npos ? stamp : stamp + 1);
+result<std::string> parse_time_argument(const std::string& argument) {
+    if (argument.empty()) return argument;
+    std::size_t stamp = argument.find("Z+");
+    std::string text = argument.substr(0, stamp == argument.npos ? stamp : stamp + 1);
     std::uint64_t now_ms = system_time().wall_ms();
     auto time = parse_time(text + "Z", now_ms);
     if (!time) time = parse_time(text, now_ms);
@@ -57,28 +57,28 @@ void print_entry(const json::object& entry) {
 
 } // namespace
 
-int run(const audit_command& given) {
-    auto since = time_given(given.since);
-    auto until = time_given(given.until);
+int run(const audit_command& args) {
+    auto since = parse_time_argument(args.since);
+    auto until = parse_time_argument(args.until);
     for (const auto& time : {since, until}) {
         if (time) continue;
         (void)complain(time.error());
         return wrong_usage;
     }
-    auto node = client::connect(given.dir, given.area);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     bool damaged = false;
     for (std::string from;;) {
         auto answer = node->ask("GET", target_of({"audit"}, {{"since", *since},
                                                              {"until", *until},
-                                                             {"key", given.key},
-                                                             {"prefix", given.prefix},
-                                                             {"strategy", given.strategy},
-                                                             {"replica", given.replica},
+                                                             {"key", args.key},
+                                                             {"prefix", args.prefix},
+                                                             {"strategy", args.strategy},
+                                                             {"replica", args.replica},
                                                              {"from", from}}));
         if (!answer) return complain(answer.error());
         for (const json::value& entry : answer->at("entries").as_array()) {
-            if (given.json) {
+            if (args.json) {
                 say_content(to_text(entry));
             } else {
                 print_entry(entry.as_object());

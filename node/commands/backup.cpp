@@ -21,12 +21,12 @@ void show(progress_line& line, const json::object& now) {
                     now.at("all_bytes").to_number<std::uint64_t>());
 }
 
-// Tells `waiting` whether the backup moves, and what hinders it.
+// Notifies `waiting` of the backup's progress, and what hinders it.
 class backup_watch {
 public:
     explicit backup_watch(wait_notice& waiting) : waiting_(waiting) {}
 
-    void look_at(const json::object& now) {
+    void update(const json::object& now) {
         if (!now.at("under_way").as_bool()) return;
         auto stored = now.at("stored_bytes").to_number<std::uint64_t>() +
                       now.at("reused_bytes").to_number<std::uint64_t>();
@@ -61,19 +61,18 @@ void print(const json::object& made) {
 }
 
 // A node with its own /tmp, or in a container, writes where the caller does not look.
-result<void> check_visible(const backup_command& given, const std::string& name) {
+result<void> check_visible(const backup_command& args, const std::string& name) {
     namespace fs = std::filesystem;
-    if (given.url.find("://") != given.url.npos || given.dir.find("://") != given.dir.npos)
-        return {};
+    if (args.url.find("://") != args.url.npos || args.dir.find("://") != args.dir.npos) return {};
     std::error_code failure;
-    bool is_whole = given.area.empty();
-    for (fs::directory_iterator at(fs::path(given.url) / (is_whole ? "backups" : ""), failure);
+    bool is_whole = args.area.empty();
+    for (fs::directory_iterator at(fs::path(args.url) / (is_whole ? "backups" : ""), failure);
          !failure && at != fs::directory_iterator(); at.increment(failure)) {
         if (!is_whole || at->path().filename().string().find(name) != std::string::npos) return {};
     }
     if (failure == std::errc::permission_denied) return {};
     return fail(errc::not_found,
-                "the node has written backup '" + name + "' to its " + given.url +
+                "the node has written backup '" + name + "' to its " + args.url +
                     ", and it is not there for this command. The node sees other files, as with "
                     "systemd's PrivateTmp or in a container, and the backup may vanish with it. "
                     "Name a folder that both see");
@@ -81,36 +80,36 @@ result<void> check_visible(const backup_command& given, const std::string& name)
 
 } // namespace
 
-int run(const backup_command& given) {
-    warn_of_exposed(given.options.store);
-    auto node = client::connect(given.dir, given.area);
+int run(const backup_command& args) {
+    warn_of_exposed(args.options.store);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     auto asked = std::async(std::launch::async, [&] {
         return node->ask(
             "POST", target_of({"backup"}),
-            to_text(json_of(backup_request{given.url, given.options, given.new_archive})));
+            to_text(json_of(backup_request{args.url, args.options, args.new_archive})));
     });
     progress_line line = progress_line::for_terminal();
-    auto watcher = client::connect(given.dir, given.area);
+    auto watcher = client::connect(args.dir, args.area);
     {
-        wait_notice waiting(given.url);
+        wait_notice waiting(args.url);
         backup_watch watch(waiting);
         std::chrono::milliseconds pause(300);
         while (asked.wait_for(pause) != std::future_status::ready) {
-            if (!line.due()) pause = std::chrono::seconds(2); // nobody looks
+            if (!line.due()) pause = std::chrono::seconds(2); // no progress line is shown
             if (!watcher) continue;
             auto status = watcher->ask("GET", target_of({"status"}));
             if (!status || !status->at("backup").is_object()) continue;
             show(line, status->at("backup").as_object());
-            watch.look_at(status->at("backup").as_object());
+            watch.update(status->at("backup").as_object());
         }
     }
     line.clear();
     auto made = asked.get();
     if (!made) return complain(made.error());
-    if (auto seen = check_visible(given, plain(made->at("name"))); !seen)
+    if (auto seen = check_visible(args, plain(made->at("name"))); !seen)
         return complain(seen.error());
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*made));
     } else {
         print(made->as_object());

@@ -62,14 +62,14 @@ result<void> extend_by_common(archive_reader& area, archive_reader& common,
 }
 
 // `store` is `whole`, or an area of it.
-int list(const backups_command& given, object_store& whole, object_store& store) {
+int list(const backups_command& args, object_store& whole, object_store& store) {
     auto common = archive_reader::open(whole);
     if (!common) return complain(common.error());
-    auto archive = given.area.empty() ? common : archive_reader::open(store);
+    auto archive = args.area.empty() ? common : archive_reader::open(store);
     if (!archive) return complain(archive.error());
     auto ranges = archive->ranges();
     if (!ranges) return complain(ranges.error());
-    if (!given.area.empty()) {
+    if (!args.area.empty()) {
         if (auto extended = extend_by_common(*archive, *common, *ranges); !extended)
             return complain(extended.error());
     }
@@ -77,7 +77,7 @@ int list(const backups_command& given, object_store& whole, object_store& store)
     if (!members) return complain(members.error());
     auto areas = archived_areas(store);
     if (!areas) return complain(areas.error());
-    if (given.json) {
+    if (args.json) {
         json::array backups;
         for (const listed_backup& one : archive->backups()) backups.push_back(json_of(one));
         json::array times;
@@ -93,7 +93,7 @@ int list(const backups_command& given, object_store& whole, object_store& store)
                                          {"archived_until", std::move(archived)}}));
         return done;
     }
-    say((given.area.empty() ? "" : "area '" + given.area + "' of ") + "cluster '" +
+    say((args.area.empty() ? "" : "area '" + args.area + "' of ") + "cluster '" +
         common->about().cluster + "', since " + time_text(archive->about().made_ms));
     if (!areas->empty())
         say(some_of(*areas) +
@@ -123,10 +123,10 @@ int list(const backups_command& given, object_store& whole, object_store& store)
     return done;
 }
 
-int show(const backups_command& given, object_store& store) {
+int show(const backups_command& args, object_store& store) {
     auto archive = archive_reader::open(store);
     if (!archive) return complain(archive.error());
-    auto found = archive->find(given.name);
+    auto found = archive->find(args.name);
     if (!found) return complain(found.error());
     const listed_backup& one = **found;
     const backup_manifest& what = one.what;
@@ -148,7 +148,7 @@ int show(const backups_command& given, object_store& store) {
         if (!part.name.empty()) areas.push_back(area);
         of_areas[area] = part.name.empty() ? json::value() : json::value(part.name);
     }
-    if (given.json) {
+    if (args.json) {
         json::object out = json_of(one);
         out["areas"] = std::move(of_areas);
         auto objects = archive->objects_for(what);
@@ -189,13 +189,13 @@ progress_function shown_in(progress_line& line, wait_notice& waiting) {
     };
 }
 
-int verify_fast(const backups_command& given, object_store& store, wait_notice& waiting) {
+int verify_fast(const backups_command& args, object_store& store, wait_notice& waiting) {
     progress_line line = progress_line::for_terminal();
     auto found = check_objects(store, shown_in(line, waiting));
     line.clear();
     if (!found) return complain(found.error());
     bool good = found->damaged.empty() && found->missing.empty();
-    if (given.json) {
+    if (args.json) {
         json::array damaged;
         for (const error& why : found->damaged) damaged.push_back(json::string(why.detail));
         json::array missing(found->missing.begin(), found->missing.end());
@@ -212,25 +212,25 @@ int verify_fast(const backups_command& given, object_store& store, wait_notice& 
     return good ? done : data_problem;
 }
 
-int verify(const backups_command& given, object_store& store, wait_notice& waiting) {
-    if (given.fast) return verify_fast(given, store, waiting);
+int verify(const backups_command& args, object_store& store, wait_notice& waiting) {
+    if (args.fast) return verify_fast(args, store, waiting);
     system_time time;
     progress_line line = progress_line::for_terminal();
-    auto all = verify_archive(store, time, given.name, shown_in(line, waiting));
+    auto all = verify_archive(store, time, args.name, shown_in(line, waiting));
     line.clear();
     if (!all) return complain(all.error());
     auto holes = find_holes(store);
     if (!holes) return complain(holes.error());
     bool good = holes->missing.empty();
-    json::array told;
+    json::array listed;
     std::map<std::string, bool> areas; // whether all of each is good
     for (const verified_moment& one : *all) {
         good = good && !one.problem;
         if (!one.area.empty()) areas.try_emplace(one.area, true).first->second &= !one.problem;
-        if (given.json) {
-            told.push_back(json::object{
+        if (args.json) {
+            listed.push_back(json::object{
                 {"name", one.name},
-                {"area", one.area.empty() ? given.area : one.area},
+                {"area", one.area.empty() ? args.area : one.area},
                 {"good", !one.problem},
                 {"error", one.problem ? json::value(one.problem->detail) : json::value()},
                 {"digest_compared", one.compared},
@@ -252,8 +252,8 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
     for (const missing_runs& one : holes->missing) missing.push_back(json::string(to_string(one)));
     json::array gaps;
     for (const missing_runs& one : holes->gaps) gaps.push_back(json::string(to_string(one)));
-    if (given.json) {
-        say_content(to_text(json::object{{"moments", std::move(told)},
+    if (args.json) {
+        say_content(to_text(json::object{{"moments", std::move(listed)},
                                          {"missing", std::move(missing)},
                                          {"gaps", std::move(gaps)}}));
     } else {
@@ -272,14 +272,14 @@ int verify(const backups_command& given, object_store& store, wait_notice& waiti
     return good ? done : data_problem;
 }
 
-int repair(const backups_command& given, object_store& store, wait_notice& waiting) {
+int repair(const backups_command& args, object_store& store, wait_notice& waiting) {
     system_time time;
     system_random random;
     progress_line line = progress_line::for_terminal();
     auto outcome = repair_archive(store, time, random, shown_in(line, waiting));
     line.clear();
     if (!outcome) return complain(outcome.error());
-    if (given.json) {
+    if (args.json) {
         json::array missing;
         for (const missing_runs& one : outcome->left)
             missing.push_back(json::string(to_string(one)));
@@ -294,8 +294,8 @@ int repair(const backups_command& given, object_store& store, wait_notice& waiti
     return outcome->left.empty() ? done : data_problem;
 }
 
-int tell_expired(const backups_command& given, const expiry_report& r) {
-    if (given.json) {
+int print_expired(const backups_command& args, const expiry_report& r) {
+    if (args.json) {
         json::array backups(r.backups.begin(), r.backups.end());
         say_content(
             to_text(json::object{{"backups", std::move(backups)},
@@ -309,9 +309,9 @@ int tell_expired(const backups_command& given, const expiry_report& r) {
         return done;
     }
     if (!r.doubt.empty()) say_error("weft: " + r.doubt);
-    std::string would = given.dry_run ? "would be " : "";
+    std::string would = args.dry_run ? "would be " : "";
     for (const std::string& name : r.backups)
-        say("backup " + name + " " + (given.dry_run ? "would go" : "is gone"));
+        say("backup " + name + " " + (args.dry_run ? "would go" : "is gone"));
     if (r.area_backups > 0)
         say(counted(r.area_backups, "backup") + " of areas " + would + "deleted");
     if (r.deleted > 0)
@@ -329,36 +329,36 @@ int tell_expired(const backups_command& given, const expiry_report& r) {
 
 } // namespace
 
-int run(const backups_command& given) {
+int run(const backups_command& args) {
     using what = backups_command::what;
-    warn_of_exposed(given.store);
-    auto store = open_store(given.url, given.store);
+    warn_of_exposed(args.store);
+    auto store = open_store(args.url, args.store);
     if (!store) return complain(store.error());
     wait_notice waiting((*store)->place());
-    (*store)->tell_waits([&](const std::string& why) { waiting.is_hindered_by(why); });
+    (*store)->set_wait_callback([&](const std::string& why) { waiting.is_hindered_by(why); });
     system_time time;
     std::unique_ptr<object_store> area;
-    if (!given.area.empty()) {
+    if (!args.area.empty()) {
         auto about = read_about(**store);
         auto all = about ? archived_areas(**store) : fail(about.error());
-        auto there = all ? check_archived(**store, *all, given.area) : fail(all.error());
+        auto there = all ? check_archived(**store, *all, args.area) : fail(all.error());
         if (!there) return complain(there.error());
-        area = open_area_objects(**store, given.area);
+        area = open_area_objects(**store, args.area);
     }
     object_store& chosen = area ? *area : **store;
-    switch (given.asked) {
-        case what::list: return list(given, **store, chosen);
-        case what::show: return show(given, chosen);
-        case what::verify: return verify(given, chosen, waiting);
-        case what::repair: return repair(given, **store, waiting);
+    switch (args.asked) {
+        case what::list: return list(args, **store, chosen);
+        case what::show: return show(args, chosen);
+        case what::verify: return verify(args, chosen, waiting);
+        case what::repair: return repair(args, **store, waiting);
         case what::remove: {
-            auto gone = delete_backup(**store, given.name, time.wall_ms(), given.area);
-            return gone ? tell_expired(given, *gone) : complain(gone.error());
+            auto gone = delete_backup(**store, args.name, time.wall_ms(), args.area);
+            return gone ? print_expired(args, *gone) : complain(gone.error());
         }
         case what::expire: {
-            auto gone = expire(**store, given.keep_days * day_ms, given.keep_full, time.wall_ms(),
-                               given.dry_run);
-            return gone ? tell_expired(given, *gone) : complain(gone.error());
+            auto gone = expire(**store, args.keep_days * day_ms, args.keep_full, time.wall_ms(),
+                               args.dry_run);
+            return gone ? print_expired(args, *gone) : complain(gone.error());
         }
     }
     return wrong_usage;

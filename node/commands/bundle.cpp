@@ -49,23 +49,23 @@ std::FILE* open_private(const std::string& file) {
 
 } // namespace
 
-int run(const bundle_command& given) {
-    bool prints = given.file == "-";
+int run(const bundle_command& args) {
+    bool prints = args.file == "-";
     if (prints && ::isatty(STDOUT_FILENO) == 1) {
         say_error("weft: a bundle is no text for a terminal: name a file, or a program behind |");
         return wrong_usage;
     }
-    auto node = client::connect(given.dir, given.area);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    std::string since = given.since.empty() ? std::string() : position_in(given.since);
-    if (since.empty()) since = given.since;
+    std::string since = args.since.empty() ? std::string() : position_in(args.since);
+    if (since.empty()) since = args.since;
     std::unique_ptr<std::FILE, file_closer> out(prints ? stdout : nullptr);
     std::uint64_t runs = 0;
     std::uint64_t size = 0;
     auto unwritten = [&] {
         std::string why = std::strerror(errno);
         return complain(
-            {errc::io_failed, (prints ? "standard output" : path_text(given.file)) + ": " + why});
+            {errc::io_failed, (prints ? "standard output" : path_text(args.file)) + ": " + why});
     };
     for (;;) {
         auto part = node->ask_text("GET", target_of({"bundle"}, {{"since", since}}));
@@ -74,8 +74,8 @@ int run(const bundle_command& given) {
         auto content = read_bundles(shared_bytes(bytes(data.begin(), data.end())));
         if (!content) return complain(content.error());
         const bundle_content& one = content->front();
-        if (one.runs.empty() && runs > 0) break; // an empty bundle still tells our position
-        if (!out) out.reset(open_private(given.file));
+        if (one.runs.empty() && runs > 0) break; // an empty bundle still carries our position
+        if (!out) out.reset(open_private(args.file));
         if (!out || std::fwrite(part->data(), 1, part->size(), out.get()) != part->size())
             return unwritten();
         runs += one.runs.size();
@@ -85,13 +85,13 @@ int run(const bundle_command& given) {
     }
     if (prints ? std::fflush(stdout) != 0 : std::fclose(out.release()) != 0) return unwritten();
     if (!prints) {
-        say(given.file + ": " +
+        say(args.file + ": " +
             (runs == 0
                  ? "nothing is newer; it only says what is here"
                  : std::to_string(size) + " bytes; another node takes them with: weft apply " +
-                       word_for_shell(given.file) + area_option(given.area)));
+                       word_for_shell(args.file) + area_option(args.area)));
     }
-    if (given.area.empty()) warn_of_other_areas(*node, "bundle");
+    if (args.area.empty()) warn_of_other_areas(*node, "bundle");
     return done;
 }
 

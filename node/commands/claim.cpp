@@ -6,10 +6,10 @@
 namespace weft {
 namespace json = boost::json;
 
-int run(const claim_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const claim_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    json::array gone(given.gone.begin(), given.gone.end());
+    json::array gone(args.gone.begin(), args.gone.end());
     auto answer = node->ask("POST", target_of({"claim"}), to_text(json::object{{"gone", gone}}));
     if (!answer) return complain(answer.error());
     say("claimed: this replica spends the rights of its earlier ids");

@@ -3,8 +3,8 @@
 
 namespace weft {
 
-int run(const completion_command& given) {
-    say_as_is(given.script);
+int run(const completion_command& args) {
+    say_as_is(args.script);
     return done;
 }
 

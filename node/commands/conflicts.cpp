@@ -98,35 +98,35 @@ result<std::string> whole_file(const std::string& name) {
     return out;
 }
 
-int resolve(client& node, const conflicts_command& given) {
-    json::object body{{"id", given.seen}, {"who", given.who.empty() ? user_name() : given.who}};
-    if (given.take > 0) {
-        body["take"] = given.take;
-    } else if (given.remove) {
+int resolve(client& node, const conflicts_command& args) {
+    json::object body{{"id", args.seen}, {"who", args.who.empty() ? user_name() : args.who}};
+    if (args.take > 0) {
+        body["take"] = args.take;
+    } else if (args.remove) {
         body["remove"] = true;
     } else {
-        result<std::string> text = given.value.value_or("");
-        if (!given.merge_file.empty()) text = whole_file(given.merge_file);
+        result<std::string> text = args.value.value_or("");
+        if (!args.merge_file.empty()) text = whole_file(args.merge_file);
         if (!text) return complain(text.error());
-        auto content = value_given(*text, given.to);
+        auto content = value_from_args(*text, args.to);
         if (!content) return complain(content.error());
         body["value"] = std::move(*content);
     }
-    if (given.seen.empty()) {
-        auto there = node.ask("GET", target_of({"conflicts", given.to.key}));
+    if (args.seen.empty()) {
+        auto there = node.ask("GET", target_of({"conflicts", args.to.key}));
         if (!there) return complain(there.error());
         const json::array& all = there->at("conflicts").as_array();
         if (all.size() > 1) {
-            return complain({errc::invalid_argument, "the key '" + given.to.key + "' has " +
+            return complain({errc::invalid_argument, "the key '" + args.to.key + "' has " +
                                                          std::to_string(all.size()) +
                                                          " conflicts; name one with --seen ID"});
         }
         body["id"] = all.front().at("id");
     }
-    std::string timeout_ms = ms_parameter(given.to.timeout_s);
+    std::string timeout_ms = ms_parameter(args.to.timeout_s);
     auto answer = node.ask(
         "POST",
-        target_of({"conflicts", given.to.key}, {{"ack", given.to.ack}, {"timeout_ms", timeout_ms}}),
+        target_of({"conflicts", args.to.key}, {{"ack", args.to.ack}, {"timeout_ms", timeout_ms}}),
         to_text(body));
     return answer ? done : complain(answer.error());
 }
@@ -142,42 +142,42 @@ std::string sibling_line(const json::object& one) {
            plain_or_dash(one.at("dot"));
 }
 
-int run(const conflicts_command& given) {
+int run(const conflicts_command& args) {
     using what = conflicts_command::what;
     bool decides =
-        given.take > 0 || given.remove || !given.merge_file.empty() || given.value.has_value();
-    if (given.asked == what::resolve && !decides) {
+        args.take > 0 || args.remove || !args.merge_file.empty() || args.value.has_value();
+    if (args.asked == what::resolve && !decides) {
         say_error("weft conflicts resolve: one of --take, --value, --merge and --remove is needed");
         return wrong_usage;
     }
-    auto node = given.asked == what::resolve ? connect_to_write(given.to)
-                                             : client::connect(given.to.dir, given.to.area);
+    auto node = args.asked == what::resolve ? connect_to_write(args.to)
+                                            : client::connect(args.to.dir, args.to.area);
     if (!node) return complain(node.error());
-    if (given.asked == what::resolve) return resolve(*node, given);
-    if (given.asked == what::watch) {
+    if (args.asked == what::resolve) return resolve(*node, args);
+    if (args.asked == what::watch) {
         return follow(*node,
-                      target_of({"watch"}, {{"conflicts", "true"}, {"prefix", given.to.key}}));
+                      target_of({"watch"}, {{"conflicts", "true"}, {"prefix", args.to.key}}));
     }
-    bool show = given.asked == what::show;
-    std::uint64_t left = given.limit;
+    bool show = args.asked == what::show;
+    std::uint64_t left = args.limit;
     for (std::string after;;) {
         std::string limit = left > 0 ? std::to_string(left) : "";
-        std::string target = show ? target_of({"conflicts", given.to.key}, {{"after", after}})
-                                  : target_of({"conflicts"}, {{"prefix", given.to.key},
-                                                              {"all", given.all ? "true" : ""},
+        std::string target = show ? target_of({"conflicts", args.to.key}, {{"after", after}})
+                                  : target_of({"conflicts"}, {{"prefix", args.to.key},
+                                                              {"all", args.all ? "true" : ""},
                                                               {"limit", limit},
                                                               {"after", after}});
         auto answer = node->ask("GET", target);
         if (!answer) return complain(answer.error());
         const json::array& page = answer->at("conflicts").as_array();
-        print_all(page, given.json);
+        print_all(page, args.json);
         const json::value& next = answer->at("next");
         if (next.is_null()) {
-            if (!show && given.to.area.empty()) warn_of_conflicts_in_areas(*node);
+            if (!show && args.to.area.empty()) warn_of_conflicts_in_areas(*node);
             return done;
         }
-        if (given.limit > 0) left -= page.size();
-        if (given.limit > 0 && left == 0) {
+        if (args.limit > 0) left -= page.size();
+        if (args.limit > 0 && left == 0) {
             say_error("weft: there are more; raise --limit, or name a prefix");
             return done;
         }

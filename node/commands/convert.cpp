@@ -4,8 +4,8 @@
 
 namespace weft {
 
-int run(const convert_command& given) {
-    auto count = commit_operation(given.to, "convert", {});
+int run(const convert_command& args) {
+    auto count = commit_operation(args.to, "convert", {});
     if (!count) return complain(count.error());
     say(to_text(*count) + " converted");
     return done;

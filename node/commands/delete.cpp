@@ -35,16 +35,16 @@ bool concerns_one_key(errc why) {
 
 class deletion {
 public:
-    deletion(client& node, const delete_command& given) : node_(node), given_(given) {}
+    deletion(client& node, const delete_command& args) : node_(node), args_(args) {}
 
     int perform() {
         std::optional<error> failed;
-        if (given_.prefix) {
-            if (auto here = check_state_is_here(node_, given_.to.area); !here)
+        if (args_.prefix) {
+            if (auto here = check_state_is_here(node_, args_.to.area); !here)
                 return complain(here.error());
             auto all = count();
             if (!all) return complain(all.error());
-            if (*all > 0 && !given_.dry_run && !given_.yes &&
+            if (*all > 0 && !args_.dry_run && !args_.yes &&
                 !confirm("Delete " + part_phrase() + counted(*all, "key") + prefix_phrase() +
                          "?")) {
                 say_error("weft: nothing was deleted");
@@ -52,7 +52,7 @@ public:
             }
             failed = each_page(*all);
         } else {
-            const std::vector<std::string> named = each_once(given_.members);
+            const std::vector<std::string> named = each_once(args_.members);
             std::span<const std::string> keys = named;
             for (; !keys.empty() && !failed;
                  keys = keys.subspan(std::min(deleted_at_once, keys.size())))
@@ -60,11 +60,11 @@ public:
         }
         progress_.clear();
         // One key was asked for, so there is nothing to count.
-        bool is_plain = !given_.prefix && given_.members.size() == 1 && !given_.dry_run;
-        if (given_.json) {
+        bool is_plain = !args_.prefix && args_.members.size() == 1 && !args_.dry_run;
+        if (args_.json) {
             say_content(to_text(summary()));
         } else if (!is_plain) {
-            say_summary();
+            print_summary();
         }
         if (failed) return complain(*failed);
         return refused_.empty() ? done : data_problem;
@@ -72,18 +72,18 @@ public:
 
 private:
     [[nodiscard]] std::string prefix_phrase() const {
-        return given_.prefix->empty() ? "" : " that begin with '" + *given_.prefix + "'";
+        return args_.prefix->empty() ? "" : " that begin with '" + *args_.prefix + "'";
     }
 
-    // The words that say that --field or --type deletes only a part of each key.
+    // The phrase which says that --field or --type deletes only a part of each key.
     [[nodiscard]] std::string part_phrase() const {
-        if (!given_.to.fields.empty()) return "a field of ";
-        return given_.to.type.empty() ? "" : "each " + given_.to.type + " among ";
+        if (!args_.to.fields.empty()) return "a field of ";
+        return args_.to.type.empty() ? "" : "each " + args_.to.type + " among ";
     }
 
     result<std::uint64_t> count() {
         auto found =
-            node_.ask("GET", target_of({"keys"}, {{"prefix", *given_.prefix}, {"count", "true"}}));
+            node_.ask("GET", target_of({"keys"}, {{"prefix", *args_.prefix}, {"count", "true"}}));
         if (!found) return fail(found.error());
         return found->at("count").to_number<std::uint64_t>();
     }
@@ -92,10 +92,10 @@ private:
         std::string limit = std::to_string(deleted_at_once);
         for (std::string after;;) {
             auto page =
-                node_.ask("GET", target_of({"keys"}, {{"prefix", *given_.prefix},
+                node_.ask("GET", target_of({"keys"}, {{"prefix", *args_.prefix},
                                                       {"after", after},
                                                       {"limit", limit},
-                                                      {"bounded", given_.dry_run ? "true" : ""}}));
+                                                      {"bounded", args_.dry_run ? "true" : ""}}));
             if (!page) return page.error();
             bounded_.clear();
             if (const json::value* named = page->as_object().if_contains("bounded")) {
@@ -113,14 +113,14 @@ private:
 
     std::optional<error> take(std::span<const std::string> keys) {
         if (keys.empty()) return std::nullopt;
-        return given_.dry_run ? look_at(keys) : erase(keys);
+        return args_.dry_run ? preview(keys) : erase(keys);
     }
 
     // What would go.
-    std::optional<error> look_at(std::span<const std::string> keys) {
+    std::optional<error> preview(std::span<const std::string> keys) {
         for (const std::string& key : keys) {
             // A key that was just listed is there. Asking for each one would take long.
-            bool is_listed = given_.prefix && given_.to.type.empty() && given_.to.fields.empty() &&
+            bool is_listed = args_.prefix && args_.to.type.empty() && args_.to.fields.empty() &&
                              !bounded_.contains(key);
             if (auto refusal = is_listed ? std::nullopt : refusal_of(key)) {
                 if (!concerns_one_key(refusal->code)) return refusal;
@@ -135,15 +135,15 @@ private:
 
     // Why the node would not delete that key, or its field.
     std::optional<error> refusal_of(const std::string& key) {
-        std::string field = field_parameter(given_.to.fields);
+        std::string field = field_parameter(args_.to.fields);
         auto there = node_.ask(
-            "GET", target_of({"objects", key}, {{"type", given_.to.type}, {"field", field}}));
+            "GET", target_of({"objects", key}, {{"type", args_.to.type}, {"field", field}}));
         if (!there) {
             bool is_large = there.error().code == errc::over_limit; // too large to show, but there
             return is_large ? std::nullopt : std::optional(there.error());
         }
         const json::array chosen{there->at("type")};
-        const json::array& types = given_.to.type.empty() ? there->at("types").as_array() : chosen;
+        const json::array& types = args_.to.type.empty() ? there->at("types").as_array() : chosen;
         if (std::find(types.begin(), types.end(), "bounded_counter") == types.end())
             return std::nullopt;
         return error{errc::wrong_type,
@@ -155,8 +155,8 @@ private:
     std::optional<error> erase(std::span<const std::string> keys) {
         json::array operations;
         for (const std::string& key : keys)
-            operations.push_back(operation_on(key, given_.to, "delete"));
-        auto answer = commit_operations(node_, given_.to, std::move(operations));
+            operations.push_back(operation_on(key, args_.to, "delete"));
+        auto answer = commit_operations(node_, args_.to, std::move(operations));
         if (answer) {
             keys_ += keys.size();
             if (answer->at("change").is_null()) return std::nullopt;
@@ -175,7 +175,7 @@ private:
 
     void refuse(const std::string& key, const error& why) {
         // Somebody else deleted it since it was listed.
-        if (given_.prefix && why.code == errc::not_found) return;
+        if (args_.prefix && why.code == errc::not_found) return;
         progress_.clear();
         complain(why);
         refused_.push_back(
@@ -188,27 +188,27 @@ private:
             {"changes", changes_},
             {"first_change", first_change_.empty() ? json::value() : json::value(first_change_)},
             {"refused", refused_},
-            {"dry_run", given_.dry_run}};
+            {"dry_run", args_.dry_run}};
     }
 
-    void say_summary() const {
+    void print_summary() const {
         for (const std::string& key : shown_) say(key);
-        if (keys_ > shown_.size() && given_.dry_run)
+        if (keys_ > shown_.size() && args_.dry_run)
             say("… and " + std::to_string(keys_ - shown_.size()) + " more");
-        std::string what = given_.to.fields.empty() ? "" : "a field of ";
-        if (given_.dry_run) return say(what + counted(keys_, "key") + " would be deleted");
+        std::string what = args_.to.fields.empty() ? "" : "a field of ";
+        if (args_.dry_run) return say(what + counted(keys_, "key") + " would be deleted");
         say(what + counted(keys_, "key") + " deleted" +
             (changes_ > 1 ? ", in " + counted(changes_, "change") : ""));
-        if (given_.prefix && !first_change_.empty()) {
+        if (args_.prefix && !first_change_.empty()) {
             say("to bring them back: weft revert " +
-                (given_.prefix->empty() ? std::string("--all")
-                                        : "--prefix " + word_for_shell(*given_.prefix)) +
-                " --deleted --before " + first_change_ + area_option(given_.to.area));
+                (args_.prefix->empty() ? std::string("--all")
+                                       : "--prefix " + word_for_shell(*args_.prefix)) +
+                " --deleted --before " + first_change_ + area_option(args_.to.area));
         }
     }
 
     client& node_;
-    const delete_command& given_;
+    const delete_command& args_;
     progress_line progress_ = progress_line::for_terminal();
     std::uint64_t keys_ = 0; // that were deleted, or would be
     std::uint64_t changes_ = 0;
@@ -220,10 +220,10 @@ private:
 
 } // namespace
 
-int run(const delete_command& given) {
-    auto node = connect_to_write(given.to);
+int run(const delete_command& args) {
+    auto node = connect_to_write(args.to);
     if (!node) return complain(node.error());
-    return deletion(*node, given).perform();
+    return deletion(*node, args).perform();
 }
 
 } // namespace weft

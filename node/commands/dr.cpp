@@ -43,9 +43,9 @@ void print_regions(const json::object& now) {
     print_table(table, 5);
 }
 
-int print_status(const dr_command& given, const json::object& now) {
-    auto last = last_drill(given.dir);
-    if (given.json) {
+int print_status(const dr_command& args, const json::object& now) {
+    auto last = last_drill(args.dir);
+    if (args.json) {
         json::object all = now;
         all["last_drill"] = last ? *last : json::value();
         say_content(to_text(all));
@@ -89,8 +89,8 @@ int print_plan(const runbook& book) {
     return done;
 }
 
-int show(const dr_command& given, const json::object& book) {
-    if (given.json) {
+int show(const dr_command& args, const json::object& book) {
+    if (args.json) {
         say_content(to_text(book));
     } else {
         print_steps(book);
@@ -98,17 +98,17 @@ int show(const dr_command& given, const json::object& book) {
     return book.at("done").as_bool() ? done : data_problem;
 }
 
-int run_here(const dr_command& given, const runbook& book, runbook_progress& progress) {
+int run_here(const dr_command& args, const runbook& book, runbook_progress& progress) {
     progress.by = "this command";
-    runbook_surroundings around{given.dir,
+    runbook_surroundings around{args.dir,
                                 [](const runbook_progress&) -> result<void> { return {}; }};
     auto worked = work_through(book, progress, around, {});
     if (!worked) return complain(worked.error());
-    return show(given, json_of(progress, book));
+    return show(args, json_of(progress, book));
 }
 
-int run_by_primary(const dr_command& given, const runbook_progress& asked) {
-    auto node = client::connect(given.dir);
+int run_by_primary(const dr_command& args, const runbook_progress& asked) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto begun = node->ask("POST", target_of({"dr"}), encode_runbook(asked));
     if (!begun) return complain(begun.error());
@@ -125,7 +125,7 @@ int run_by_primary(const dr_command& given, const runbook_progress& asked) {
         if (now) heard = std::chrono::steady_clock::now();
         if (now && !now->at("runbook_runs").as_bool()) {
             line.clear();
-            return show(given, now->at("runbook").as_object());
+            return show(args, now->at("runbook").as_object());
         }
         if (now && now->at("runbook").is_object()) {
             for (const json::value& one : now->at("runbook").at("steps").as_array()) {
@@ -145,9 +145,9 @@ bool understands(const runbook& book, const std::string& dir) {
     for (const runbook_step& step : book.steps) {
         for (const runbook_action* one : {&step.before, &step.action, &step.after, &step.undo}) {
             if (one->what != runbook_action::kind::weft) continue;
-            std::vector<const char*> words{"weft"};
-            for (const std::string& word : one->words) words.push_back(word.c_str());
-            auto read = parse_command_line(static_cast<int>(words.size()), words.data());
+            std::vector<const char*> argv{"weft"};
+            for (const std::string& arg : one->argv) argv.push_back(arg.c_str());
+            auto read = parse_command_line(static_cast<int>(argv.size()), argv.data());
             if (std::holds_alternative<command>(read)) continue;
             say_error("weft: the step '" + step.name + "' says: " + to_string(*one));
             return false;
@@ -158,41 +158,41 @@ bool understands(const runbook& book, const std::string& dir) {
 
 } // namespace
 
-int run(const dr_command& given) {
+int run(const dr_command& args) {
     using what = dr_command::what;
-    if (given.asked == what::list) {
+    if (args.asked == what::list) {
         for (std::string_view name : shipped_runbooks()) {
             std::string_view text = shipped_runbook(name);
             say(padded(std::string(name), 14) + std::string(text.substr(2, text.find('\n') - 2)));
         }
         return done;
     }
-    if (given.asked == what::clean) {
-        auto removed = clean_drills(given.dir);
+    if (args.asked == what::clean) {
+        auto removed = clean_drills(args.dir);
         if (!removed) return complain(removed.error());
         say(std::to_string(*removed) + (*removed == 1 ? " copy" : " copies") + " removed");
         return done;
     }
-    if (given.asked == what::status) {
-        auto node = client::connect(given.dir);
+    if (args.asked == what::status) {
+        auto node = client::connect(args.dir);
         if (!node) return complain(node.error());
         auto now = node->ask("GET", target_of({"dr"}));
         if (!now) return complain(now.error());
-        return print_status(given, now->as_object());
+        return print_status(args, now->as_object());
     }
-    auto text = read_runbook(given.book);
+    auto text = read_runbook(args.book);
     if (!text) return complain(text.error());
-    if (given.asked == what::show) {
+    if (args.asked == what::show) {
         say_lines(*text);
         return done;
     }
-    if (given.asked == what::drill) return run_drill(given, *text);
-    auto book = parse_runbook(*text, given.book, given.variables);
+    if (args.asked == what::drill) return run_drill(args, *text);
+    auto book = parse_runbook(*text, args.book, args.variables);
     if (!book) return complain(book.error());
-    if (!understands(*book, given.dir)) return data_problem;
-    if (given.dry_run) return print_plan(*book);
-    runbook_progress asked{given.book, *text, given.variables, {}, {}};
-    return given.here ? run_here(given, *book, asked) : run_by_primary(given, asked);
+    if (!understands(*book, args.dir)) return data_problem;
+    if (args.dry_run) return print_plan(*book);
+    runbook_progress asked{args.book, *text, args.variables, {}, {}};
+    return args.here ? run_here(args, *book, asked) : run_by_primary(args, asked);
 }
 
 } // namespace weft

@@ -23,12 +23,12 @@ struct seen_text {
     json::value document = false; // the creation of the remove_wins_map around it, if there is one
 };
 
-result<seen_text> read_text(const edit_command& given) {
-    auto node = connect_to_write(given.to);
+result<seen_text> read_text(const edit_command& args) {
+    auto node = connect_to_write(args.to);
     if (!node) return fail(node.error());
-    std::string field = field_parameter(given.to.fields);
+    std::string field = field_parameter(args.to.fields);
     auto answer =
-        node->ask("GET", target_of({"objects", given.to.key},
+        node->ask("GET", target_of({"objects", args.to.key},
                                    {{"type", "text"}, {"items", "true"}, {"field", field}}));
     auto document_of = [](const result<json::value>& read) {
         const json::value* name = read ? read->as_object().if_contains("document") : nullptr;
@@ -38,16 +38,16 @@ result<seen_text> read_text(const edit_command& given) {
         return seen_text{std::string(answer->at("value").as_string()), answer->at("items"),
                          document_of(answer)};
     if (answer.error().code != errc::not_found) return fail(answer.error());
-    auto other = node->ask("GET", target_of({"objects", given.to.key}, {{"field", field}}));
+    auto other = node->ask("GET", target_of({"objects", args.to.key}, {{"field", field}}));
     if (!other) {
         auto whole =
-            node->ask("GET", target_of({"objects", given.to.key}, {{"type", "remove_wins_map"}}));
+            node->ask("GET", target_of({"objects", args.to.key}, {{"type", "remove_wins_map"}}));
         return seen_text{"", "", document_of(whole)};
     }
-    return fail(errc::wrong_type, "'" + given.to.key + "' is a " + plain(other->at("type")) +
+    return fail(errc::wrong_type, "'" + args.to.key + "' is a " + plain(other->at("type")) +
                                       ", no text. This makes a text of a register: weft convert " +
-                                      word_for_shell(given.to.key) + " --type text" +
-                                      area_option(given.to.area));
+                                      word_for_shell(args.to.key) + " --type text" +
+                                      area_option(args.to.area));
 }
 
 result<std::string> new_file(std::string_view content) {
@@ -78,8 +78,8 @@ std::size_t units_before(std::string_view text, std::size_t at) {
 
 } // namespace
 
-int run(const edit_command& given) {
-    auto before = read_text(given);
+int run(const edit_command& args) {
+    auto before = read_text(args);
     if (!before) return complain(before.error());
     auto file = new_file(before->text);
     if (!file) return complain(file.error());
@@ -112,7 +112,7 @@ int run(const edit_command& given) {
         json::object edit{{"items", before->items}, {"changes", std::move(changes)}};
         if (before->document.is_string())
             edit["document"] = before->document; // it may be deleted by now
-        auto merged = commit_operation(given.to, "edit", std::move(edit));
+        auto merged = commit_operation(args.to, "edit", std::move(edit));
         if (!merged) return keep(merged.error());
     } else {
         say_error("weft: nothing was changed");

@@ -2,9 +2,9 @@
 
 namespace weft {
 
-int run(const expire_command& given) {
-    if (given.after_ms == 0) return run_operation(given.to, "persist", {});
-    return run_operation(given.to, "expire", {{"expire_ms", given.after_ms}});
+int run(const expire_command& args) {
+    if (args.after_ms == 0) return run_operation(args.to, "persist", {});
+    return run_operation(args.to, "expire", {{"expire_ms", args.after_ms}});
 }
 
 } // namespace weft

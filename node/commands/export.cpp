@@ -12,17 +12,17 @@ namespace weft {
 namespace json = boost::json;
 
 // Prints each object as it is when its page is read. Writes during the export may or may not be included.
-int run(const export_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const export_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    warn_if_state_is_awaited(*node, given.area);
+    warn_if_state_is_awaited(*node, args.area);
     progress_line progress(::isatty(STDERR_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 0);
     std::uint64_t written = 0;
     std::uint64_t left_out = 0;
     for (std::string after;;) {
         auto page = node->ask(
             "GET", target_of({"objects"},
-                             {{"prefix", given.prefix}, {"after", after}, {"as", "exported"}}));
+                             {{"prefix", args.prefix}, {"after", after}, {"as", "exported"}}));
         if (!page) return complain(page.error());
         for (const json::value& one : page->at("objects").as_array()) {
             if (const json::value* why = one.as_object().if_contains("error")) {
@@ -40,11 +40,11 @@ int run(const export_command& given) {
         if (progress.due()) progress.show(std::to_string(written) + " objects");
     }
     flush_output();
-    if (written + left_out == 0 && !given.prefix.empty()) {
-        say_error("weft: nothing is exported: no key begins with '" + given.prefix +
+    if (written + left_out == 0 && !args.prefix.empty()) {
+        say_error("weft: nothing is exported: no key begins with '" + args.prefix +
                   "'. To export into a file, write: weft export > FILE");
     }
-    if (given.area.empty() && given.prefix.empty()) warn_of_other_areas(*node, "export");
+    if (args.area.empty() && args.prefix.empty()) warn_of_other_areas(*node, "export");
     return left_out == 0 ? done : data_problem;
 }
 

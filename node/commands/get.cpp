@@ -46,14 +46,14 @@ void print_fields(const json::object& fields, std::size_t indent) {
 
 } // namespace
 
-int run(const get_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const get_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     auto text = node->ask_text(
-        "GET", target_of({"objects", given.key}, {{"type", given.type},
-                                                  {"siblings", given.siblings ? "true" : ""},
-                                                  {"field", field_parameter(given.fields)}}));
-    if (!text && text.error().code == errc::not_found) note_missing_area(*node, given.area);
+        "GET", target_of({"objects", args.key}, {{"type", args.type},
+                                                 {"siblings", args.siblings ? "true" : ""},
+                                                 {"field", field_parameter(args.fields)}}));
+    if (!text && text.error().code == errc::not_found) note_missing_area(*node, args.area);
     if (!text) return complain(text.error());
     auto answer = parse_json(*text, verbatim::values);
     if (!answer) return complain(answer.error());
@@ -64,7 +64,7 @@ int run(const get_command& given) {
         parts = parse_json(*kept, verbatim::parts);
     if (!parts) return complain(parts.error());
     const json::array& types = answer->at("types").as_array();
-    if (types.size() > 1 && given.type.empty()) {
+    if (types.size() > 1 && args.type.empty()) {
         std::string others;
         for (const json::value& type : types) {
             if (type != answer->at("type")) others += (others.empty() ? "" : ", ") + plain(type);
@@ -72,7 +72,7 @@ int run(const get_command& given) {
         say_error("weft: this is the " + plain(answer->at("type")) +
                   " of that key; there is also: " + others + "; --type picks");
     }
-    if (given.json) {
+    if (args.json) {
         text->pop_back(); // its newline
         say_content(*text);
     } else if (const json::value* siblings = answer->as_object().if_contains("siblings")) {

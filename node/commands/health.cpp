@@ -5,13 +5,13 @@
 namespace weft {
 namespace json = boost::json;
 
-int run(const health_command& given) {
-    auto answer = ask_at_once(given.dir, "health");
+int run(const health_command& args) {
+    auto answer = ask_at_once(args.dir, "health");
     if (!answer) return complain(answer.error());
     const json::object& now = answer->as_object();
     bool good = now.at("ready").as_bool() && now.at("status") != "fail" &&
-                !(given.strict && now.at("status") == "warn");
-    if (given.json) {
+                !(args.strict && now.at("status") == "warn");
+    if (args.json) {
         say_content(to_text(*answer));
         return good ? done : data_problem;
     }

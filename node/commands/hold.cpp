@@ -12,7 +12,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr std::int64_t area_look_ms = 500; // between two reports of progress
+constexpr std::int64_t area_poll_ms = 500; // between two reports of progress
 
 // How many bytes of the area's state have come, and of how many. Nothing before the transfer begins.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> transfer_of_area(client& node,
@@ -31,10 +31,10 @@ result<json::value> wait_for_area(client& node, const std::string& area,
     wait_notice waiting("the state of the area " + area);
     for (std::uint64_t arrived = 0;;) {
         auto left_ms = (end - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1);
-        std::string wait_ms = std::to_string(std::clamp<std::int64_t>(left_ms, 1, area_look_ms));
+        std::string wait_ms = std::to_string(std::clamp<std::int64_t>(left_ms, 1, area_poll_ms));
         auto answer = node.ask("GET", target_of({"areas", area}, {{"wait_ms", wait_ms}}));
         if (answer || answer.error().code != errc::timed_out) return answer;
-        if (left_ms <= area_look_ms) {
+        if (left_ms <= area_poll_ms) {
             return fail(errc::timed_out, answer.error().detail + ". It stays held");
         }
         auto transfer = transfer_of_area(node, area);
@@ -49,23 +49,23 @@ result<json::value> wait_for_area(client& node, const std::string& area,
 
 } // namespace
 
-int run(const hold_command& given) {
+int run(const hold_command& args) {
     using steady = std::chrono::steady_clock;
-    auto node = client::connect(given.dir);
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto end = steady::time_point::max();
-    if (given.timeout_s)
-        end = steady::now() + std::chrono::milliseconds(std::llround(*given.timeout_s * 1000));
+    if (args.timeout_s)
+        end = steady::now() + std::chrono::milliseconds(std::llround(*args.timeout_s * 1000));
     // All are taken first, so that their states come side by side.
     std::vector<json::value> held;
-    for (const std::string& area : given.areas) {
+    for (const std::string& area : args.areas) {
         auto answer = node->ask("POST", target_of({"hold", area}));
         if (!answer) return complain(answer.error());
         held.push_back(std::move(*answer));
     }
     for (const json::value& taken : held) {
         std::string area = plain(taken.at("name"));
-        auto now = given.no_wait ? result<json::value>(taken) : wait_for_area(*node, area, end);
+        auto now = args.no_wait ? result<json::value>(taken) : wait_for_area(*node, area, end);
         if (!now) return complain(now.error());
         say(now->at("state") == "here"
                 ? area + " is here: " +

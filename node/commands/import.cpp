@@ -46,20 +46,20 @@ std::string options_for(const std::vector<text_column>& columns, bool comma) {
 }
 
 // What the user may not have expected.
-void explain(const import_outcome& outcome, const import_command& given, const key_counter& keys) {
+void explain(const import_outcome& outcome, const import_command& args, const key_counter& keys) {
     if (outcome.keys_repeated > 0)
-        say_error("weft: " + given.file + ": " + counted(outcome.keys_repeated, "key") +
+        say_error("weft: " + args.file + ": " + counted(outcome.keys_repeated, "key") +
                   " came twice" +
                   (keys.times_repeated() > outcome.keys_repeated ? " or more" : "") +
                   ": lines with the same key became one record, in which the later line has the "
                   "last word. If these are different things, name a field with --key that tells "
                   "them apart");
-    for (const std::string& note : outcome.notes) say_error("weft: " + given.file + ": " + note);
+    for (const std::string& note : outcome.notes) say_error("weft: " + args.file + ": " + note);
     if (outcome.text_columns.empty()) return;
     std::string columns;
     for (const text_column& one : outcome.text_columns)
         columns += (columns.empty() ? "" : ", ") + one.name + " ('" + one.example + "')";
-    say_error("weft: " + given.file + ": kept as text, though it looks like numbers: " + columns +
+    say_error("weft: " + args.file + ": kept as text, though it looks like numbers: " + columns +
               ". To read it as numbers, import again with" +
               options_for(outcome.text_columns, false) + options_for(outcome.text_columns, true));
 }
@@ -74,9 +74,9 @@ std::string summary_of(const import_outcome& outcome) {
     return out;
 }
 
-// Adds what the node did with a batch, and tells each refusal.
+// Adds what the node did with a batch, and reports each refusal.
 void add(import_outcome& to, const json::value& answer, const record_source::batch& batch,
-         const std::function<void(const import_outcome::refused_line&)>& tell) {
+         const std::function<void(const import_outcome::refused_line&)>& on_refusal) {
     auto count = [&](std::string_view name) {
         const json::value* found = answer.as_object().if_contains(name);
         return found == nullptr ? 0 : found->to_number<std::uint64_t>();
@@ -93,7 +93,7 @@ void add(import_outcome& to, const json::value& answer, const record_source::bat
     std::stable_sort(refused.begin(), refused.end(),
                      [](const auto& a, const auto& b) { return a.line < b.line; });
     for (auto& one : refused) {
-        tell(one);
+        on_refusal(one);
         to.refuse(std::move(one));
     }
     to.refused_left_out += count("errors_left_out");
@@ -104,22 +104,22 @@ void add(import_outcome& to, const json::value& answer, const record_source::bat
 
 } // namespace
 
-int run(const import_command& given) {
-    if (is_redis_url(given.file)) return import_from_redis(given);
-    auto node = client::connect(given.dir, given.area);
+int run(const import_command& args) {
+    if (is_redis_url(args.file)) return import_from_redis(args);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     record_shape wanted;
-    if (!given.key_field.empty()) wanted.key_field = given.key_field;
-    wanted.all_is_text = given.all_is_text;
-    wanted.numbers = given.numbers;
-    wanted.comma_numbers = given.comma_numbers;
-    auto source = record_source::open(given.file, wanted, !given.key_field.empty());
+    if (!args.key_field.empty()) wanted.key_field = args.key_field;
+    wanted.all_is_text = args.all_is_text;
+    wanted.numbers = args.numbers;
+    wanted.comma_numbers = args.comma_numbers;
+    auto source = record_source::open(args.file, wanted, !args.key_field.empty());
     if (!source) return complain(source.error());
-    progress_line progress(given.progress || ::isatty(STDERR_FILENO) == 1);
+    progress_line progress(args.progress || ::isatty(STDERR_FILENO) == 1);
     import_outcome all;
-    auto tell = [&](const import_outcome::refused_line& one) {
+    auto on_refusal = [&](const import_outcome::refused_line& one) {
         progress.clear();
-        say_error("weft: " + given.file + " line " + std::to_string(one.line) + ": " +
+        say_error("weft: " + args.file + " line " + std::to_string(one.line) + ": " +
                   to_string(one.why) + (one.field ? "; the other fields are imported" : ""));
     };
     auto summary = [&] {
@@ -127,15 +127,15 @@ int run(const import_command& given) {
         all.keys_repeated = source->keys().keys_repeated();
         all.text_columns = source->text_columns();
         all.notes = source->notes();
-        if (given.json)
+        if (args.json)
             say_as_is(to_text(json_of(all, true)));
         else
             say(summary_of(all));
-        explain(all, given, source->keys());
+        explain(all, args, source->keys());
     };
 
     // While the node applies one batch, the next is read and unpacked.
-    auto read = [&] { return source->next(given.batch_lines); };
+    auto read = [&] { return source->next(args.batch_lines); };
     auto coming = std::async(std::launch::async, read);
     for (;;) {
         auto batch = coming.get();
@@ -149,21 +149,21 @@ int run(const import_command& given) {
         auto answer = node->ask(
             "POST",
             target_of({"import"},
-                      {{"prefix", given.prefix},
+                      {{"prefix", args.prefix},
                        {"key", source->key_field()},
                        {"line", "1"},
-                       {"arrays", given.arrays},
-                       {"type", given.type},
-                       {"expire_ms", given.expire_ms == 0 ? "" : std::to_string(given.expire_ms)},
-                       {"ack", last ? given.ack : "memory"},
-                       {"timeout_ms", ms_parameter(given.timeout_s)}}),
+                       {"arrays", args.arrays},
+                       {"type", args.type},
+                       {"expire_ms", args.expire_ms == 0 ? "" : std::to_string(args.expire_ms)},
+                       {"ack", last ? args.ack : "memory"},
+                       {"timeout_ms", ms_parameter(args.timeout_s)}}),
             std::move(batch->text));
         if (!answer) {
             if (!last) coming.wait();
             summary();
             return complain(answer.error());
         }
-        add(all, *answer, *batch, tell);
+        add(all, *answer, *batch, on_refusal);
         if (last) break;
         if (progress.due())
             progress.show(

@@ -6,8 +6,8 @@
 #include "node/import/import.hpp"
 #include "node/import/redis_records.hpp"
 #include "node/progress_line.hpp"
+#include "node/redis/arguments.hpp"
 #include "node/redis/bounds.hpp"
-#include "node/redis/words.hpp"
 #include "node/terminal.hpp"
 
 #include <cmath>
@@ -21,9 +21,9 @@ namespace {
 // Hands the keys of one database after another to the node, and counts what becomes of them.
 class redis_import {
 public:
-    redis_import(const import_command& given, client& node, std::uint64_t all_keys)
-        : given_(given), node_(node), all_keys_(all_keys),
-          progress_(given.progress || ::isatty(STDERR_FILENO) == 1) {}
+    redis_import(const import_command& args, client& node, std::uint64_t all_keys)
+        : args_(args), node_(node), all_keys_(all_keys),
+          progress_(args.progress || ::isatty(STDERR_FILENO) == 1) {}
 
     result<void> import_database(redis_link& from, int database, const std::string& area) {
         database_ = database;
@@ -39,7 +39,7 @@ public:
         // The last request holds no lines: it waits for the acknowledgement of all before.
         return read_redis_database(from, database, to)
             .and_then([&] { return send("memory"); })
-            .and_then([&] { return send(given_.ack); });
+            .and_then([&] { return send(args_.ack); });
     }
 
     void leave_out_database(int database, std::uint64_t keys) {
@@ -60,7 +60,7 @@ public:
     // Gives the exit status.
     int summary() {
         progress_.clear();
-        if (given_.json) {
+        if (args_.json) {
             say_as_is(to_text(json::object{{"imported", imported_},
                                            {"left_out", left_out_},
                                            {"servers_left_out", shards_left_out_},
@@ -82,7 +82,7 @@ private:
 
     result<void> take(const std::string& key, const std::string& line) {
         constexpr std::size_t bytes_at_once = 1U << 20U;
-        if (keys_.size() == given_.batch_lines || lines_.size() + line.size() > bytes_at_once) {
+        if (keys_.size() == args_.batch_lines || lines_.size() + line.size() > bytes_at_once) {
             if (auto sent = send("memory"); !sent) return sent;
         }
         count_key(key);
@@ -95,12 +95,12 @@ private:
         auto answer = node_.ask(
             "POST",
             target_of({"import"},
-                      {{"prefix", given_.prefix},
+                      {{"prefix", args_.prefix},
                        {"key", "key"},
                        {"line", "1"},
                        {"ack", ack},
-                       {"expire_ms", given_.expire_ms == 0 ? "" : std::to_string(given_.expire_ms)},
-                       {"timeout_ms", ms_parameter(given_.timeout_s)}}),
+                       {"expire_ms", args_.expire_ms == 0 ? "" : std::to_string(args_.expire_ms)},
+                       {"timeout_ms", ms_parameter(args_.timeout_s)}}),
             std::exchange(lines_, {}));
         if (!answer) return fail(answer.error());
         for (const json::value& one : answer->at("errors").as_array()) {
@@ -129,7 +129,7 @@ private:
                   "' did not come over: " + presentable(why, 300));
     }
 
-    const import_command& given_;
+    const import_command& args_;
     client& node_;
     std::uint64_t all_keys_;
     progress_line progress_;
@@ -147,10 +147,10 @@ private:
 
 } // namespace
 
-int import_from_redis(const import_command& given) {
-    auto node = client::connect(given.dir);
+int import_from_redis(const import_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto from = redis_link::open(given.file);
+    auto from = redis_link::open(args.file);
     if (!from) return complain(from.error());
     auto databases = redis_databases_of(*from);
     if (!databases) return complain(databases.error());
@@ -158,17 +158,17 @@ int import_from_redis(const import_command& given) {
     for (auto [database, keys] : *databases) all_keys += keys;
     auto shards = other_shards_of(*from);
     if (!shards) return complain(shards.error());
-    redis_import work(given, *node, all_keys);
+    redis_import work(args, *node, all_keys);
     for (const std::string& one : *shards) work.leave_out_shard(one);
     for (auto [database, keys] : *databases) {
-        bool is_named = given.names_area && database == from->database().value_or(0);
+        bool is_named = args.names_area && database == from->database().value_or(0);
         if (!is_named && database >= redis_bounds::databases) {
             work.leave_out_database(database, keys);
             continue;
         }
         auto brought = work.import_database(
             *from, database,
-            is_named ? given.area : std::string(redis_area_prefix) + std::to_string(database));
+            is_named ? args.area : std::string(redis_area_prefix) + std::to_string(database));
         if (brought) continue;
         (void)work.summary();
         return complain(brought.error());

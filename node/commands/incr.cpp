@@ -15,18 +15,18 @@ constexpr std::chrono::milliseconds between_tries{50};
 
 } // namespace
 
-int run(const incr_command& given) {
-    auto by = parse_json(given.by);
+int run(const incr_command& args) {
+    auto by = parse_json(args.by);
     if (!by) return complain(by.error());
     boost::json::object operation{{"by", *by}};
-    if (!given.at_least.empty()) operation["at_least"] = std::stoll(given.at_least);
-    if (!given.at_most.empty()) operation["at_most"] = std::stoll(given.at_most);
-    auto value = commit_operation(given.to, "incr", operation);
+    if (!args.at_least.empty()) operation["at_least"] = std::stoll(args.at_least);
+    if (!args.at_most.empty()) operation["at_most"] = std::stoll(args.at_most);
+    auto value = commit_operation(args.to, "incr", operation);
     auto end = std::chrono::steady_clock::now() + initial_sync_wait;
     while (!value && value.error().code == errc::outdated &&
            std::chrono::steady_clock::now() < end) {
         std::this_thread::sleep_for(between_tries);
-        value = commit_operation(given.to, "incr", operation);
+        value = commit_operation(args.to, "incr", operation);
     }
     if (!value) return complain(value.error());
     say_content(to_text(*value));

@@ -24,21 +24,21 @@ void print_indexes(const json::array& all) {
 }
 
 // The list of indexes, once the one that was added is ready.
-result<json::value> list_when_built(client& node, const index_command& given) {
+result<json::value> list_when_built(client& node, const index_command& args) {
     progress_line progress = progress_line::for_terminal();
     for (;;) {
         auto list = node.ask("GET", target_of({"indexes"}));
-        if (!list || given.asked != index_command::what::add) return list;
+        if (!list || args.asked != index_command::what::add) return list;
         const json::array& all = list->at("indexes").as_array();
         const auto* own = std::ranges::find_if(all, [&](const json::value& one) {
-            return plain(one.at("prefix")) == given.prefix && plain(one.at("field")) == given.field;
+            return plain(one.at("prefix")) == args.prefix && plain(one.at("field")) == args.field;
         });
         if (own == all.end()) return list;
         if (own->at("ready") == true) {
             progress.clear();
             if (own->at("finds_field") == false)
-                say_error("weft: note: no map whose key begins with '" + given.prefix +
-                          "' has a field '" + given.field + "' yet");
+                say_error("weft: note: no map whose key begins with '" + args.prefix +
+                          "' has a field '" + args.field + "' yet");
             return list;
         }
         if (progress.due())
@@ -49,21 +49,21 @@ result<json::value> list_when_built(client& node, const index_command& given) {
 
 } // namespace
 
-int run(const index_command& given) {
+int run(const index_command& args) {
     using what = index_command::what;
-    auto node = client::connect(given.dir, given.area);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    if (given.asked != what::list) {
+    if (args.asked != what::list) {
         auto changed =
-            node->ask(given.asked == what::add ? "POST" : "DELETE",
-                      target_of({"indexes"}, {{"prefix", given.prefix}, {"field", given.field}}));
+            node->ask(args.asked == what::add ? "POST" : "DELETE",
+                      target_of({"indexes"}, {{"prefix", args.prefix}, {"field", args.field}}));
         if (!changed) return complain(changed.error());
     }
-    auto list = list_when_built(*node, given);
+    auto list = list_when_built(*node, args);
     if (!list) return complain(list.error());
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*list));
-    } else if (given.asked != what::remove) {
+    } else if (args.asked != what::remove) {
         print_indexes(list->at("indexes").as_array());
     }
     return done;

@@ -3,26 +3,26 @@
 
 namespace weft {
 
-int run(const insert_command& given) {
+int run(const insert_command& args) {
     boost::json::object operation;
-    if (given.at) operation["at"] = *given.at;
-    write_options how = given.to;
-    if (!given.as.empty()) {
-        operation["as"] = given.as;
-        how.as_json = !how.as_string && given.as != "text";
+    if (args.at) operation["at"] = *args.at;
+    write_options how = args.to;
+    if (!args.as.empty()) {
+        operation["as"] = args.as;
+        how.as_json = !how.as_string && args.as != "text";
     }
     if (how.as_json) {
         boost::json::array values;
-        for (const std::string& text : given.members) {
-            auto one = value_given(text, how);
+        for (const std::string& text : args.members) {
+            auto one = value_from_args(text, how);
             if (!one) return complain(one.error());
             values.push_back(std::move(*one));
         }
         operation["values"] = std::move(values);
     } else {
-        operation["values"] = members_given(given.members, how.as_string || given.as == "text");
+        operation["values"] = members_from_args(args.members, how.as_string || args.as == "text");
     }
-    return run_operation(given.to, "insert", std::move(operation));
+    return run_operation(args.to, "insert", std::move(operation));
 }
 
 } // namespace weft

@@ -8,11 +8,11 @@ namespace json = boost::json;
 namespace {
 
 // The values as well: a table of each page, or a JSON line for each object.
-int print_values(client& node, const keys_command& given) {
+int print_values(client& node, const keys_command& args) {
     int status = done;
     for (std::string after;;) {
         auto page =
-            node.ask("GET", target_of({"objects"}, {{"prefix", given.prefix}, {"after", after}}));
+            node.ask("GET", target_of({"objects"}, {{"prefix", args.prefix}, {"after", after}}));
         if (!page) return complain(page.error());
         std::vector<std::vector<std::string>> table;
         for (const json::value& each : page->at("objects").as_array()) {
@@ -20,7 +20,7 @@ int print_values(client& node, const keys_command& given) {
             if (const json::value* why = one.if_contains("error")) {
                 say_error("weft: " + plain(why->at("detail")));
                 status = data_problem;
-            } else if (given.json) {
+            } else if (args.json) {
                 say_content(to_text(each));
             } else {
                 table.push_back({plain(one.at("key")), plain(one.at("value"))});
@@ -34,21 +34,21 @@ int print_values(client& node, const keys_command& given) {
 
 } // namespace
 
-int run(const keys_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const keys_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    warn_if_state_is_awaited(*node, given.area);
-    if (given.values || given.json) return print_values(*node, given);
-    if (given.count) {
+    warn_if_state_is_awaited(*node, args.area);
+    if (args.values || args.json) return print_values(*node, args);
+    if (args.count) {
         auto answer =
-            node->ask("GET", target_of({"keys"}, {{"prefix", given.prefix}, {"count", "true"}}));
+            node->ask("GET", target_of({"keys"}, {{"prefix", args.prefix}, {"count", "true"}}));
         if (!answer) return complain(answer.error());
         say_content(to_text(answer->at("count")));
         return done;
     }
     for (std::string after;;) {
         auto answer =
-            node->ask("GET", target_of({"keys"}, {{"prefix", given.prefix}, {"after", after}}));
+            node->ask("GET", target_of({"keys"}, {{"prefix", args.prefix}, {"after", after}}));
         if (!answer) return complain(answer.error());
         for (const auto& key : answer->at("keys").as_array()) say(key.as_string());
         if (answer->at("next").is_null()) return done;

@@ -4,13 +4,13 @@
 
 namespace weft {
 
-int run(const link_command& given) {
-    auto node = client::connect(given.dir);
+int run(const link_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto answer =
-        node->ask("POST", target_of({"link", given.peer, given.pause ? "pause" : "resume"}));
+        node->ask("POST", target_of({"link", args.peer, args.pause ? "pause" : "resume"}));
     if (!answer) return complain(answer.error());
-    say((given.pause ? "paused " : "resumed ") + given.peer);
+    say((args.pause ? "paused " : "resumed ") + args.peer);
     return done;
 }
 

@@ -6,7 +6,7 @@
 namespace weft {
 namespace {
 
-void say_message(std::string_view line) {
+void print_message(std::string_view line) {
     auto one = parse_json(line);
     if (!one) return say(line);
     if (auto missed = one->at("missed").to_number<std::uint64_t>(); missed > 0)
@@ -16,11 +16,11 @@ void say_message(std::string_view line) {
 
 } // namespace
 
-int run(const listen_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const listen_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    return follow(*node, target_of({"messages"}, {{"topic", given.topic}}),
-                  given.json ? say_content : say_message);
+    return follow(*node, target_of({"messages"}, {{"topic", args.topic}}),
+                  args.json ? say_content : print_message);
 }
 
 } // namespace weft

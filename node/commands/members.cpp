@@ -59,7 +59,7 @@ void print(const cluster_status& now, bool all) {
                          std::to_string(m.ids.size())});
     }
     print_table(table, 5);
-    tell_sole_servers(servers);
+    report_sole_servers(servers);
     if (hidden > 0) say(counted(hidden, "removed member") + " left out: --all shows all");
 }
 
@@ -77,26 +77,26 @@ json::object fields_of(const member_settings& settings) {
 
 } // namespace
 
-int run(const members_command& given) {
+int run(const members_command& args) {
     using what = members_command::what;
-    if (given.asked == what::change && fields_of(given.settings).empty()) {
+    if (args.asked == what::change && fields_of(args.settings).empty()) {
         say_error("weft member set: nothing to change: give --region, --cost, --url, --priority, "
                   "--observer or --http");
         return wrong_usage;
     }
-    auto node = client::connect(given.dir);
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto answer = given.asked == what::list ? node->ask("GET", target_of({"members"}))
-                  : given.asked == what::change
-                      ? node->ask("POST", target_of({"members", given.name}),
-                                  to_text(fields_of(given.settings)))
-                      : node->ask("DELETE", target_of({"members", given.name}));
+    auto answer = args.asked == what::list ? node->ask("GET", target_of({"members"}))
+                  : args.asked == what::change
+                      ? node->ask("POST", target_of({"members", args.name}),
+                                  to_text(fields_of(args.settings)))
+                      : node->ask("DELETE", target_of({"members", args.name}));
     if (!answer) return complain(answer.error());
-    if (given.asked == what::remove) {
-        say("removed " + given.name + " for good");
+    if (args.asked == what::remove) {
+        say("removed " + args.name + " for good");
         return done;
     }
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*answer));
         return done;
     }
@@ -105,7 +105,7 @@ int run(const members_command& given) {
     if (now->members.empty()) {
         print_no_list(*node);
     } else {
-        print(*now, given.all);
+        print(*now, args.all);
     }
     if (!now->older_members.empty()) say("");
     for (const std::string& name : now->older_members) say("WARNING: " + held_back_for(name));

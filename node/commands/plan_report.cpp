@@ -85,7 +85,7 @@ std::string describe(const plan_shape& shape) {
     return out;
 }
 
-void tell_sole_servers(const std::map<std::string, std::string>& servers) {
+void report_sole_servers(const std::map<std::string, std::string>& servers) {
     constexpr std::size_t names_max = 5;
     std::map<std::string, std::vector<std::string>> served;
     for (const auto& [name, server] : servers) served[server].push_back(name);
@@ -96,8 +96,8 @@ void tell_sole_servers(const std::map<std::string, std::string>& servers) {
     }
 }
 
-int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
-               const plan_report& how) {
+int report_plans(const std::vector<member>& members, const plan_shape& chosen,
+                 const plan_report& how) {
     auto made = planned(members, chosen);
     if (!made) return complain(made.error());
     std::vector<costed> all{{chosen, cost_of(members, *made)}};
@@ -133,7 +133,7 @@ int tell_plans(const std::vector<member>& members, const plan_shape& chosen,
         say_content(to_text(out));
     } else {
         print(all);
-        tell_sole_servers(sole_servers(members, *made));
+        report_sole_servers(sole_servers(members, *made));
     }
     return done;
 }

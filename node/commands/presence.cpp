@@ -30,30 +30,30 @@ int show_presence(client& node, bool as_json) {
     return done;
 }
 
-result<json::value> put_presence(client& node, const presence_command& given) {
-    auto content = value_given(given.value, given.to);
+result<json::value> put_presence(client& node, const presence_command& args) {
+    auto content = value_from_args(args.value, args.to);
     if (!content) return content;
     json::object entry{{"value", std::move(*content)}};
-    if (given.to.expire_ms > 0) entry["expire_ms"] = given.to.expire_ms;
+    if (args.to.expire_ms > 0) entry["expire_ms"] = args.to.expire_ms;
     std::string body = to_text(entry);
     if (!is_utf8(body)) {
         return fail(errc::invalid_argument, "the value is not UTF-8: set the terminal to UTF-8, or "
                                             "give its bytes with --file");
     }
-    return node.ask("POST", target_of({"presence", given.name}), body);
+    return node.ask("POST", target_of({"presence", args.name}), body);
 }
 
 } // namespace
 
-int run(const presence_command& given) {
+int run(const presence_command& args) {
     using what = presence_command::what;
-    auto node = client::connect(given.to.dir, given.to.area);
+    auto node = client::connect(args.to.dir, args.to.area);
     if (!node) return complain(node.error());
     result<json::value> answer;
-    switch (given.asked) {
-        case what::show: return show_presence(*node, given.json);
-        case what::put: answer = put_presence(*node, given); break;
-        case what::remove: answer = node->ask("DELETE", target_of({"presence", given.name})); break;
+    switch (args.asked) {
+        case what::show: return show_presence(*node, args.json);
+        case what::put: answer = put_presence(*node, args); break;
+        case what::remove: answer = node->ask("DELETE", target_of({"presence", args.name})); break;
         case what::clear: answer = node->ask("DELETE", target_of({"presence"})); break;
     }
     return answer ? done : complain(answer.error());

@@ -77,71 +77,70 @@ void print_primary(const json::object& now) {
     print_table(table, 7);
 }
 
-json::object settings_of(const primary_command& given) {
+json::object settings_of(const primary_command& args) {
     json::object out;
-    if (given.promote) out["promote"] = *given.promote;
-    if (given.failback_s)
-        out["failback_s"] = *given.failback_s < 0 ? json::value() : *given.failback_s;
-    if (given.stop_s) out["stop_s"] = *given.stop_s;
-    if (given.heartbeat_s) out["heartbeat_s"] = *given.heartbeat_s;
-    if (given.silence_s) out["silence_s"] = *given.silence_s;
-    if (given.stay_in_region) out["stay_in_region"] = *given.stay_in_region;
+    if (args.promote) out["promote"] = *args.promote;
+    if (args.failback_s)
+        out["failback_s"] = *args.failback_s < 0 ? json::value() : *args.failback_s;
+    if (args.stop_s) out["stop_s"] = *args.stop_s;
+    if (args.heartbeat_s) out["heartbeat_s"] = *args.heartbeat_s;
+    if (args.silence_s) out["silence_s"] = *args.silence_s;
+    if (args.stay_in_region) out["stay_in_region"] = *args.stay_in_region;
     return out;
 }
 
-int check_token(const json::object& now, std::uint64_t token) {
+int check_fencing_token(const json::object& now, std::uint64_t fencing_token) {
     auto newest = now.at("token").to_number<std::uint64_t>();
-    if (token >= newest) {
-        say("no later token than " + std::to_string(token) + " is known here");
+    if (fencing_token >= newest) {
+        say("no later token than " + std::to_string(fencing_token) + " is known here");
         return done;
     }
-    return complain({errc::stale_token, "token " + std::to_string(token) +
+    return complain({errc::stale_token, "token " + std::to_string(fencing_token) +
                                             " is of an earlier primary: the newest known one is " +
                                             std::to_string(newest)});
 }
 
 } // namespace
 
-int run(const primary_command& given) {
+int run(const primary_command& args) {
     using what = primary_command::what;
-    json::object settings = settings_of(given);
-    if (given.asked == what::set && settings.empty()) {
+    json::object settings = settings_of(args);
+    if (args.asked == what::set && settings.empty()) {
         say_error("weft primary set: nothing to change; see 'weft primary set --help'");
         return wrong_usage;
     }
-    auto node = client::connect(given.dir);
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     json::object body;
-    if (given.asked == what::enable) body = {{"enable", true}, {"again", given.again}};
-    if (given.asked == what::transfer)
-        body = {{"transfer", given.name}, {"drain_s", given.drain_s}};
+    if (args.asked == what::enable) body = {{"enable", true}, {"again", args.again}};
+    if (args.asked == what::transfer) body = {{"transfer", args.name}, {"drain_s", args.drain_s}};
     if (!settings.empty()) body["settings"] = std::move(settings);
     std::optional<answer_deadline> deadline;
-    if (body.empty() && given.asked != what::disable)
+    if (body.empty() && args.asked != what::disable)
         deadline.emplace(*node, std::chrono::seconds(10));
-    auto answer = body.empty() ? node->ask(given.asked == what::disable ? "DELETE" : "GET",
+    auto answer = body.empty() ? node->ask(args.asked == what::disable ? "DELETE" : "GET",
                                            target_of({"primary"}))
                                : node->ask("POST", target_of({"primary"}), to_text(body));
     if (!answer) return complain(deadline ? deadline->explain(answer.error()) : answer.error());
     // Others join the first voter within a moment.
-    for (int looks = 0; given.asked == what::enable && looks < 40; ++looks) {
+    for (int polls = 0; args.asked == what::enable && polls < 40; ++polls) {
         const json::object& begun = answer->as_object();
         std::size_t voters = begun.at("voters").as_array().size();
-        if (voters > 1 || (looks > 10 && begun.at("waiting").as_array().size() < 2)) break;
+        if (voters > 1 || (polls > 10 && begun.at("waiting").as_array().size() < 2)) break;
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
         auto later = node->ask("GET", target_of({"primary"}));
         if (!later) break;
         answer = std::move(later);
     }
     const json::object& now = answer->as_object();
-    if (given.asked == what::check) return check_token(now, given.token);
-    if (given.asked == what::is) {
+    if (args.asked == what::check) return check_fencing_token(now, args.fencing_token);
+    if (args.asked == what::is) {
         std::string name = plain_or_dash(now.at("primary"));
         say(now.at("primary").is_null() ? "nobody is the primary" : name + " is the primary");
-        bool yes = !now.at("primary").is_null() && (given.name.empty() || given.name == name);
+        bool yes = !now.at("primary").is_null() && (args.name.empty() || args.name == name);
         return yes ? done : data_problem;
     }
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*answer));
     } else {
         print_primary(now);

@@ -35,10 +35,10 @@ public:
     }
 
     struct state {
-        std::uint64_t token = 0; // 0: nothing may run
+        std::uint64_t fencing_token = 0; // 0: nothing may run
         steady::time_point until;
         std::chrono::milliseconds stop{0};   // the time to end once `until` has passed
-        std::chrono::milliseconds within{0}; // the time to end when it is told to stop now
+        std::chrono::milliseconds within{0}; // the time to end after a request to stop
     };
     [[nodiscard]] state now() {
         std::lock_guard hold(lock_);
@@ -64,10 +64,10 @@ public:
                 });
             {
                 std::lock_guard hold(lock_);
-                now_.token = 0;
+                now_.fencing_token = 0;
                 node_.reset();
             }
-            tell();
+            wake_main_thread();
             std::this_thread::sleep_for(node ? std::chrono::milliseconds(0) : retry_pause);
             auto fresh = client::connect(directory);
             std::lock_guard hold(lock_);
@@ -77,30 +77,30 @@ public:
 
 private:
     void take(std::string_view line) {
-        auto said = parse_json(line);
-        const json::object* what = said ? said->if_object() : nullptr;
+        auto message = parse_json(line);
+        const json::object* what = message ? message->if_object() : nullptr;
         if (what == nullptr) return;
         {
             std::lock_guard hold(lock_);
-            if (const json::value* token = what->if_contains("run")) {
-                now_ = {token->to_number<std::uint64_t>(), steady::now() + first_permit,
+            if (const json::value* fencing_token = what->if_contains("run")) {
+                now_ = {fencing_token->to_number<std::uint64_t>(), steady::now() + first_permit,
                         stop_of(*what), stop_of(*what)};
             } else if (const json::value* ms = what->if_contains("for_ms")) {
                 now_.until =
                     steady::now() + std::chrono::milliseconds(ms->to_number<std::int64_t>());
                 now_.stop = stop_of(*what);
-                if (now_.token != 0) now_.within = now_.stop;
+                if (now_.fencing_token != 0) now_.within = now_.stop;
             } else {
-                now_.token = 0;
+                now_.fencing_token = 0;
                 now_.within = stop_of(*what);
             }
         }
-        tell();
+        wake_main_thread();
     }
-    static std::chrono::milliseconds stop_of(const json::object& said) {
-        return std::chrono::milliseconds(said.at("stop_ms").to_number<std::int64_t>());
+    static std::chrono::milliseconds stop_of(const json::object& message) {
+        return std::chrono::milliseconds(message.at("stop_ms").to_number<std::int64_t>());
     }
-    static void tell() { ::kill(::getpid(), SIGUSR1); }
+    static void wake_main_thread() { ::kill(::getpid(), SIGUSR1); }
 
     std::mutex lock_;
     std::shared_ptr<client> node_;
@@ -108,47 +108,48 @@ private:
 };
 
 // A job that runs once in the cluster, however many members were asked to run it. The node keeps its state.
-class named_run {
+class named_job {
 public:
-    explicit named_run(const primary_run_command& given) : given_(given) {
+    explicit named_job(const primary_run_command& args) : args_(args) {
         std::random_device chance;
         id_ = std::to_string((std::uint64_t{chance()} << 32U) | chance());
     }
 
     [[nodiscard]] std::string target() const {
-        return target_of({"primary", "jobs"}, {{"job", given_.job}, {"run", id_}});
+        return target_of({"primary", "jobs"}, {{"job", args_.job}, {"run", id_}});
     }
 
-    struct turn {
+    struct decision_ {
         bool begins = false; // start the program now
         bool again = false;  // somebody began it before, and it did not come to its end
         std::optional<int> ends_with_status; // there is nothing to do: exit with this status
     };
-    // Asks the node what to do. `token` is the primary's token while this node is the primary, and 0
-    // otherwise.
-    turn next(std::uint64_t token) {
-        if (steady::now() < look_at_ && token == asked_token_) return {};
-        asked_token_ = token;
-        look_at_ = steady::now() + (token == 0 ? std::chrono::seconds(1) : retry_pause);
-        auto answer =
-            ask({{"name", given_.job}, {"run", id_}, {"token", token}, {"once", given_.once}});
+    // Asks the node what to do. `fencing_token` is the primary's fencing token while this node is the
+    // primary, and 0 otherwise.
+    decision_ next(std::uint64_t fencing_token) {
+        if (steady::now() < next_poll_ && fencing_token == asked_fencing_token_) return {};
+        asked_fencing_token_ = fencing_token;
+        next_poll_ = steady::now() + (fencing_token == 0 ? std::chrono::seconds(1) : retry_pause);
+        auto answer = ask(
+            {{"name", args_.job}, {"run", id_}, {"token", fencing_token}, {"once", args_.once}});
         if (!answer) {
             if (answer.error().code == errc::invalid_argument) {
-                say_error("weft: the node at " + given_.dir +
+                say_error("weft: the node at " + args_.dir +
                           " is of a release that knows no --job: restart it with this one");
                 return {.ends_with_status = data_problem};
             }
-            return waited_too_long() ? turn{.ends_with_status = complain(answer.error())} : turn{};
+            return waited_too_long() ? decision_{.ends_with_status = complain(answer.error())}
+                                     : decision_{};
         }
         const json::object* job = answer->at("job").if_object();
         if (answer->at("begins").as_bool()) return {true, answer->at("again").as_bool(), {}};
         if (job != nullptr && !job->at("ended").is_null()) {
-            tell_end(*job);
+            report_end(*job);
             return {.ends_with_status = done};
         }
         std::string begun = job == nullptr
                                 ? ""
-                                : "'" + given_.job + "' was begun at " + plain(job->at("begun")) +
+                                : "'" + args_.job + "' was begun at " + plain(job->at("begun")) +
                                       " by '" + plain(job->at("by")) + "'";
         if (job != nullptr && job->at("runs").as_bool()) {
             waits_since_ = steady::now();
@@ -156,7 +157,7 @@ public:
             say_error("weft: " + begun + ", and has not ended for a day");
             return {.ends_with_status = data_problem};
         }
-        if (job != nullptr && given_.once) {
+        if (job != nullptr && args_.once) {
             say_error("weft: " + begun + ", and did not come to its end");
             return {.ends_with_status = data_problem};
         }
@@ -164,26 +165,26 @@ public:
         const json::value& primary = answer->at("primary");
         say_error(
             "weft: " +
-            (job == nullptr ? "nobody has begun '" + given_.job + "'"
+            (job == nullptr ? "nobody has begun '" + args_.job + "'"
                             : begun + ", did not come to its end, and nobody began it again") +
-            " for " + std::to_string(std::llround(given_.wait_s)) + " s. " +
+            " for " + std::to_string(std::llround(args_.wait_s)) + " s. " +
             (primary.is_null() ? "Nobody is the primary: " + plain(answer->at("why"))
                                : "'" + plain(primary) +
                                      "' is the primary: the same command has to run there, too"));
         return {.ends_with_status = data_problem};
     }
-    void ended(std::uint64_t token, int status) {
+    void ended(std::uint64_t fencing_token, int status) {
         auto noted =
-            ask({{"name", given_.job}, {"run", id_}, {"token", token}, {"status", status}});
+            ask({{"name", args_.job}, {"run", id_}, {"token", fencing_token}, {"status", status}});
         if (noted) return;
-        say_error("weft: '" + given_.job + "' has ended, and the others may not know: " +
+        say_error("weft: '" + args_.job + "' has ended, and the others may not know: " +
                   noted.error().detail + ". If this node is lost now, another one runs it again");
     }
 
 private:
     result<json::value> ask(const json::object& what) {
         if (!node_) {
-            auto fresh = client::connect(given_.dir);
+            auto fresh = client::connect(args_.dir);
             if (!fresh) return fail(fresh.error());
             node_.emplace(std::move(*fresh));
         }
@@ -197,11 +198,11 @@ private:
         return answer;
     }
     [[nodiscard]] bool waited_too_long() const {
-        return steady::now() - waits_since_ >= std::chrono::duration<double>(given_.wait_s);
+        return steady::now() - waits_since_ >= std::chrono::duration<double>(args_.wait_s);
     }
     // Cron mails a command's output, so this prints only what somebody should know.
-    void tell_end(const json::object& job) const {
-        std::string when = "weft: '" + given_.job + "' ran already, at " + plain(job.at("begun")) +
+    void report_end(const json::object& job) const {
+        std::string when = "weft: '" + args_.job + "' ran already, at " + plain(job.at("begun")) +
                            " by '" + plain(job.at("by")) + "', and ended with status " +
                            plain(job.at("status"));
         auto age = std::chrono::seconds(job.at("ended_s_ago").to_number<std::int64_t>());
@@ -213,19 +214,19 @@ private:
         }
     }
 
-    const primary_run_command& given_;
+    const primary_run_command& args_;
     std::string id_;
     std::optional<client> node_;
     steady::time_point began_ = steady::now();
     steady::time_point waits_since_ = began_; // for somebody to begin it
-    steady::time_point look_at_;
-    std::uint64_t asked_token_ = 0;
+    steady::time_point next_poll_;
+    std::uint64_t asked_fencing_token_ = 0;
 };
 
 } // namespace
 
-int run(const primary_run_command& given) {
-    if (given.program.empty()) {
+int run(const primary_run_command& args) {
+    if (args.program.empty()) {
         say_error("weft primary run: which program? Give it after --, as in 'weft primary run -- "
                   "./pay.sh'");
         return wrong_usage;
@@ -235,76 +236,77 @@ int run(const primary_run_command& given) {
     sigemptyset(&awaited);
     for (int one : {SIGTERM, SIGINT, SIGHUP, SIGCHLD, SIGUSR1}) sigaddset(&awaited, one);
     ::pthread_sigmask(SIG_BLOCK, &awaited, &before);
-    guarded_program program(given.program, before);
-    auto node = client::connect(given.dir);
+    guarded_program program(args.program, before);
+    auto node = client::connect(args.dir);
     if (!node) {
         int status = complain(node.error());
         std::error_code ignored;
-        if (given.once || !given.job.empty() || !std::filesystem::is_directory(given.dir, ignored))
+        if (args.once || !args.job.empty() || !std::filesystem::is_directory(args.dir, ignored))
             return status;
         say_error("weft: waits for that node");
     } else if (auto now = node->ask("GET", target_of({"primary"})); !now) {
         int status = complain(now.error());
-        if (given.once || !given.job.empty()) return status;
+        if (args.once || !args.job.empty()) return status;
         say_error("weft: waits for that node");
     } else if (!now->at("enabled").as_bool()) {
-        if (!given.job.empty()) {
-            say_error("weft: this cluster elects no primary, which would run '" + given.job +
+        if (!args.job.empty()) {
+            say_error("weft: this cluster elects no primary, which would run '" + args.job +
                       "': 'weft primary enable', said once at one member, has it elect one");
             return data_problem;
         }
         say_error("weft: waits, for this cluster elects no primary before 'weft primary enable'");
     }
     auto allowed = std::make_shared<permission>(std::move(node));
-    std::optional<named_run> job;
-    if (!given.job.empty()) job.emplace(given);
-    std::thread([allowed, dir = given.dir,
+    std::optional<named_job> job;
+    if (!args.job.empty()) job.emplace(args);
+    std::thread([allowed, dir = args.dir,
                  target = job ? job->target() : target_of({"primary", "jobs"})] {
         allowed->listen(dir, target);
     }).detach();
 
-    // The token that the program was started with; 0 while it does not run.
-    std::uint64_t running_token = 0;
+    // The fencing token that the program was started with; 0 while it does not run.
+    std::uint64_t running_fencing_token = 0;
     steady::time_point permitted_until;
-    bool told_to_stop = false;
+    bool stop_requested = false;
     bool leaving = false;
     for (;;) {
         permission::state now = allowed->now();
-        bool may_run = now.token != 0 && steady::now() < now.until && !leaving;
-        if (running_token != 0) {
+        bool may_run = now.fencing_token != 0 && steady::now() < now.until && !leaving;
+        if (running_fencing_token != 0) {
             if (std::exchange(permitted_until, now.until) != now.until)
                 program.permit(now.until, now.stop);
-            if ((!may_run || now.token != running_token) && !std::exchange(told_to_stop, true))
+            if ((!may_run || now.fencing_token != running_fencing_token) &&
+                !std::exchange(stop_requested, true))
                 program.stop(now.within);
             if (auto status = program.ended()) {
-                std::uint64_t ran = std::exchange(running_token, 0);
-                if (job && !told_to_stop) job->ended(ran, *status);
-                if (!told_to_stop || leaving) return *status;
+                std::uint64_t ran = std::exchange(running_fencing_token, 0);
+                if (job && !stop_requested) job->ended(ran, *status);
+                if (!stop_requested || leaving) return *status;
                 say_error("weft: this node is the primary no more, and the program has ended");
-                if (given.once) return data_problem;
+                if (args.once) return data_problem;
                 allowed->ended();
                 continue;
             }
         } else if (leaving) {
             if (!job) return done;
-            say_error("weft: stopped while it waited for '" + given.job +
+            say_error("weft: stopped while it waited for '" + args.job +
                       "', which may not have run");
             return data_problem;
         } else {
-            named_run::turn turn;
-            turn.begins = may_run;
+            named_job::decision_ decision_;
+            decision_.begins = may_run;
             if (job) {
-                turn = job->next(may_run ? now.token : 0);
-                if (turn.ends_with_status) return *turn.ends_with_status;
+                decision_ = job->next(may_run ? now.fencing_token : 0);
+                if (decision_.ends_with_status) return *decision_.ends_with_status;
                 // The answer may have taken a while.
-                std::uint64_t asked = now.token;
+                std::uint64_t asked = now.fencing_token;
                 now = allowed->now();
-                may_run = now.token == asked && steady::now() < now.until;
+                may_run = now.fencing_token == asked && steady::now() < now.until;
             }
-            if (turn.begins && may_run) {
-                running_token = now.token;
-                told_to_stop = false;
-                program.start(running_token, now.until, now.stop, turn.again);
+            if (decision_.begins && may_run) {
+                running_fencing_token = now.fencing_token;
+                stop_requested = false;
+                program.start(running_fencing_token, now.until, now.stop, decision_.again);
             }
         }
         // Waits for news, but only briefly, because the node may fall silent. Then takes all pending signals:

@@ -5,10 +5,10 @@
 
 namespace weft {
 
-int run(const publish_command& given) {
-    write_options as_text = given.to;
+int run(const publish_command& args) {
+    write_options as_text = args.to;
     as_text.as_string = true;
-    auto content = value_given(given.text, as_text);
+    auto content = value_from_args(args.text, as_text);
     if (!content) return complain(content.error());
     auto text = string_in(*content);
     if (!text) {
@@ -16,11 +16,11 @@ int run(const publish_command& given) {
                          "the message is not UTF-8: encode bytes as text first, as base64 does"});
     }
     // JSON could not carry what is not UTF-8 to the node.
-    if (auto good = check_published(given.topic, *text); !good) return complain(good.error());
-    auto node = client::connect(given.to.dir, given.to.area);
+    if (auto good = check_published(args.topic, *text); !good) return complain(good.error());
+    auto node = client::connect(args.to.dir, args.to.area);
     if (!node) return complain(node.error());
     auto answer = node->ask("POST", target_of({"messages"}),
-                            to_text(boost::json::object{{"topic", given.topic}, {"text", *text}}));
+                            to_text(boost::json::object{{"topic", args.topic}, {"text", *text}}));
     return answer ? done : complain(answer.error());
 }
 

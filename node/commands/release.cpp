@@ -5,12 +5,12 @@
 
 namespace weft {
 
-int run(const release_command& given) {
-    auto node = client::connect(given.dir);
+int run(const release_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    std::string timeout_ms = ms_parameter(given.timeout_s);
+    std::string timeout_ms = ms_parameter(args.timeout_s);
     int status = done;
-    for (const std::string& area : given.areas) {
+    for (const std::string& area : args.areas) {
         wait_notice waiting("a full member, to confirm that it has all of " + area);
         auto answer = node->ask("POST", target_of({"release", area}, {{"timeout_ms", timeout_ms}}));
         if (answer) {

@@ -4,8 +4,8 @@
 
 namespace weft {
 
-int run(const reload_command& given) {
-    auto node = client::connect(given.dir);
+int run(const reload_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto answer = node->ask("POST", target_of({"reload"}));
     if (!answer) return complain(answer.error());

@@ -2,11 +2,10 @@
 
 namespace weft {
 
-int run(const remove_command& given) {
-    if (given.at)
-        return run_operation(given.to, "remove", {{"at", *given.at}, {"count", given.count}});
-    return run_operation(given.to, "remove",
-                         {{"members", members_given(given.members, given.to.as_string)}});
+int run(const remove_command& args) {
+    if (args.at) return run_operation(args.to, "remove", {{"at", *args.at}, {"count", args.count}});
+    return run_operation(args.to, "remove",
+                         {{"members", members_from_args(args.members, args.to.as_string)}});
 }
 
 } // namespace weft

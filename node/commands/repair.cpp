@@ -4,18 +4,18 @@
 
 namespace weft {
 
-int run(const repair_command& given) {
-    if (auto good = check_directory(given.dir); !good) return complain(good.error());
+int run(const repair_command& args) {
+    if (auto good = check_directory(args.dir); !good) return complain(good.error());
     replica_options options;
-    options.cluster = cluster_given(given.cluster, given.dir);
-    auto report = repair_replica(given.dir, options, given.dry_run);
+    options.cluster = cluster_name_or_default(args.cluster, args.dir);
+    auto report = repair_replica(args.dir, options, args.dry_run);
     if (!report) return complain(report.error());
     for (const std::string& line : describe(*report)) say(line);
     if (!report->needed && !(report->regained.empty() && report->of_areas.empty())) {
-        say(given.dir + " opens");
+        say(args.dir + " opens");
     } else if (!report->needed) {
-        say("nothing to repair: " + given.dir + " opens");
-    } else if (given.dry_run) {
+        say("nothing to repair: " + args.dir + " opens");
+    } else if (args.dry_run) {
         say("nothing was changed; what is good would be kept, and the rest put aside");
         return data_problem;
     } else {

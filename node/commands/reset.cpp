@@ -11,24 +11,23 @@ std::uint64_t count_at(const json::value& answer, std::string_view name) {
     return answer.at(name).to_number<std::uint64_t>();
 }
 
-std::string said_at(const json::value& answer, std::string_view name) {
+std::string text_field(const json::value& answer, std::string_view name) {
     return std::string(string_in(answer.at(name)).value_or(""));
 }
 
-void print_reset(const json::value& summary, const reset_command& given, bool is_plan) {
-    std::string what = given.area.empty() ? "the common area" : "area '" + given.area + "'";
+void print_reset(const json::value& summary, const reset_command& args, bool is_plan) {
+    std::string what = args.area.empty() ? "the common area" : "area '" + args.area + "'";
     std::string be = is_plan ? " would be " : " ";
-    say((is_plan ? "would replace " : "replaced ") + what + " here by that of '" + given.from +
-        "'");
+    say((is_plan ? "would replace " : "replaced ") + what + " here by that of '" + args.from + "'");
     for (const json::value& one : summary.at("void_ids").as_array()) {
-        say("  void: what '" + said_at(one, "member") + "' wrote after " +
-            said_at(one, "replica_id") + ":" + std::to_string(count_at(one, "last_valid")));
+        say("  void: what '" + text_field(one, "member") + "' wrote after " +
+            text_field(one, "replica_id") + ":" + std::to_string(count_at(one, "last_valid")));
     }
     say("  " + counted(count_at(summary, "kept"), "valid change") + be + "kept");
     say("  " + counted(count_at(summary, "written_again"), "void change") + be + "written again");
     if (std::uint64_t listed = count_at(summary, "listed"); listed > 0) {
         say("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
-            (given.area.empty() ? "" : " --area " + given.area) + "'");
+            (args.area.empty() ? "" : " --area " + args.area) + "'");
     }
     if (std::uint64_t lost = count_at(summary, "lost_operations"); lost > 0) {
         say("  at least " + counted(lost, "operation") + be +
@@ -37,11 +36,11 @@ void print_reset(const json::value& summary, const reset_command& given, bool is
     }
 }
 
-result<json::value> ask_reset(client& node, const reset_command& given, bool dry_run) {
+result<json::value> ask_reset(client& node, const reset_command& args, bool dry_run) {
     return node.ask("POST",
-                    target_of({"reset"}, {{"from", given.from},
+                    target_of({"reset"}, {{"from", args.from},
                                           {"dry_run", dry_run ? "true" : ""},
-                                          {"accept_loss", given.accept_loss ? "true" : ""}}));
+                                          {"accept_loss", args.accept_loss ? "true" : ""}}));
 }
 
 // Gives how many there are.
@@ -55,10 +54,10 @@ result<std::uint64_t> print_void(client& node, bool as_json) {
         for (const json::value& one : changes) {
             std::vector<std::string> keys;
             for (const json::value& key : one.at("keys").as_array())
-                keys.push_back(said_at(key, "key"));
+                keys.push_back(text_field(key, "key"));
             if (as_json) say_content(to_text(one));
-            rows.push_back({said_at(one, "change"), said_at(one, "origin"), comma_list(keys, 3),
-                            said_at(one, "why")});
+            rows.push_back({text_field(one, "change"), text_field(one, "origin"),
+                            comma_list(keys, 3), text_field(one, "why")});
         }
         shown += changes.size();
         more = !changes.empty() && shown < count_at(*page, "count");
@@ -69,38 +68,38 @@ result<std::uint64_t> print_void(client& node, bool as_json) {
 
 } // namespace
 
-int run(const reset_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const reset_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    if (!given.dry_run && !given.json && !given.yes) {
-        auto plan = ask_reset(*node, given, true);
+    if (!args.dry_run && !args.json && !args.yes) {
+        auto plan = ask_reset(*node, args, true);
         if (!plan) return complain(plan.error());
-        print_reset(*plan, given, true);
-        bool loses = count_at(*plan, "lost_operations") > 0 && !given.accept_loss;
+        print_reset(*plan, args, true);
+        bool loses = count_at(*plan, "lost_operations") > 0 && !args.accept_loss;
         if (loses || !confirm("Go on?")) {
             say_error("weft: nothing was changed");
             return data_problem;
         }
     }
-    auto summary = ask_reset(*node, given, given.dry_run);
+    auto summary = ask_reset(*node, args, args.dry_run);
     if (!summary) return complain(summary.error());
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*summary));
     } else {
-        print_reset(*summary, given, given.dry_run);
+        print_reset(*summary, args, args.dry_run);
     }
-    return !given.dry_run && count_at(*summary, "listed") > 0 ? data_problem : done;
+    return !args.dry_run && count_at(*summary, "listed") > 0 ? data_problem : done;
 }
 
-int run(const void_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const void_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    bool drops = !given.drop.empty();
-    if (!drops && given.retry.empty()) {
-        auto count = print_void(*node, given.json);
+    bool drops = !args.drop.empty();
+    if (!drops && args.retry.empty()) {
+        auto count = print_void(*node, args.json);
         if (!count) return complain(count.error());
-        if (*count == 0 && !given.json) say("no void changes are listed");
-        if (!given.area.empty()) return done;
+        if (*count == 0 && !args.json) say("no void changes are listed");
+        if (!args.area.empty()) return done;
         (void)each_area(*node, "", [](const json::object& one) {
             const json::value* listed = one.if_contains("void_changes");
             if (listed == nullptr || *listed == 0) return;
@@ -109,21 +108,20 @@ int run(const void_command& given) {
         });
         return done;
     }
-    if (drops && !given.yes && !given.json &&
-        !confirm("Dropped changes are lost for good. Go on?")) {
+    if (drops && !args.yes && !args.json && !confirm("Dropped changes are lost for good. Go on?")) {
         say_error("weft: nothing was changed");
         return data_problem;
     }
     auto answer =
-        node->ask(drops ? "DELETE" : "POST", target_of({"void", drops ? given.drop : given.retry}));
+        node->ask(drops ? "DELETE" : "POST", target_of({"void", drops ? args.drop : args.retry}));
     if (!answer) return complain(answer.error());
     std::uint64_t count = count_at(*answer, drops ? "dropped" : "written_again");
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*answer));
     } else {
         say(counted(count, "change") + (drops ? " dropped" : " written again"));
     }
-    if (drops || (given.retry != "all" && count > 0)) return done;
+    if (drops || (args.retry != "all" && count > 0)) return done;
     auto left = node->ask("GET", target_of({"void"}, {{"limit", "1"}}));
     if (!left) return complain(left.error());
     if (count_at(*left, "count") == 0) return done;

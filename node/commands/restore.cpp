@@ -18,10 +18,10 @@ std::string seconds_text(std::int64_t ms) {
     return out + " s";
 }
 
-void print(const restore_command& given, const restore_report& r) {
-    bool dry = given.options.dry_run;
+void print(const restore_command& args, const restore_report& r) {
+    bool dry = args.options.dry_run;
     say((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
-        (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " + given.dir +
+        (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " + args.dir +
         ", as cluster '" + r.cluster + "'");
     say("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) +
         (r.areas > 1 ? " (areas may begin with backups of their own), " : ", ") +
@@ -53,15 +53,15 @@ void print(const restore_command& given, const restore_report& r) {
     say("took       " + seconds_text(r.readable_ms) + " until it could be read" +
         (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
     if (dry) return;
-    std::string start = "start it   weft serve --dir " + word_for_shell(given.dir);
-    if (given.options.replace.empty()) {
-        const std::string& name = given.options.name;
+    std::string start = "start it   weft serve --dir " + word_for_shell(args.dir);
+    if (args.options.replace.empty()) {
+        const std::string& name = args.options.name;
         say(start + (name.empty() ? "" : " --name " + word_for_shell(name)));
         say("note       this is a new cluster. If other members still run, restore with --replace "
             "NAME");
     } else {
         say(start + " --cluster " + word_for_shell(r.cluster) + " --name " +
-            word_for_shell(given.options.replace) +
+            word_for_shell(args.options.replace) +
             " …, as before; see 'weft claim --help' for its bounded counters");
         if (r.areas > 0)
             say("note       this is a full member. A partial one starts empty, with its --hold");
@@ -93,14 +93,14 @@ json::object json_of(const restore_report& r) {
 
 } // namespace
 
-int run(const restore_command& given) {
-    warn_of_exposed(given.options.store);
+int run(const restore_command& args) {
+    warn_of_exposed(args.options.store);
     progress_line line = progress_line::for_terminal();
-    restore_options options = given.options;
-    if (options.name.empty()) options.name = default_member_name(given.dir);
-    std::optional<wait_notice> waiting(given.url);
+    restore_options options = args.options;
+    if (options.name.empty()) options.name = default_member_name(args.dir);
+    std::optional<wait_notice> waiting(args.url);
     options.waits = [&](const std::string& why) { waiting->is_hindered_by(why); };
-    auto made = restore(given.url, given.dir, options,
+    auto made = restore(args.url, args.dir, options,
                         [&](std::string_view what, std::uint64_t done, std::uint64_t all) {
                             waiting->moved();
                             line.show_count(what, done, all);
@@ -108,10 +108,10 @@ int run(const restore_command& given) {
     waiting.reset();
     line.clear();
     if (!made) return complain(made.error());
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(json_of(*made)));
     } else {
-        print(given, *made);
+        print(args, *made);
     }
     return done;
 }

@@ -113,21 +113,21 @@ result<json::value> ask_revert(client& node, const revert_request& asked) {
 
 } // namespace
 
-int run(const revert_command& given) {
+int run(const revert_command& args) {
     constexpr std::size_t keys_shown = 10; // before somebody is asked
-    warn_of_exposed(given.what.store);
-    auto node = client::connect(given.dir, given.area);
+    warn_of_exposed(args.what.store);
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    if (given.forget) {
+    if (args.forget) {
         auto forgotten = node->ask("DELETE", target_of({"revert"}));
         if (!forgotten) return complain(forgotten.error());
-        say(given.json ? "{}" : "the unfinished revert is forgotten; another one can begin");
+        say(args.json ? "{}" : "the unfinished revert is forgotten; another one can begin");
         return done;
     }
-    revert_request wanted = given.what;
-    bool looks_first = !wanted.dry_run && !given.json && !given.yes;
+    revert_request wanted = args.what;
+    bool previews = !wanted.dry_run && !args.json && !args.yes;
     json::value moment;
-    if (looks_first) {
+    if (previews) {
         wanted.dry_run = true;
         auto plan = ask_revert(*node, wanted);
         if (!plan) return complain(plan.error());
@@ -151,8 +151,8 @@ int run(const revert_command& given) {
     }
     auto answer = ask_revert(*node, wanted);
     if (!answer) return complain(answer.error());
-    if (looks_first) answer->as_object()["moment"] = moment; // as it was typed
-    if (given.json) {
+    if (previews) answer->as_object()["moment"] = moment; // as it was typed
+    if (args.json) {
         say_content(to_text(*answer));
     } else {
         if (wanted.dry_run) print_plan(answer->as_object(), wanted, SIZE_MAX - 1);

@@ -55,9 +55,10 @@ void wait_for_stop(const sigset_t& signals, const service_state& service, const 
     using clock = std::chrono::steady_clock;
     auto period = service.watchdog().value_or(std::chrono::hours(24));
     auto sign_of_life = clock::now() + period;
-    auto look = clock::now();
+    auto next_poll = clock::now();
     for (;;) {
-        auto wait = std::max(std::min(sign_of_life, look) - clock::now(), clock::duration::zero());
+        auto wait =
+            std::max(std::min(sign_of_life, next_poll) - clock::now(), clock::duration::zero());
         timespec most{std::chrono::duration_cast<std::chrono::seconds>(wait).count(),
                       wait % std::chrono::seconds(1) / std::chrono::nanoseconds(1)};
         int signal = ::sigtimedwait(&signals, nullptr, &most);
@@ -67,16 +68,16 @@ void wait_for_stop(const sigset_t& signals, const service_state& service, const 
             return;
         }
         if (clock::now() >= sign_of_life) {
-            if (service.watchdog() && how.alive()) service.tell("WATCHDOG=1");
+            if (service.watchdog() && how.alive()) service.notify("WATCHDOG=1");
             sign_of_life = clock::now() + period;
         }
-        if (clock::now() >= look) look = clock::now() + memory.look();
+        if (clock::now() >= next_poll) next_poll = clock::now() + memory.look();
     }
 }
 
 // Warns of a certificate that expires soon, while there is time to get another one.
 own_check check_of(const std::shared_ptr<tls_keys>& keys) {
-    auto look = [keys]() -> result<void> {
+    auto probe = [keys]() -> result<void> {
         auto ends_ms = keys->ends_ms();
         auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
             std::chrono::system_clock::now().time_since_epoch());
@@ -88,18 +89,18 @@ own_check check_of(const std::shared_ptr<tls_keys>& keys) {
                                                    std::to_string(left / one_day_ms) +
                                                    " days: --tls-cert");
     };
-    return {"certificate", "tls", look, std::chrono::hours(1), std::chrono::seconds(5), false};
+    return {"certificate", "tls", probe, std::chrono::hours(1), std::chrono::seconds(5), false};
 }
 
 // A wrong --listen would look healthy otherwise: the node waits for its address.
 own_check check_of(std::vector<std::string> places) {
-    auto look = [places = std::move(places)]() -> result<void> {
+    auto probe = [places = std::move(places)]() -> result<void> {
         auto missing = missing_places(places, place_names::looked_up);
         if (missing.empty()) return {};
         return fail(errc::unreachable,
                     comma_list(missing) + ": this machine does not have that address now");
     };
-    return {.name = "listen", .look = look};
+    return {.name = "listen", .look = probe};
 }
 
 // What to do if a new replica is meant to begin, in spite of --must-exist.
@@ -117,7 +118,7 @@ int refuse(const error& why) {
 
 } // namespace
 
-int run(const serve_command& given) {
+int run(const serve_command& args) {
     // Blocks these signals before any thread starts, so that only this thread takes them.
     sigset_t stops;
     sigemptyset(&stops);
@@ -128,43 +129,43 @@ int run(const serve_command& given) {
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);
     allow_open_files();
     service_state service;
-    event_log log(given.log);
+    event_log log(args.log);
     auto print_event = [&log](const log_event& event) { log(event); };
 
-    if (auto good = check_directory(given.dir); !good) return refuse(good.error());
-    replica_options options = given.options;
-    options.cluster = cluster_given(options.cluster, given.dir);
-    if (options.name.empty()) options.name = member_name_in(given.dir);
-    if (options.name.empty()) options.name = default_member_name(given.dir);
-    if (auto good = check_places(given); !good) return refuse(good.error());
-    std::string control = given.dir + "/control.sock";
+    if (auto good = check_directory(args.dir); !good) return refuse(good.error());
+    replica_options options = args.options;
+    options.cluster = cluster_name_or_default(options.cluster, args.dir);
+    if (options.name.empty()) options.name = member_name_in(args.dir);
+    if (options.name.empty()) options.name = default_member_name(args.dir);
+    if (auto good = check_places(args); !good) return refuse(good.error());
+    std::string control = args.dir + "/control.sock";
     if (auto fits = check_socket_path(control); !fits) return refuse(fits.error());
 
     // Reading a large log takes a while, so the service manager is asked for more time.
     std::optional<more_time> start_notice;
     start_notice.emplace(service, [] { return true; }, std::chrono::hours(1));
-    if (given.must_exist) {
-        auto there = check_replica_in(given.dir);
+    if (args.must_exist) {
+        auto there = check_replica_in(args.dir);
         if (!there) return refuse({there.error().code, there.error().detail + how_to_begin_anew()});
     }
-    if (given.repair) {
-        auto report = repair_replica(given.dir, options);
+    if (args.repair) {
+        auto report = repair_replica(args.dir, options);
         if (!report && report.error().code != errc::not_found) return refuse(report.error());
         if (report && (report->needed || !report->regained.empty())) {
             for (const std::string& line : describe(*report))
                 print_event({severity::warning, "repair.done", line});
         }
     }
-    auto opened = open_replica(given.dir, options, print_event);
+    auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());
     replica& node = **opened;
     health how(node);
     api routes(node);
-    routes.tells(how);
-    routes.expects(given.dr);
-    for (const configured_check& one : given.checks) how.add(check_of(one));
-    runbook_worker runbooks(node, given.dir);
-    live_config config(given, node, log);
+    routes.set_health(how);
+    routes.expects(args.dr);
+    for (const configured_check& one : args.checks) how.add(check_of(one));
+    runbook_worker runbooks(node, args.dir);
+    live_config config(args, node, log);
     routes.on_reload = [&config] {
         auto changed = config.reload();
         if (!changed) return refusal(changed.error());
@@ -174,11 +175,11 @@ int run(const serve_command& given) {
             out[name] = boost::json::array(all->begin(), all->end());
         return ok(out);
     };
-    std::mutex asking;
+    std::mutex stop_mutex;
     stop_request asked;
     routes.on_stop = [&](const stop_request& what) {
         {
-            std::lock_guard hold(asking);
+            std::lock_guard hold(stop_mutex);
             asked = what;
         }
         ::kill(::getpid(), SIGTERM);
@@ -193,15 +194,15 @@ int run(const serve_command& given) {
         how.add(check_of(keys));
     }
     auto server = http_server::open(
-        routes, {control, given.http, given.probe, limits::buffer_share(options.buffer_bytes_max),
-                 print_event, keys, given.insecure_listen, given.http_names});
+        routes, {control, args.http, args.probe, limits::buffer_share(options.buffer_bytes_max),
+                 print_event, keys, args.insecure_listen, args.http_names});
     if (!server) return refuse(server.error());
     std::unique_ptr<redis_server> redis;
-    if (!given.redis.listen.empty()) {
-        auto door =
-            redis_server::open(node, {given.redis, print_event, keys, given.insecure_listen});
-        if (!door) return refuse(door.error());
-        redis = std::move(*door);
+    if (!args.redis.listen.empty()) {
+        auto started =
+            redis_server::open(node, {args.redis, print_event, keys, args.insecure_listen});
+        if (!started) return refuse(started.error());
+        redis = std::move(*started);
     }
 
     std::vector<std::string> places = node.listening();
@@ -224,7 +225,7 @@ int run(const serve_command& given) {
                  ", control socket " + control + (http.empty() ? "" : ", ") + http);
     offer_line(STDOUT_FILENO, ready);
     start_notice.reset();
-    service.tell("READY=1\nSTATUS=" + ready);
+    service.notify("READY=1\nSTATUS=" + ready);
 
     memory_watch memory(node, [&](const std::function<void()>& what) {
         (*server)->on_each_thread(what);
@@ -232,8 +233,8 @@ int run(const serve_command& given) {
     });
     wait_for_stop(signals, service, how, memory, [&] {
         auto now = std::chrono::steady_clock::now().time_since_epoch();
-        service.tell("RELOADING=1\nMONOTONIC_USEC=" +
-                     std::to_string(now / std::chrono::microseconds(1)));
+        service.notify("RELOADING=1\nMONOTONIC_USEC=" +
+                       std::to_string(now / std::chrono::microseconds(1)));
         auto changed = config.reload();
         std::string text = changed ? "changed:" : changed.error().detail;
         for (const std::string& name : changed ? changed->applied : std::vector<std::string>())
@@ -242,15 +243,15 @@ int run(const serve_command& given) {
         for (const std::string& name : changed ? changed->need_restart : std::vector<std::string>())
             text += " " + name;
         log({changed ? severity::info : severity::warning, "config.reloaded", text});
-        service.tell("READY=1");
+        service.notify("READY=1");
     });
-    service.tell("STOPPING=1");
+    service.notify("STOPPING=1");
     print_event(
         {severity::info, "node.stopping", "it was asked to stop; a signal stops it at once"});
     how.drain("it is stopping");
     stop_request stop_asked;
     {
-        std::lock_guard hold(asking);
+        std::lock_guard hold(stop_mutex);
         stop_asked = asked;
     }
     auto lives = [&how] { return how.alive().has_value(); };

@@ -2,10 +2,10 @@
 
 namespace weft {
 
-int run(const set_command& given) {
-    auto content = value_given(given.value, given.to);
+int run(const set_command& args) {
+    auto content = value_from_args(args.value, args.to);
     if (!content) return complain(content.error());
-    return run_operation(given.to, "set", {{"value", std::move(*content)}});
+    return run_operation(args.to, "set", {{"value", std::move(*content)}});
 }
 
 } // namespace weft

@@ -38,15 +38,15 @@ int snapshot_areas(client& node) {
 
 } // namespace
 
-int run(const snapshot_command& given) {
-    auto node = client::connect(given.dir);
+int run(const snapshot_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto answer = node->ask("POST", target_of({"snapshot"}, {{"area", given.area.value_or("")}}));
+    auto answer = node->ask("POST", target_of({"snapshot"}, {{"area", args.area.value_or("")}}));
     if (!answer) return complain(answer.error());
     const auto& written = answer->as_object();
     say("snapshot at log run " + plain(written.at("log_run")) + ", " + plain(written.at("bytes")) +
         " bytes");
-    return given.area ? done : snapshot_areas(*node);
+    return args.area ? done : snapshot_areas(*node);
 }
 
 } // namespace weft

@@ -25,18 +25,19 @@ std::string_view without_blanks(std::string_view text) { return trimmed(text, sq
 // The first statement of a text, as far as quotes and comments tell.
 struct statement_found {
     std::size_t end = std::string_view::npos; // behind its ';'
-    bool has_words = false;
+    bool has_content = false;
 };
 statement_found first_statement(std::string_view text) {
     constexpr std::array<std::pair<std::string_view, std::string_view>, 6> enclosed{
         {{"--", "\n"}, {"/*", "*/"}, {"'", "'"}, {"\"", "\""}, {"`", "`"}, {"[", "]"}}};
     statement_found out;
     for (std::size_t at = 0; at < text.size(); ++at) {
-        if (text[at] == ';') return {at + 1, out.has_words};
+        if (text[at] == ';') return {at + 1, out.has_content};
         const auto* pair = std::ranges::find_if(
             enclosed, [&](const auto& one) { return text.substr(at).starts_with(one.first); });
         bool is_comment = pair < enclosed.begin() + 2;
-        out.has_words = out.has_words || (!is_comment && sql_blanks.find(text[at]) == text.npos);
+        out.has_content =
+            out.has_content || (!is_comment && sql_blanks.find(text[at]) == text.npos);
         if (pair == enclosed.end()) continue;
         at = text.find(pair->second, at + pair->first.size());
         if (at == text.npos) break;
@@ -90,8 +91,8 @@ void print_rows(const json::array& columns, const json::array& rows) {
 
 class sql_talk {
 public:
-    sql_talk(client& node, sql_command given) : node_(node), given_(std::move(given)) {
-        given_.csv = given_.csv || given_.spreadsheet;
+    sql_talk(client& node, sql_command args) : node_(node), args_(std::move(args)) {
+        args_.csv = args_.csv || args_.spreadsheet;
     }
 
     int ask(std::string_view query, bool plan) {
@@ -106,14 +107,14 @@ public:
     }
 
     int watch() {
-        bool redraws = !given_.csv && !given_.json && ::isatty(STDOUT_FILENO) == 1;
+        bool redraws = !args_.csv && !args_.json && ::isatty(STDOUT_FILENO) == 1;
         bool is_first = true;
         std::string values = to_text(parameters());
         return follow(node_,
-                      target_of({"watch"}, {{"sql", *given_.query + ' '}, {"parameters", values}}),
+                      target_of({"watch"}, {{"sql", *args_.query + ' '}, {"parameters", values}}),
                       [&](std::string_view line) {
-                          if (redraws) say_as_is("\x1b[H\x1b[2J" + one_line(*given_.query) + "\n");
-                          if (!redraws && !given_.json && !std::exchange(is_first, false)) say("");
+                          if (redraws) say_as_is("\x1b[H\x1b[2J" + one_line(*args_.query) + "\n");
+                          if (!redraws && !args_.json && !std::exchange(is_first, false)) say("");
                           print(line, false);
                       });
     }
@@ -125,12 +126,12 @@ public:
         std::string begun;
         while (auto line = input.read_line(begun.empty() ? "sql> " : "...> ")) {
             if (line->starts_with("\xEF\xBB\xBF")) line->erase(0, 3);
-            std::string_view words = without_blanks(*line);
+            std::string_view trimmed_line = without_blanks(*line);
             int status = done;
-            if (begun.empty() && words.starts_with('.')) {
-                if (words == ".quit" || words == ".exit") return done;
-                input.remember(std::string(words));
-                status = run_dot_command(words);
+            if (begun.empty() && trimmed_line.starts_with('.')) {
+                if (trimmed_line == ".quit" || trimmed_line == ".exit") return done;
+                input.remember(std::string(trimmed_line));
+                status = run_dot_command(trimmed_line);
             } else {
                 if (line->ends_with('\r')) line->pop_back();
                 begun += *line + '\n';
@@ -141,22 +142,23 @@ public:
             if (status != done && (!input.is_for_person() || status == no_node)) return status;
         }
         if (input.is_for_person()) say("");
-        return first_statement(begun).has_words ? ask(begun, given_.plan) : done;
+        return first_statement(begun).has_content ? ask(begun, args_.plan) : done;
     }
 
     int run_dot_command(std::string_view line) {
-        std::string_view word = line.substr(0, line.find_first_of(" \t;"));
-        std::string_view rest = without_blanks(line.substr(word.size()));
+        std::string_view dot_command = line.substr(0, line.find_first_of(" \t;"));
+        std::string_view rest = without_blanks(line.substr(dot_command.size()));
         if (rest.ends_with(';')) rest = without_blanks(rest.substr(0, rest.size() - 1));
-        if (word == ".plan") return ask(rest, true);
-        if (word == ".schema" && !rest.empty()) return show_schema(std::string(rest));
-        if (word == ".tables" || word == ".schema") return each_table(word == ".schema");
-        if (word == ".mode" && (rest == "table" || rest == "csv" || rest == "json")) {
-            given_.csv = rest == "csv";
-            given_.json = rest == "json";
+        if (dot_command == ".plan") return ask(rest, true);
+        if (dot_command == ".schema" && !rest.empty()) return show_schema(std::string(rest));
+        if (dot_command == ".tables" || dot_command == ".schema")
+            return each_table(dot_command == ".schema");
+        if (dot_command == ".mode" && (rest == "table" || rest == "csv" || rest == "json")) {
+            args_.csv = rest == "csv";
+            args_.json = rest == "json";
             return done;
         }
-        if (word != ".help") {
+        if (dot_command != ".help") {
             return complain({errc::invalid_argument,
                              "no command '" + std::string(line) + "'; .help lists the commands"});
         }
@@ -166,17 +168,17 @@ public:
 
 private:
     [[nodiscard]] json::array parameters() const {
-        return members_given(given_.values, given_.as_string);
+        return members_from_args(args_.values, args_.as_string);
     }
 
     void print(std::string_view line, bool plan) const {
-        if (given_.json) return say_content(line);
+        if (args_.json) return say_content(line);
         json::value answer = parse_json(line).value();
         const json::array& columns = answer.at("columns").as_array();
         const json::array& rows = answer.at("rows").as_array();
         if (plan) {
             for (const json::value& row : rows) say(plain(row.at(0)));
-        } else if (given_.csv) {
+        } else if (args_.csv) {
             print_csv(columns, rows);
         } else {
             print_rows(columns, rows);
@@ -194,11 +196,11 @@ private:
         std::uint64_t formulas = 0;
         auto print_line = [&](const json::array& cells) {
             formulas += static_cast<std::uint64_t>(std::ranges::count_if(cells, is_formula));
-            say_content(csv_line(cells, given_.spreadsheet));
+            say_content(csv_line(cells, args_.spreadsheet));
         };
         print_line(columns);
         for (const json::value& row : rows) print_line(row.as_array());
-        if (formulas == 0 || given_.spreadsheet) return;
+        if (formulas == 0 || args_.spreadsheet) return;
         flush_output();
         say_error("weft: note: a spreadsheet would read " + counted(formulas, "text") +
                   " as a formula; --spreadsheet escapes them");
@@ -209,14 +211,14 @@ private:
         for (;;) {
             statement_found first = first_statement(text);
             if (first.end == text.npos) {
-                if (!first.has_words && text.find("/*") == text.npos) text.clear();
+                if (!first.has_content && text.find("/*") == text.npos) text.clear();
                 return done;
             }
             std::string query(without_blanks(std::string_view(text).substr(0, first.end)));
             text.erase(0, first.end);
-            if (!first.has_words) continue;
+            if (!first.has_content) continue;
             input.remember(query);
-            if (int status = ask(query, given_.plan); status != done) {
+            if (int status = ask(query, args_.plan); status != done) {
                 text.clear();
                 return status;
             }
@@ -247,7 +249,7 @@ private:
         std::string columns = plain_list(answer->at("columns"));
         say(table + " (" + columns + ")");
         auto indexes = node_.ask("GET", target_of({"indexes"}));
-        if (!indexes) return done; // a token for a prefix is not told of them
+        if (!indexes) return done; // an access token for a prefix does not see them
         for (const json::value& one : indexes->at("indexes").as_array()) {
             if ((table + ':').starts_with(plain(one.at("prefix"))))
                 say("  index of " + plain(one.at("field")));
@@ -256,20 +258,20 @@ private:
     }
 
     client& node_;
-    sql_command given_;
+    sql_command args_;
 };
 
 } // namespace
 
-int run(const sql_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const sql_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    warn_if_state_is_awaited(*node, given.area);
-    sql_talk talk(*node, given);
-    if (!given.query) return talk.read_statements();
-    if (given.watch) return talk.watch();
-    return given.query->starts_with('.') ? talk.run_dot_command(*given.query)
-                                         : talk.ask(*given.query, given.plan);
+    warn_if_state_is_awaited(*node, args.area);
+    sql_talk talk(*node, args);
+    if (!args.query) return talk.read_statements();
+    if (args.watch) return talk.watch();
+    return args.query->starts_with('.') ? talk.run_dot_command(*args.query)
+                                        : talk.ask(*args.query, args.plan);
 }
 
 } // namespace weft

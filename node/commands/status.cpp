@@ -429,10 +429,10 @@ void print_status(const json::object& status) {
 
 } // namespace
 
-int run(const status_command& given) {
-    auto answer = ask_at_once(given.dir, "status", given.area);
+int run(const status_command& args) {
+    auto answer = ask_at_once(args.dir, "status", args.area);
     if (!answer) return complain(answer.error());
-    if (given.json) {
+    if (args.json) {
         say_content(to_text(*answer));
     } else {
         print_status(answer->as_object());

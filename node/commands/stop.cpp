@@ -26,7 +26,7 @@ public:
     node_lock(const node_lock&) = delete;
     node_lock& operator=(const node_lock&) = delete;
 
-    // Returns once the node has let go of it. False if that cannot be told: the node is on another machine,
+    // Returns once the node has let go of it. False if that cannot be known: the node is on another machine,
     // or the directory cannot be read. timed_out: the node still has it.
     [[nodiscard]] result<bool> wait() const {
         if (file_ < 0) return false;
@@ -49,33 +49,33 @@ private:
 
 } // namespace
 
-int run(const stop_command& given) {
-    auto node = client::connect(given.dir);
+int run(const stop_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    node_lock held(given.dir);
+    node_lock held(args.dir);
     auto answer =
-        node->ask("POST", target_of({"stop"}, {{"after_s", std::to_string(given.after_s)},
-                                               {"when_idle", given.when_idle ? "true" : ""}}));
+        node->ask("POST", target_of({"stop"}, {{"after_s", std::to_string(args.after_s)},
+                                               {"when_idle", args.when_idle ? "true" : ""}}));
     if (!answer) return complain(answer.error());
-    bool at_once = given.after_s == 0 && !given.when_idle;
+    bool at_once = args.after_s == 0 && !args.when_idle;
     bool has_stopped = false;
     if (at_once) {
-        wait_notice waiting("the node at " + given.dir +
+        wait_notice waiting("the node at " + args.dir +
                             ", which first hands what it has to its peers and the archive");
         auto waited = held.wait();
         if (!waited) return complain(waited.error());
         has_stopped = *waited;
     }
     if (has_stopped) {
-        say("the node at " + given.dir + " has stopped");
+        say("the node at " + args.dir + " has stopped");
         return done;
     }
     std::string when;
-    if (given.after_s > 0) {
-        when = (given.when_idle ? " once no client is connected, at the latest in " : " in ") +
-               counted(given.after_s, "second");
+    if (args.after_s > 0) {
+        when = (args.when_idle ? " once no client is connected, at the latest in " : " in ") +
+               counted(args.after_s, "second");
     }
-    say("the node at " + given.dir + " stops" + when);
+    say("the node at " + args.dir + " stops" + when);
     return done;
 }
 

@@ -1,7 +1,7 @@
+#include "node/access_token_text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
-#include "node/token_text.hpp"
 #include "recovery/archive/local_moment.hpp"
 
 namespace weft {
@@ -27,35 +27,36 @@ int list(const json::value& answer, bool as_json) {
 
 } // namespace
 
-int run(const token_command& given) {
+int run(const token_command& args) {
     using what = token_command::what;
-    auto node = client::connect(given.dir);
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    if (given.asked == what::list) {
+    if (args.asked == what::list) {
         auto answer = node->ask("GET", target_of({"tokens"}));
-        return answer ? list(*answer, given.json) : complain(answer.error());
+        return answer ? list(*answer, args.json) : complain(answer.error());
     }
-    if (given.asked == what::revoke) {
-        auto answer = node->ask("DELETE", target_of({"tokens", given.name}));
+    if (args.asked == what::revoke) {
+        auto answer = node->ask("DELETE", target_of({"tokens", args.name}));
         return answer ? done : complain(answer.error());
     }
-    json::object wanted{{"name", given.name}, {"role", given.role}, {"prefix", given.prefix}};
+    json::object wanted{{"name", args.name}, {"role", args.role}, {"prefix", args.prefix}};
     auto answer = node->ask("POST", target_of({"tokens"}), json::serialize(wanted));
     if (!answer) return complain(answer.error());
-    std::string token = plain(answer->at("token"));
+    std::string bearer_token = plain(answer->at("token"));
     std::string for_curl;
     if (const json::value* pin = answer->as_object().if_contains("pin")) // a newer node says it
-        for_curl = std::string(pin_in_token(token).empty() ? "this member" : "every member") +
+        for_curl = std::string(pin_in_access_token(bearer_token).empty() ? "this member"
+                                                                         : "every member") +
                    " is known to curl by -k --pinnedpubkey " + plain(*pin);
-    if (given.file.empty()) {
-        say_as_is(token); // alone on standard output, for scripts
+    if (args.file.empty()) {
+        say_as_is(bearer_token); // alone on standard output, for scripts
         if (!for_curl.empty()) say_error("weft: " + for_curl);
         return done;
     }
-    auto written = write_secret(given.file, token + "\n");
+    auto written = write_secret(args.file, bearer_token + "\n");
     if (written && !for_curl.empty()) say(for_curl);
     if (written) return done;
-    (void)node->ask("DELETE", target_of({"tokens", given.name})); // nobody got the token
+    (void)node->ask("DELETE", target_of({"tokens", args.name})); // nobody got the token
     return complain(written.error());
 }
 

@@ -92,7 +92,7 @@ int simulate(scenario what, const plan_report& how) {
     return done;
 }
 
-// Who would be listed if a node that was started with --peer began the list now.
+// The members that would be listed if a node that was started with --peer began the list now.
 result<std::vector<member>> members_to_be(client& node) {
     auto now = node.ask("GET", target_of({"status"}));
     if (!now) return fail(now.error());
@@ -113,24 +113,24 @@ result<std::vector<member>> members_to_be(client& node) {
 
 } // namespace
 
-int run(const scenario_command& given) {
-    auto what = read_scenario_file(given.file);
+int run(const scenario_command& args) {
+    auto what = read_scenario_file(args.file);
     if (!what) return complain(what.error());
-    if (given.simulate) return simulate(*std::move(what), given.how);
+    if (args.simulate) return simulate(*std::move(what), args.how);
     if (auto full = check_hub(what->members, what->shape); !full) return complain(full.error());
     if (auto known = check_names(what->members, what->shape); !known)
         return complain(known.error());
-    return tell_plans(what->members, what->shape, given.how);
+    return report_plans(what->members, what->shape, args.how);
 }
 
-int run(const topology_command& given) {
-    auto node = client::connect(given.dir);
+int run(const topology_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto answer = node->ask("GET", target_of({"members"}));
     auto now = answer ? read_cluster(*answer) : result<cluster_status>(fail(answer.error()));
     if (!now) return complain(now.error());
-    if (given.set && !given.dry_run) {
-        auto set = node->ask("POST", target_of({"topology"}), to_text(json_of(*given.set)));
+    if (args.set && !args.dry_run) {
+        auto set = node->ask("POST", target_of({"topology"}), to_text(json_of(*args.set)));
         if (!set) return complain(set.error());
         now = read_cluster(*set); // now also lists peers that were only linked
         if (!now) return complain(now.error());
@@ -142,28 +142,28 @@ int run(const topology_command& given) {
         members.push_back(m.planned());
         if (m.state == member_state::away) away += (away.empty() ? "" : ", ") + m.name;
     }
-    if (given.set && given.dry_run) {
+    if (args.set && args.dry_run) {
         if (members.empty()) {
             auto to_be = members_to_be(*node);
             if (!to_be) return complain(to_be.error());
             members = *std::move(to_be);
         }
-        if (auto good = check_possible(members, *given.set); !good) return complain(good.error());
-    } else if (!given.set && members.empty() && given.how.json) {
+        if (auto good = check_possible(members, *args.set); !good) return complain(good.error());
+    } else if (!args.set && members.empty() && args.how.json) {
         say_as_is(R"({"plans":[],"links":[]})");
         return done;
-    } else if (!given.set && members.empty()) {
+    } else if (!args.set && members.empty()) {
         say("no plan: nobody joined yet, so each node links with the peers that it was given. "
             "'weft topology set PLAN' begins a list of members");
         return done;
     }
-    const plan_shape& shape = given.set ? *given.set : now->shape;
-    if (!given.how.json) {
-        say((!given.set      ? "plan: "
-             : given.dry_run ? "nothing was changed. It would be: "
-                             : "the cluster follows: ") +
+    const plan_shape& shape = args.set ? *args.set : now->shape;
+    if (!args.how.json) {
+        say((!args.set      ? "plan: "
+             : args.dry_run ? "nothing was changed. It would be: "
+                            : "the cluster follows: ") +
             describe(shape));
-        if (!away.empty() && !given.set) say("not linked, though the plan says so: " + away);
+        if (!away.empty() && !args.set) say("not linked, though the plan says so: " + away);
         if (!shape.hub.empty() && !check_names(members, shape))
             say("'" + shape.hub + "' is no member any more: the cheapest one takes its place");
         if (!check_hub(members, shape))
@@ -171,7 +171,7 @@ int run(const topology_command& given) {
                 "' is a partial member now: the cheapest full one takes its place");
     }
     if (members.empty()) return done; // they are about to list themselves
-    return tell_plans(members, shape, given.how);
+    return report_plans(members, shape, args.how);
 }
 
 } // namespace weft

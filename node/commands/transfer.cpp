@@ -2,8 +2,8 @@
 
 namespace weft {
 
-int run(const transfer_command& given) {
-    return run_operation(given.to, "transfer", {{"amount", given.amount}, {"to", given.member}});
+int run(const transfer_command& args) {
+    return run_operation(args.to, "transfer", {{"amount", args.amount}, {"to", args.member}});
 }
 
 } // namespace weft

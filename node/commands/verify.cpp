@@ -83,23 +83,23 @@ void print_verified_areas(const json::array& areas) {
 
 } // namespace
 
-int run(const verify_command& given) {
-    auto node = client::connect(given.dir);
+int run(const verify_command& args) {
+    auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto answer = node->ask(
-        "POST", target_of({"verify"}, {{"peer", given.peer}, {"area", given.area.value_or("")}}));
+        "POST", target_of({"verify"}, {{"peer", args.peer}, {"area", args.area.value_or("")}}));
     if (!answer) return complain(answer.error());
     const json::array peers = answer->at("peers").as_array();
-    if (!given.json) {
+    if (!args.json) {
         for (const json::value& one : peers)
             say(plain(one.at("peer")) + ": " + line_of(one.as_object()));
         if (peers.empty()) say_error("weft: there is no peer to compare with");
     }
     bool differs = any_is(peers, "differs");
     bool unknown = peers.empty() || any_is(peers, "not_compared");
-    if (!given.area && !peers.empty()) {
+    if (!args.area && !peers.empty()) {
         // --peer may be a URL or an id, and areas list their holders by name.
-        auto areas = verify_areas(*node, given.peer.empty() ? "" : plain(peers[0].at("peer")));
+        auto areas = verify_areas(*node, args.peer.empty() ? "" : plain(peers[0].at("peer")));
         if (!areas) { // a difference that was found still counts
             (void)complain(
                 {areas.error().code, "the areas were not compared: " + areas.error().detail});
@@ -111,10 +111,10 @@ int run(const verify_command& given) {
             unknown = unknown || !area.at("error").is_null() ||
                       any_is(area.at("peers").as_array(), "not_compared");
         }
-        if (!given.json) print_verified_areas(*areas);
+        if (!args.json) print_verified_areas(*areas);
         if (!areas->empty()) answer->as_object()["areas"] = std::move(*areas);
     }
-    if (given.json) say_content(to_text(*answer));
+    if (args.json) say_content(to_text(*answer));
     return differs ? data_problem : unknown ? no_node : done;
 }
 

@@ -4,13 +4,13 @@
 
 namespace weft {
 
-int run(const watch_command& given) {
-    auto node = client::connect(given.dir, given.area);
+int run(const watch_command& args) {
+    auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    if (given.presence) return follow(*node, target_of({"watch"}, {{"presence", "true"}}));
+    if (args.presence) return follow(*node, target_of({"watch"}, {{"presence", "true"}}));
     int status =
-        follow(*node, target_of({"watch"}, {{"prefix", given.prefix}, {"from", given.from}}));
-    if (status == no_node && !given.from.empty())
+        follow(*node, target_of({"watch"}, {{"prefix", args.prefix}, {"from", args.from}}));
+    if (status == no_node && !args.from.empty())
         say_error("weft: to go on without a gap, give --from the last position");
     return status;
 }

@@ -1,9 +1,9 @@
 #include "json/fields.hpp"
 #include "json/text.hpp"
+#include "node/access_token_text.hpp"
 #include "node/http/api.hpp"
-#include "node/token_text.hpp"
 
-// Who may ask from other machines, and the routes that let them in.
+// Authenticates requests from other machines, and serves the routes for access tokens.
 namespace weft {
 namespace json = boost::json;
 
@@ -18,12 +18,12 @@ result<grant> api::admit(std::string_view authorization) const {
     }
     std::string hash;
     if (authorization.starts_with(bearer))
-        hash = hash_of_token(authorization.substr(bearer.size()));
+        hash = hash_of_access_token(authorization.substr(bearer.size()));
     std::optional<access_token> known;
     if (!hash.empty()) {
-        auto looked =
+        auto was_read =
             node_.read([&](const keyspace& state) { known = find_access_token(state, hash); });
-        if (!looked) return fail(looked.error());
+        if (!was_read) return fail(was_read.error());
     }
     if (known) return grant{known->role, known->prefix};
     return fail(errc::unauthenticated, "this token is not known here: it was revoked, or made at "
@@ -31,7 +31,7 @@ result<grant> api::admit(std::string_view authorization) const {
 }
 
 void api::tokens(const http_request& request, const reply_function& reply) {
-    auto told = [this] {
+    auto listing = [this] {
         auto all = node_.tokens();
         if (!all) return refusal(all.error());
         json::array out;
@@ -44,7 +44,7 @@ void api::tokens(const http_request& request, const reply_function& reply) {
         }
         return ok(json::object{{"tokens", std::move(out)}});
     };
-    if (request.method == "GET") return reply(told());
+    if (request.method == "GET") return reply(listing());
     auto answer = [&](const result<commit>& done, http_response then) {
         if (!done) return reply(refusal(done.error()));
         last_ = *done;
@@ -52,7 +52,7 @@ void api::tokens(const http_request& request, const reply_function& reply) {
     };
     if (request.method == "DELETE") {
         auto done = node_.revoke_token(request.path[2]);
-        return answer(done, done ? told() : http_response());
+        return answer(done, done ? listing() : http_response());
     }
     auto parsed = parse_json(request.body);
     if (!parsed) return reply(refusal(parsed.error()));
@@ -69,9 +69,9 @@ void api::tokens(const http_request& request, const reply_function& reply) {
                        return {};
                    }}});
     if (!read) return reply(refusal(read.error()));
-    std::string token = new_token(key_pin ? key_pin() : "");
-    auto done = node_.allow_token(hash_of_token(token), wanted);
-    json::object out{{"token", token}};
+    std::string bearer_token = new_access_token(key_pin ? key_pin() : "");
+    auto done = node_.allow_token(hash_of_access_token(bearer_token), wanted);
+    json::object out{{"token", bearer_token}};
     if (std::string pin = curl_pin ? curl_pin() : ""; !pin.empty()) out["pin"] = pin;
     answer(done, ok(out));
 }

@@ -141,32 +141,32 @@ std::optional<ack_level> parse_ack(std::string_view text) {
 }
 
 result<std::size_t> page_limit(const http_request& request, std::size_t most) {
-    auto given = number(request, "limit", most);
-    if (!given) return given;
-    return std::clamp<std::size_t>(*given, 1, most);
+    auto parameter = number(request, "limit", most);
+    if (!parameter) return parameter;
+    return std::clamp<std::size_t>(*parameter, 1, most);
 }
 
-result<std::int64_t> wait_given(const http_request& request, std::string_view name,
-                                std::int64_t absent_ms) {
+result<std::int64_t> wait_parameter(const http_request& request, std::string_view name,
+                                    std::int64_t absent_ms) {
     constexpr std::int64_t wait_ms_max = 1'000'000'000'000; // some clocks count in nanoseconds
-    auto given = number(request, name, absent_ms);
-    if (!given) return given;
-    return std::min(*given, wait_ms_max);
+    auto parameter = number(request, name, absent_ms);
+    if (!parameter) return parameter;
+    return std::min(*parameter, wait_ms_max);
 }
 
 result<bool> flag(const http_request& request, std::string_view name) {
-    auto given = request.given(name);
-    if (!given) return false;
-    std::string text = lower_case(*given);
+    auto parameter = request.find_parameter(name);
+    if (!parameter) return false;
+    std::string text = lower_case(*parameter);
     if (text.empty() || text == "true" || text == "1" || text == "yes") return true;
     if (text == "false" || text == "0" || text == "no") return false;
     return fail(errc::invalid_argument,
-                std::string(name) + " is true or false, not '" + std::string(*given) + "'");
+                std::string(name) + " is true or false, not '" + std::string(*parameter) + "'");
 }
 
 result<api::awaited> api::awaited_by(const http_request& request) const {
     awaited out{ack_level::disk()};
-    if (auto text = request.given("ack")) {
+    if (auto text = request.find_parameter("ack")) {
         auto level = parse_ack(*text);
         if (!level) {
             return fail(errc::invalid_argument,
@@ -177,7 +177,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
     }
     // An impossible level is refused before the change is made.
     if (auto possible = area_of(request).check(out.level); !possible) return fail(possible.error());
-    auto timeout = wait_given(request, "timeout_ms", out.timeout_ms);
+    auto timeout = wait_parameter(request, "timeout_ms", out.timeout_ms);
     if (!timeout) return fail(timeout.error());
     out.timeout_ms = *timeout;
     return out;
@@ -353,20 +353,20 @@ void api::indexes(const http_request& request, const reply_function& reply) {
     acknowledge(request, made, {ack_level::disk()}, std::move(list), reply);
 }
 
-// Counts some keys at a time, so that writers get their turn in between.
+// Counts some keys at a time, so that writers can run in between.
 result<std::uint64_t> api::count_keys(const replica& area, std::string_view prefix,
                                       std::string_view after) {
     std::uint64_t count = 0;
     std::string last(after);
     for (bool more = true; more;) {
-        std::size_t looked_at = 0;
+        std::size_t visited = 0;
         auto read = area.read([&](const keyspace& state) {
             more = false;
             std::string_view newest;
             each_key(state, prefix, last, [&](std::string_view key) {
                 newest = key;
                 ++count;
-                more = ++looked_at == limits::keys_counted_at_once;
+                more = ++visited == limits::keys_counted_at_once;
                 return !more;
             });
             last = newest;
@@ -420,7 +420,7 @@ http_response api::object_at(const http_request& request) const {
     auto items = flag(request, "items");
     if (!items) return refusal(items.error());
     json::value below;
-    if (auto field = request.given("field")) {
+    if (auto field = request.find_parameter("field")) {
         auto parsed = parse_json(*field);
         below =
             parsed && parsed->is_array() ? std::move(*parsed) : json::value(json::string(*field));
@@ -564,24 +564,24 @@ bool api::is_watch(const http_request& request) {
             request.path == std::vector<std::string>{"v1", "primary", "jobs"});
 }
 
-result<api::watching> api::watch(const http_request& asked, change_callback tell,
-                                 std::function<void(std::string line)> tell_line,
-                                 std::function<void(error why)> tell_end) {
+result<api::watching> api::watch(const http_request& asked, change_callback on_change,
+                                 std::function<void(std::string line)> on_line,
+                                 std::function<void(error why)> on_end) {
     const route& to = *route_of(asked);
     if (auto good = check_request(asked, to); !good) return fail(good.error());
     auto allowed = permitted(asked, to);
     if (!allowed) return fail(allowed.error());
     http_request& request = *allowed;
-    if (request.path[1] == "primary") return watching{run_on_primary(request, tell_line), nullptr};
+    if (request.path[1] == "primary") return watching{run_on_primary(request, on_line), nullptr};
     std::string area(request.parameter("area"));
     if (area.empty() || !area_pattern_of(request).empty())
-        return watch_area(request, std::move(tell), std::move(tell_line), tell_end);
+        return watch_area(request, std::move(on_change), std::move(on_line), on_end);
     // Subscribes before the area is opened, so that a release between the two is not missed.
-    auto ends = on_end_of(std::move(area), tell_end);
+    auto ends = on_end_of(std::move(area), on_end);
     if (!ends) return fail(ends.error());
     std::string_view from = request.parameter("from");
     auto entered = enter_area(request, !from.empty() && from != "now");
-    auto made = entered ? watch_area(request, std::move(tell), std::move(tell_line), tell_end)
+    auto made = entered ? watch_area(request, std::move(on_change), std::move(on_line), on_end)
                         : result<watching>(fail(entered.error()));
     if (!made) {
         node_.unsubscribe(*ends);
@@ -594,13 +594,13 @@ result<api::watching> api::watch(const http_request& asked, change_callback tell
     return made;
 }
 
-result<api::watching> api::watch_area(const http_request& request, change_callback tell,
-                                      std::function<void(std::string line)> tell_line,
-                                      const std::function<void(error why)>& tell_end) {
+result<api::watching> api::watch_area(const http_request& request, change_callback on_change,
+                                      std::function<void(std::string line)> on_line,
+                                      const std::function<void(error why)>& on_end) {
     replica& area = area_of(request);
     constexpr std::uint32_t alive_s_max = 3'600;
     auto alive_s = number<std::uint32_t>(request, "alive", 0);
-    if (!alive_s || (request.given("alive") && *alive_s == 0) || *alive_s > alive_s_max) {
+    if (!alive_s || (request.find_parameter("alive") && *alive_s == 0) || *alive_s > alive_s_max) {
         return fail(errc::invalid_argument, "alive is a whole number of seconds from 1 to " +
                                                 std::to_string(alive_s_max) + ", not '" +
                                                 std::string(request.parameter("alive")) + "'");
@@ -611,12 +611,12 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         if (!made) return fail(made.error());
         return watching{[&area, id = *made] { area.unsubscribe(id); }, std::move(feed), alive_s};
     };
-    if (request.given("sql")) {
+    if (request.find_parameter("sql")) {
         if (sql_watches_.use_count() > static_cast<long>(limits::sql_watches_max)) {
             return fail(errc::over_limit, std::to_string(limits::sql_watches_max) +
                                               " queries are watched here already: end one first");
         }
-        auto end = watch_sql(area, request, sql_turns_, std::move(tell_line), tell_end);
+        auto end = watch_sql(area, request, sql_turns_, std::move(on_line), on_end);
         if (!end) return fail(end.error());
         return watching{[end = std::move(*end), counted = sql_watches_] { end(); }, nullptr,
                         *alive_s};
@@ -624,7 +624,7 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
     auto of_presence = flag(request, "presence");
     if (!of_presence) return fail(of_presence.error());
     if (*of_presence || request.path[1] == "messages") {
-        auto made = (*of_presence ? watch_presence : watch_messages)(area, request, tell_line);
+        auto made = (*of_presence ? watch_presence : watch_messages)(area, request, on_line);
         if (!made) return fail(made.error());
         auto kept = std::make_shared<scoped_subscription>(std::move(*made));
         return watching{[kept] { kept->end(); }, nullptr, *alive_s};
@@ -633,7 +633,7 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
     auto of_conflicts = flag(request, "conflicts");
     if (!of_conflicts) return fail(of_conflicts.error());
     if (*of_conflicts) {
-        if (request.given("from")) {
+        if (request.find_parameter("from")) {
             return fail(errc::invalid_argument,
                         "from is for changes: GET /v1/conflicts gives what is open, and who "
                         "watches conflicts is told what comes then");
@@ -641,17 +641,17 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         auto now = area.status();
         if (!now) return fail(now.error());
         auto made =
-            area.subscribe_conflicts([tell = std::move(tell_line), prefix,
+            area.subscribe_conflicts([on_line = std::move(on_line), prefix,
                                       rules = now->rules_version](const conflict_event& event) {
                 const std::string& key = event.now.what.path.front();
-                if (key.starts_with(prefix) && !is_reserved(key)) tell(watch_line(event, rules));
+                if (key.starts_with(prefix) && !is_reserved(key)) on_line(watch_line(event, rules));
             });
         return until(std::move(made), nullptr);
     }
     // Changes between opening the feed and subscribing are read from the log.
-    auto feed = change_feed::open(area, prefix, request.given("from"));
+    auto feed = change_feed::open(area, prefix, request.find_parameter("from"));
     if (!feed) return fail(feed.error());
-    return until(area.subscribe_prefix(std::move(prefix), std::move(tell)), std::move(*feed));
+    return until(area.subscribe_prefix(std::move(prefix), std::move(on_change)), std::move(*feed));
 }
 
 } // namespace weft

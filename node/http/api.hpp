@@ -3,7 +3,7 @@
 #include "health/health.hpp"
 #include "node/config.hpp"
 #include "node/http/change_feed.hpp"
-#include "node/http/job_runs.hpp"
+#include "node/http/job_processes.hpp"
 #include "node/http/presence_expiries.hpp"
 #include "node/http/request.hpp"
 #include "node/http/write_history.hpp"
@@ -45,7 +45,7 @@ struct stop_request {
 template <class Number>
 [[nodiscard]] result<Number> number(const http_request& request, std::string_view name,
                                     Number absent) {
-    auto text = request.given(name);
+    auto text = request.find_parameter(name);
     if (!text) return absent;
     Number out{};
     auto read = std::from_chars(text->data(), text->data() + text->size(), out);
@@ -58,8 +58,8 @@ template <class Number>
 [[nodiscard]] result<std::size_t> page_limit(const http_request& request, std::size_t most);
 
 // A parameter that says how many milliseconds to wait, cut to what the clocks can count.
-[[nodiscard]] result<std::int64_t> wait_given(const http_request& request, std::string_view name,
-                                              std::int64_t absent_ms);
+[[nodiscard]] result<std::int64_t> wait_parameter(const http_request& request,
+                                                  std::string_view name, std::int64_t absent_ms);
 
 // A parameter that says yes or no: false if it is not there, true if it has no value.
 [[nodiscard]] result<bool> flag(const http_request& request, std::string_view name);
@@ -67,32 +67,32 @@ template <class Number>
 // "memory", "disk", "replicated=3", "majority".
 [[nodiscard]] std::optional<ack_level> parse_ack(std::string_view text);
 
-// What docs/http.md lists: the routes, on one replica. One thread.
+// Serves the routes of docs/http.md on one replica. Use it from one thread.
 class api {
 public:
     using reply_function = std::function<void(http_response)>;
 
     explicit api(replica& node) : node_(node) {}
     // Sets the health that probes are answered from. It must outlive this object.
-    void tells(health& how) { health_ = &how; }
+    void set_health(health& how) { health_ = &how; }
     // Sets what the section [dr] of the configuration says.
     void expects(dr_settings what) { dr_ = std::move(what); }
     // Called by POST /v1/stop.
     std::function<void(const stop_request&)> on_stop;
     // Called by POST /v1/reload.
     std::function<http_response()> on_reload;
-    // Gives the fingerprint of the cluster's key (transport/tls_keys.hpp), which new tokens carry so that
-    // clients know that key.
+    // Gives the fingerprint of the cluster's key (transport/tls_keys.hpp), which new access tokens carry so
+    // that clients know that key.
     std::function<std::string()> key_pin;
     // Gives the pin of the key that this node shows to clients of HTTPS, for curl.
     std::function<std::string()> curl_pin;
 
     // What a request with this `Authorization` header may do. unauthenticated: the header names no known
-    // token.
+    // access token.
     [[nodiscard]] result<grant> admit(std::string_view authorization) const;
 
-    // The paths that say only how the node is: /livez, /readyz, /health, /metrics, /primary, /replica and
-    // /read-write. Answered at once, whatever the replica does.
+    // Whether the path only reports the node's condition: /livez, /readyz, /health, /metrics, /primary,
+    // /replica and /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
     // Whether the request counts keys, asks in SQL or removes an area. That may take seconds, so `answer` may
@@ -108,19 +108,19 @@ public:
     void answer(const http_request& request, const reply_function& reply);
 
     // `watch` serves GET /v1/watch, /v1/messages and /v1/primary/jobs, whose answers have no end. Changes
-    // come through `tell`, on the replica's loop, and `feed` makes lines of them. Everything else (conflicts,
-    // jobs) comes as lines through `tell_line`, and `feed` is null. The client wants a line at least every
-    // `alive_s` seconds, unless that is 0. `tell_end` is called, on the loop, when the watched area was
-    // released or stopped.
+    // come through `on_change`, on the replica's loop, and `feed` makes lines of them. Everything else
+    // (conflicts, jobs) comes as lines through `on_line`, and `feed` is null. The client wants a line at
+    // least every `alive_s` seconds, unless that is 0. `on_end` is called, on the loop, when the watched area
+    // was released or stopped.
     struct watching {
         std::function<void()> end;
         std::shared_ptr<change_feed> feed;
         std::uint32_t alive_s = 0;
     };
     [[nodiscard]] static bool is_watch(const http_request& request);
-    [[nodiscard]] result<watching> watch(const http_request& request, change_callback tell,
-                                         std::function<void(std::string line)> tell_line,
-                                         std::function<void(error why)> tell_end);
+    [[nodiscard]] result<watching> watch(const http_request& request, change_callback on_change,
+                                         std::function<void(std::string line)> on_line,
+                                         std::function<void(error why)> on_end);
 
     // The memory of bodies that are being read, of answers, and of what watchers have not taken. The server
     // keeps this count.
@@ -128,7 +128,7 @@ public:
         std::make_shared<std::atomic<std::size_t>>(0);
 
 private:
-    struct awaited { // what the answer to a write waits for
+    struct awaited { // the acknowledgement that a write waits for
         ack_level level;
         std::int64_t timeout_ms = 30'000;
     };
@@ -140,10 +140,11 @@ private:
     // Opens the area that the request names. With `whole` its state has to be here.
     [[nodiscard]] result<void> enter_area(http_request& request, bool whole) const;
     [[nodiscard]] result<subscription_id> on_end_of(std::string area,
-                                                    std::function<void(error why)> tell);
-    [[nodiscard]] result<watching> watch_area(const http_request& request, change_callback tell,
-                                              std::function<void(std::string line)> tell_line,
-                                              const std::function<void(error why)>& tell_end);
+                                                    std::function<void(error why)> on_end);
+    [[nodiscard]] result<watching> watch_area(const http_request& request,
+                                              change_callback on_change,
+                                              std::function<void(std::string line)> on_line,
+                                              const std::function<void(error why)>& on_end);
     void dispatch(const http_request& request, const reply_function& reply);
 
     [[nodiscard]] http_response areas(const http_request& request) const;
@@ -186,8 +187,9 @@ private:
     void run_runbook(const http_request& request, const reply_function& reply);
     void change_primary(const http_request& request, const reply_function& reply);
     [[nodiscard]] std::function<void()>
-    run_on_primary(const http_request& request, const std::function<void(std::string line)>& tell);
-    void abandon_job(const std::string& job, const std::string& run);
+    run_on_primary(const http_request& request,
+                   const std::function<void(std::string line)>& on_line);
+    void abandon_job(const std::string& job, const std::string& process_id);
     void run_named_job(const http_request& request, const reply_function& reply);
     void answer_with_members(const result<commit>& done, const reply_function& reply);
     void change_member(const http_request& request, const reply_function& reply);
@@ -211,9 +213,9 @@ private:
     std::stop_source queries_;
     presence_expiries presence_expiries_;
     std::shared_ptr<sql_turns> sql_turns_ = std::make_shared<sql_turns>(limits::http_readers);
-    // Each watch of SQL holds a copy, which counts them.
+    // Each SQL watch holds a copy, so the use count gives their number.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
-    std::shared_ptr<job_runs> job_runs_ = std::make_shared<job_runs>();
+    std::shared_ptr<job_processes> job_processes_ = std::make_shared<job_processes>();
     std::shared_ptr<write_history> history_ = std::make_shared<write_history>(node_);
     // The newest change made here in the common area. Once it is safe, all earlier ones are. Changes of other
     // areas are not kept, because they would keep their areas in memory.

@@ -60,8 +60,8 @@ json::object json_of(const store_options& store) {
             {"ca_file", store.ca_file},   {"path_style", store.path_style}};
 }
 
-result<void> read_store_options(const json::value& given, store_options& into) {
-    return read_fields(given,
+result<void> read_store_options(const json::value& input, store_options& into) {
+    return read_fields(input,
                        {{"key_file", text("key_file", into.key_file)},
                         {"endpoint", text("endpoint", into.endpoint)},
                         {"region", text("region", into.region)},
@@ -84,8 +84,8 @@ result<backup_request> read_backup_request(std::string_view body) {
     backup_request out;
     std::string kind(to_string(out.options.kind));
     std::string packed(to_string(out.options.packed));
-    auto store = [&](const json::value& given) {
-        return read_store_options(given, out.options.store);
+    auto store = [&](const json::value& input) {
+        return read_store_options(input, out.options.store);
     };
     auto read = read_fields(body, {{"url", text("url", out.url)},
                                    {"kind", text("kind", kind)},
@@ -127,7 +127,7 @@ json::object json_of(const revert_request& asked) {
 
 result<revert_request> read_revert_request(std::string_view body) {
     revert_request out;
-    auto store = [&](const json::value& given) { return read_store_options(given, out.store); };
+    auto store = [&](const json::value& input) { return read_store_options(input, out.store); };
     auto read = read_fields(body, {{"keys", texts("keys", out.keys)},
                                    {"prefixes", texts("prefixes", out.prefixes)},
                                    {"all", flag("all", out.all)},

@@ -33,6 +33,6 @@ struct backup_request {
 [[nodiscard]] boost::json::object json_of(const revert_report& done);
 
 [[nodiscard]] boost::json::object json_of(const store_options& store);
-[[nodiscard]] result<void> read_store_options(const boost::json::value& given, store_options& into);
+[[nodiscard]] result<void> read_store_options(const boost::json::value& input, store_options& into);
 
 } // namespace weft

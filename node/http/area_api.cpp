@@ -37,13 +37,14 @@ result<void> api::enter_area(http_request& request, bool whole) const {
     return whole ? request.area->check_synced() : result<void>();
 }
 
-result<subscription_id> api::on_end_of(std::string area, std::function<void(error why)> tell) {
-    return node_.on_area([area = std::move(area), tell = std::move(tell)](const area_event& now) {
+result<subscription_id> api::on_end_of(std::string area, std::function<void(error why)> on_end) {
+    return node_.on_area([area = std::move(area),
+                          on_end = std::move(on_end)](const area_event& now) {
         if (now.name != area) return;
         if (now.state == area_state::released)
-            tell({errc::not_held, "the area '" + area + "' was released"});
+            on_end({errc::not_held, "the area '" + area + "' was released"});
         if (now.state == area_state::stopped)
-            tell({errc::aborted, "the area '" + area + "' has stopped: 'weft areas' says why"});
+            on_end({errc::aborted, "the area '" + area + "' has stopped: 'weft areas' says why"});
     });
 }
 
@@ -70,7 +71,7 @@ http_response api::areas(const http_request& request) const {
 void api::area_at(const http_request& request, const reply_function& reply) const {
     const std::string& name = request.path[2];
     if (auto good = check_area_name(name); !good) return reply(refusal(good.error()));
-    auto wait_ms = wait_given(request, "wait_ms", 0);
+    auto wait_ms = wait_parameter(request, "wait_ms", 0);
     if (!wait_ms) return reply(refusal(wait_ms.error()));
     if (*wait_ms == 0) return reply(one_area(node_, name));
     node_.when_synced(name, *wait_ms, [&node = node_, name, reply](const result<void>& here) {
@@ -81,7 +82,7 @@ void api::area_at(const http_request& request, const reply_function& reply) cons
 void api::hold(const http_request& request, const reply_function& reply) {
     const std::string& name = request.path[2];
     if (auto good = check_area_name(name); !good) return reply(refusal(good.error()));
-    if (auto wait_ms = wait_given(request, "wait_ms", 0); !wait_ms) // before anything is taken
+    if (auto wait_ms = wait_parameter(request, "wait_ms", 0); !wait_ms) // before anything is taken
         return reply(refusal(wait_ms.error()));
     if (auto held = node_.hold(name); !held) return reply(refusal(held.error()));
     area_at(request, reply);
@@ -90,7 +91,7 @@ void api::hold(const http_request& request, const reply_function& reply) {
 void api::release(const http_request& request, const reply_function& reply) {
     const std::string& name = request.path[2];
     if (auto good = check_area_name(name); !good) return reply(refusal(good.error()));
-    auto timeout_ms = wait_given(request, "timeout_ms", awaited{}.timeout_ms);
+    auto timeout_ms = wait_parameter(request, "timeout_ms", awaited{}.timeout_ms);
     if (!timeout_ms) return reply(refusal(timeout_ms.error()));
     node_.release(name, *timeout_ms, [name, reply](const result<void>& done) {
         reply(done ? ok(json::object{{"name", name}, {"state", to_string(area_state::released)}})
@@ -114,7 +115,7 @@ void api::remove_area(const http_request& request, const reply_function& reply) 
 void api::move(const http_request& request, const reply_function& reply) {
     auto wanted = awaited_by(request);
     if (!wanted) return reply(refusal(wanted.error()));
-    if (!request.given("prefix") || !request.given("to")) {
+    if (!request.find_parameter("prefix") || !request.find_parameter("to")) {
         return reply(refusal({errc::invalid_argument,
                               "prefix and to are needed: which keys move, and into which area. "
                               "Empty ones mean all keys, and the common area"}));
@@ -126,9 +127,9 @@ void api::move(const http_request& request, const reply_function& reply) {
     what.keys_max = std::min(*limit, what.keys_max);
     for (auto [name, into] :
          {std::pair("strip_prefix", &what.strip_prefix), std::pair("dry_run", &what.dry_run)}) {
-        auto given = flag(request, name);
-        if (!given) return reply(refusal(given.error()));
-        *into = *given;
+        auto parameter = flag(request, name);
+        if (!parameter) return reply(refusal(parameter.error()));
+        *into = *parameter;
     }
     auto batch = move_to_area(area_of(request), what);
     if (!batch) return reply(refusal(batch.error()));

@@ -13,7 +13,7 @@ namespace {
 std::string line(const json::object& what) { return to_text(what) + '\n'; }
 
 // Moves the content of a listed object into `change`.
-void tell_content(json::object& listed, json::object& change) {
+void add_content(json::object& listed, json::object& change) {
     if (json::value* now = listed.if_contains("value")) change["now"] = std::move(*now);
     for (const char* name : {"objects", "error"}) {
         if (json::value* more = listed.if_contains(name)) change[name] = std::move(*more);
@@ -39,7 +39,7 @@ result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::strin
                     "from is now, state, or a \"position\" that a watch told, not '" +
                         std::string(*from) + "'");
     }
-    // The position may come from another member, and cover changes that have not arrived here. These are told
+    // The position may come from another member, and cover changes that have not arrived here. These are sent
     // again when they arrive, with the values that are read then.
     seen->meet(here->seen);
     out->position_.seen = std::move(*seen);
@@ -60,7 +60,7 @@ result<std::string> change_feed::read_state() {
     for (json::value& each : page.objects) {
         json::object& one = each.as_object();
         json::object change{{"what", "state"}, {"type", one.at("type")}};
-        tell_content(one, change);
+        add_content(one, change);
         out += line({{"key", std::move(one.at("key"))},
                      {"type", std::move(one.at("type"))},
                      {"changes", json::array{std::move(change)}}});
@@ -103,7 +103,7 @@ bool change_feed::knows(const change_event& what) const {
     return what.first.counter > 0 && position_.seen.covers({what.first.replica, what.end - 1});
 }
 
-void change_feed::was_told(const change_event& what) {
+void change_feed::mark_sent(const change_event& what) {
     if (what.first.counter > 0) position_.seen.advance(what.first.replica, what.end - 1);
 }
 
@@ -141,7 +141,7 @@ std::string change_feed::lines(const change_event& what, std::size_t& at) const 
     return out;
 }
 
-// The line for a key after a state was joined. It tells what the key holds now, not which operations led to
+// The line for a key after a state was joined. It shows what the key holds now, not which operations led to
 // that.
 std::string change_feed::state_lines(const object_change& of, const change_event& what) const {
     std::optional<json::object> listed;
@@ -156,7 +156,7 @@ std::string change_feed::state_lines(const object_change& of, const change_event
     json::object change{{"what", "state"}};
     if (read && listed) {
         change["type"] = listed->at("type");
-        tell_content(*listed, change);
+        add_content(*listed, change);
     }
     return line({{"key", of.key},
                  {"type", listed ? listed->at("type") : json::value()},

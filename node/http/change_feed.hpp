@@ -10,12 +10,12 @@
 
 namespace weft {
 
-// What one watcher of changes is told, as text: a JSON line for each key that a change touched.
+// Produces the output for one watcher of changes: a JSON line for each key that a change touched.
 //
 //   begins     now, with the state, or at a position
 //   reads      first the state, or the changes that the log has since the position; then changes come as they
 //              happen
-//   positions  are told to a watcher that said where to begin: each covers all that was told before it
+//   positions  are sent to a watcher that chose where to begin. Each covers all that was sent before it
 //   threads    one at a time
 class change_feed {
 public:
@@ -30,9 +30,9 @@ public:
     // Reads the next part of the missing changes from the log. `done` is called once: on the replica's loop,
     // or before this returns.
     void ask(std::function<void(result<missed_changes>)> done) const;
-    // Takes the answer to `ask`, and gives the changes to tell. If the log does not go back far enough,
-    // `reads_state` becomes true. Once the changes were told, call `passed`: it says whether the watcher has
-    // caught up.
+    // Takes the answer to `ask`, and returns the changes to send. If the log does not go back far enough,
+    // `reads_state` becomes true. Once the changes are sent, call `passed`, which returns whether the watcher
+    // has caught up.
     [[nodiscard]] result<std::vector<change_event>> take(result<missed_changes> answer);
     [[nodiscard]] bool passed();
     // Whether the newest part was empty: the missing changes are not in the log yet, and come soon.
@@ -44,7 +44,7 @@ public:
     // The lines of a change, from its object `at` on; advances `at`. Stops once there are
     // limits::watch_slice_bytes.
     [[nodiscard]] std::string lines(const change_event& what, std::size_t& at) const;
-    void was_told(const change_event& what);
+    void mark_sent(const change_event& what);
 
     // {"position":…}, if the watcher wants it.
     [[nodiscard]] std::string position_line() const;
@@ -57,9 +57,9 @@ private:
     replica& node_;
     std::string prefix_;
     bool positions_;
-    change_position position_;               // behind all that was told
-    change_position next_;                   // behind what is being told
-    std::optional<std::string> state_after_; // set while the state is read: the last key told
+    change_position position_;               // after all that was sent
+    change_position next_;                   // after what is being sent
+    std::optional<std::string> state_after_; // set while the state is read: the last key sent
     std::optional<version_vector> until_;    // the watcher has caught up once it has seen this
     bool waits_ = false;
 };

@@ -20,11 +20,11 @@ result<resolution> resolution_of(const json::object& asked, const open_conflict&
         out.who = *name;
     }
     const json::value* take = asked.if_contains("take");
-    const json::value* given = asked.if_contains("value");
+    const json::value* input = asked.if_contains("value");
     const json::value* removes = asked.if_contains("remove");
     if (removes != nullptr && !removes->is_bool()) return bad("\"remove\" is true or false");
     bool remove = removes != nullptr && removes->get_bool();
-    if ((take != nullptr) + (given != nullptr) + (remove ? 1 : 0) != 1)
+    if ((take != nullptr) + (input != nullptr) + (remove ? 1 : 0) != 1)
         return bad("one of \"take\", \"value\" and \"remove\": true says how it is settled");
     if (take != nullptr) {
         std::size_t count = one.what.siblings.size();
@@ -33,8 +33,8 @@ result<resolution> resolution_of(const json::object& asked, const open_conflict&
         if (!there)
             return bad("\"take\" is the number of a sibling, 1 to " + std::to_string(count));
         out.take = one.what.siblings[static_cast<std::size_t>(take->get_int64()) - 1].at;
-    } else if (given != nullptr) {
-        auto content = value_of(*given);
+    } else if (input != nullptr) {
+        auto content = value_of(*input);
         if (!content) return fail(content.error());
         out.content = std::move(*content);
     }
@@ -51,8 +51,8 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
     auto most = page_limit(request, conflicts_max);
     if (!most) return refusal(most.error());
     std::optional<conflict_index::place> after;
-    if (auto given = request.parameter("after"); !given.empty()) {
-        auto parsed = parse_place(given);
+    if (auto input = request.parameter("after"); !input.empty()) {
+        auto parsed = parse_place(input);
         if (!parsed) return refusal(parsed.error());
         after = std::move(*parsed);
     }

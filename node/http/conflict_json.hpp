@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-// What the HTTP interface says of conflicts, and of what was decided about them.
+// Conflicts and their resolutions as JSON, for the HTTP interface.
 namespace weft {
 
 // The id of a conflict, 16 hex digits. Other siblings or other rules give another id.

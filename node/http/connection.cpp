@@ -42,7 +42,7 @@ string_response wire_response(http_response from, bool keep_alive) {
     return out;
 }
 
-// Agrees on TLS if the port has it. A client that speaks plain HTTP there is told to use HTTPS.
+// Does the TLS handshake if the port has TLS. A client that speaks plain HTTP there is told to use HTTPS.
 net::awaitable<bool> http_connection::greet() {
     if (!server_.keys || !entrance_.open) co_return true;
     stream_->expires_after(silence);
@@ -69,7 +69,7 @@ net::awaitable<bool> http_connection::greet() {
 
 net::awaitable<void> http_connection::talk() {
     bool greeted = co_await greet();
-    bool unread = false; // the client was answered before it had said all
+    bool unread = false; // the client was answered before it had sent the whole request
     for (bool more = greeted; more;) {
         std::optional<http_response> response;
         std::optional<std::string> thrown;
@@ -111,7 +111,7 @@ net::awaitable<bool> http_connection::read() {
         if (!lives) co_return false;
     }
     if (reader_->is_whole() || reader_->refused()) co_return true;
-    // The token is checked before a large body is read.
+    // The access token is checked before a large body is read.
     if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
         auto admitted = routes_.admit(reader_->authorization());
         if (!admitted) refused_ = refusal(admitted.error());
@@ -174,13 +174,14 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
     stream_->expires_never(); // an answer takes its time: a claim, a check, a revert
     // Probes come from other machines, by whatever name, and learn only how the node is.
     bool only_probes = entrance_.only_probes();
-    std::string token = reader_->authorization();
-    // Where no token is needed, a password is for the proxy on the way.
-    if (!entrance_.open && !beast::iequals(std::string_view(token).substr(0, 7), "Bearer "))
-        token.clear();
+    std::string bearer_token = reader_->authorization();
+    // Where no access token is needed, a password is for the proxy on the way.
+    if (!entrance_.open && !beast::iequals(std::string_view(bearer_token).substr(0, 7), "Bearer "))
+        bearer_token.clear();
     raw_request raw = reader_->release();
     if (!only_probes) {
-        auto may = check_sender(raw, entrance_.whom(), !token.empty(), server_.names, server_.url);
+        auto may = check_sender(raw, entrance_.senders(), !bearer_token.empty(), server_.names,
+                                server_.url);
         if (!may) co_return refusal(may.error());
     }
     auto request = taken_apart(std::move(raw));
@@ -189,8 +190,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         auto page = page_for(*request);
         if (page) co_return page;
     }
-    if (!only_probes && (entrance_.open || !token.empty())) {
-        auto by = routes_.admit(token);
+    if (!only_probes && (entrance_.open || !bearer_token.empty())) {
+        auto by = routes_.admit(bearer_token);
         if (!by) co_return refusal(by.error());
         request->by = *by;
     }
@@ -204,7 +205,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
                           " clients watch here already: end some that nobody needs"};
         if (entrance_.watching >= watching_max) co_return refusal(503, crowded);
         stream_->expires_never();
-        server_.begin_watch(stream_->release(), entrance_, std::move(*request), std::move(token));
+        server_.begin_watch(stream_->release(), entrance_, std::move(*request),
+                            std::move(bearer_token));
         co_return std::nullopt;
     }
     if (only_probes || api::is_probe(*request)) {
@@ -273,13 +275,13 @@ public:
     std::stop_token begin() {
         pause_.expires_after(std::chrono::milliseconds(250));
         pause_.async_wait([weak = weak_from_this()](const boost::system::error_code&) {
-            if (auto self = weak.lock()) self->look();
+            if (auto self = weak.lock()) self->poll();
         });
         return left_.get_token();
     }
 
 private:
-    void look() {
+    void poll() {
         pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
         ::poll(&asked, 1, 0);
         if ((asked.revents & (POLLHUP | POLLERR)) != 0) return (void)left_.request_stop();

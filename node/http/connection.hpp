@@ -21,7 +21,7 @@
 #include <thread>
 
 // What the sources of the HTTP server share: node/http/server.cpp opens and accepts, node/http/connection.cpp
-// answers requests, node/http/watch.cpp tells watchers.
+// answers requests, node/http/watch.cpp serves watchers.
 namespace weft {
 
 struct http_server::state {
@@ -32,7 +32,7 @@ struct http_server::state {
     // Runs `loop` until the server ends; with `ready_only` it runs only the tasks that are ready. An
     // exception of a task is reported, and the server goes on.
     void run(net::io_context& loop, bool ready_only);
-    // Tells of an exception that a request led to. Gives the answer to that request. From any thread.
+    // Logs an exception that a request caused, and returns the answer to that request. From any thread.
     [[nodiscard]] http_response explain(const std::string& thrown);
     // The same for the end of a coroutine. `end` is null if it threw nothing.
     void explain(const std::exception_ptr& end);
@@ -40,19 +40,19 @@ struct http_server::state {
     net::awaitable<void> accept(Acceptor* from, entrance* at);
     net::awaitable<void> await_address(net::ip::tcp::acceptor* at, entrance* whose);
     void begin_watch(std::unique_ptr<byte_stream> stream, entrance& at, http_request request,
-                     std::string token);
+                     std::string bearer_token);
 
     api& routes;
-    std::function<void(const log_event&)> tell;
-    std::atomic<std::int64_t> exception_told_s =
-        0; // the second in which the last exception was told
+    std::function<void(const log_event&)> on_event;
+    std::atomic<std::int64_t> exception_logged_s =
+        0; // the second in which the last exception was logged
     refusals refused;
     std::shared_ptr<tls_keys> keys; // null without TLS
     net::io_context context{1};
     // Watchers share a thread of their own, so that none of them makes a command wait.
     net::io_context watched{1};
     net::executor_work_guard<net::io_context::executor_type> work{watched.get_executor()};
-    std::size_t reading = 0; // watchers that the replica's loop reads the log for
+    std::size_t reading = 0; // watchers for which the replica's loop is reading the log
     std::unique_ptr<net::local::stream_protocol::acceptor> control;
     std::unique_ptr<net::ip::tcp::acceptor> tcp;
     std::unique_ptr<net::ip::tcp::acceptor> probe;
@@ -94,8 +94,8 @@ public:
 
     // Answers one request after the other until either side ends the connection.
     net::awaitable<void> talk();
-    // Serves a watch. It has no end of its own, but it ends once `token` is no longer valid.
-    net::awaitable<void> watch(http_request request, std::string token);
+    // Serves a watch. It has no end of its own, but it ends once `bearer_token` is no longer valid.
+    net::awaitable<void> watch(http_request request, std::string bearer_token);
 
 private:
     net::awaitable<bool> greet();
@@ -109,7 +109,7 @@ private:
     net::awaitable<http_response> answer(http_request request, bool probe);
     void find_room_for(http_response& response);
     net::awaitable<bool> catch_up(watcher* to);
-    net::awaitable<bool> say_alive(watcher* to);
+    net::awaitable<bool> send_keepalive(watcher* to);
     net::awaitable<bool> end_watch(watcher* to, error why);
     net::awaitable<bool> write_slice(watcher* to);
 
@@ -125,7 +125,7 @@ private:
     std::size_t body_bytes_ = 0;          // counted for the body in buffers::bytes
     std::size_t answer_bytes_ = 0;        // counted for a large answer, until it is sent
     boost::beast::flat_buffer buffer_;    // what has arrived and was not taken yet
-    std::unique_ptr<http_reader> reader_; // of the request under way
+    std::unique_ptr<http_reader> reader_; // of the request in progress
     // The answer to a request that is refused before its body is read.
     std::optional<http_response> refused_;
 };

@@ -25,8 +25,8 @@ json::object json_of(const region_exposure& one) {
             {"unknown", json::array(one.unknown.begin(), one.unknown.end())}};
 }
 
-// The output of a runbook's programs may hold anything, also a fresh token. So only those who may run a
-// runbook see it.
+// The output of a runbook's programs may hold anything, also a fresh access token. So only those who may run
+// a runbook see it.
 json::value runbook_of(const std::string& kept, const grant& by) {
     if (kept.empty()) return nullptr;
     auto progress = decode_runbook(kept);
@@ -34,7 +34,7 @@ json::value runbook_of(const std::string& kept, const grant& by) {
                          : fail(progress.error());
     if (!what) return json::object{{"error", what.error().detail}};
     if (by.role < access_role::operate) {
-        for (auto& one : progress->steps) one.said.clear();
+        for (auto& one : progress->steps) one.message.clear();
     }
     return json_of(*progress, *what);
 }

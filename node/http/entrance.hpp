@@ -13,23 +13,23 @@
 
 namespace weft {
 
-// Of the clients at one entrance, how many may watch: the rest is for short requests.
+// How many clients of one entrance may watch. The other connections are kept for short requests.
 inline constexpr std::size_t watching_max =
     limits::http_connections_max - limits::http_short_connections;
 
 // One place where clients connect. Each entrance counts its own connections, so that clients over TCP cannot
 // keep the owner out.
 struct entrance {
-    const char* option; // that opened it; empty for the control socket
+    const char* option; // the option that opened it; empty for the control socket
     std::atomic<std::size_t> connections = 0;
     std::atomic<std::size_t> watching = 0; // those whose answers have no end
-    bool open = false;                     // other machines reach it: each request needs a token
-    bool missing = false;                  // this machine did not have its address at the start
+    bool open = false;    // other machines reach it: each request needs an access token
+    bool missing = false; // this machine did not have its address at the start
 
     // Whether connections take the places that are kept for short requests. Idle ones are closed sooner then.
     [[nodiscard]] bool crowded() const { return connections > watching_max; }
     [[nodiscard]] bool over_tcp() const { return *option != '\0'; }
-    [[nodiscard]] asked_by whom() const {
+    [[nodiscard]] asked_by senders() const {
         return !over_tcp() ? asked_by::owner : open ? asked_by::everybody : asked_by::this_machine;
     }
     [[nodiscard]] bool only_probes() const { return option == std::string_view("--probe"); }

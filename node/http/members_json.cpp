@@ -12,8 +12,8 @@ namespace json = boost::json;
 namespace {
 
 field_reader kind(std::string_view name, plan_kind& into) {
-    return [name, &into](const json::value& given) -> result<void> {
-        const json::string* found = given.if_string();
+    return [name, &into](const json::value& input) -> result<void> {
+        const json::string* found = input.if_string();
         auto known =
             found == nullptr ? std::nullopt : parse_plan_kind({found->data(), found->size()});
         if (!known) return fail(wrong_field(name, "mesh, star, tree, regions or links"));
@@ -23,9 +23,9 @@ field_reader kind(std::string_view name, plan_kind& into) {
 }
 
 field_reader links(std::vector<planned_link>& into) {
-    return [&into](const json::value& given) -> result<void> {
+    return [&into](const json::value& input) -> result<void> {
         constexpr const char* wanted = "an array of pairs of names";
-        const json::array* all = given.if_array();
+        const json::array* all = input.if_array();
         if (all == nullptr) return fail(wrong_field("links", wanted));
         for (const json::value& one : *all) {
             const json::array* ends = one.if_array();
@@ -143,9 +143,9 @@ result<cluster_status> read_cluster(const json::value& answer) {
     return out;
 }
 
-result<plan_shape> read_plan_shape(const json::value& given) {
+result<plan_shape> read_plan_shape(const json::value& input) {
     plan_shape out;
-    auto done = read_fields(given, {{"kind", kind("kind", out.kind)},
+    auto done = read_fields(input, {{"kind", kind("kind", out.kind)},
                                     {"hub", text("hub", out.hub)},
                                     {"fan_out", count("fan_out", out.fan_out)},
                                     {"redundancy", count("redundancy", out.redundancy)},

@@ -15,7 +15,7 @@ namespace weft {
 [[nodiscard]] result<cluster_status> read_cluster(const boost::json::value& answer);
 // invalid_argument names the field. What is not there has its default.
 [[nodiscard]] result<plan_shape> read_plan_shape(std::string_view body);
-[[nodiscard]] result<plan_shape> read_plan_shape(const boost::json::value& given);
+[[nodiscard]] result<plan_shape> read_plan_shape(const boost::json::value& input);
 [[nodiscard]] result<member_settings> read_member_settings(std::string_view body);
 
 } // namespace weft

@@ -13,7 +13,7 @@
 namespace weft {
 namespace {
 
-constexpr std::chrono::seconds look_every{1};
+constexpr std::chrono::seconds poll_interval{1};
 constexpr std::size_t name_bytes_max = 253; // RFC 1035
 
 struct named_place {
@@ -76,14 +76,14 @@ bool own_names::has(std::string_view host) {
     if (name.empty()) return false;
     if (name == "localhost" || name.ends_with(".localhost") || is_address(name)) return true;
     if (has_name(also_, name)) return true;
-    look_again();
+    refresh();
     return has_name(found_, name);
 }
 
-void own_names::look_again() {
+void own_names::refresh() {
     auto now = std::chrono::steady_clock::now();
-    if (now < next_look_) return;
-    next_look_ = now + look_every;
+    if (now < next_refresh_) return;
+    next_refresh_ = now + poll_interval;
     found_.clear();
     std::array<char, name_bytes_max + 1> text{};
     if (::gethostname(text.data(), text.size() - 1) != 0) return;
@@ -116,9 +116,9 @@ result<void> check_http_name(std::string_view name) {
                     ": no name of a host; give it alone, such as weft.example.com");
 }
 
-result<void> check_sender(const raw_request& from, asked_by whom, bool has_token, own_names& names,
-                          const std::string& url) {
-    if (whom == asked_by::this_machine && !has_token && !names.has(from.host)) {
+result<void> check_sender(const raw_request& from, asked_by senders, bool has_access_token,
+                          own_names& names, const std::string& url) {
+    if (senders == asked_by::this_machine && !has_access_token && !names.has(from.host)) {
         std::string name = taken_apart_host(from.host).name;
         bool is_name = check_http_name(name).has_value();
         return fail(errc::forbidden,
@@ -132,7 +132,7 @@ result<void> check_sender(const raw_request& from, asked_by whom, bool has_token
                         (is_name ? name : "NAME") + ", or send a token");
     }
     // No browser reaches the control socket, but a proxy may lead there, and put any Host before the request.
-    if (whom == asked_by::owner && from.fetch_site.empty()) return {};
+    if (senders == asked_by::owner && from.fetch_site.empty()) return {};
     if (!is_foreign(from)) return {};
     return fail(errc::forbidden,
                 "requests of web pages of other sites are not answered. If a proxy stands "

@@ -13,7 +13,7 @@ namespace weft {
 // The web page and its parts: GET / and GET /page.css, for instance.
 [[nodiscard]] std::optional<http_response> page_for(const http_request& request);
 
-// What a browser may load for it: only what this node serves.
+// The content security policy of the page: a browser may load only what this node serves.
 inline constexpr const char* page_policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

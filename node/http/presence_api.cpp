@@ -2,7 +2,7 @@
 
 #include "json/fields.hpp"
 #include "json/values.hpp"
-#include "node/redis/door_messages.hpp"
+#include "node/redis/server_messages.hpp"
 
 namespace weft {
 namespace json = boost::json;
@@ -77,35 +77,36 @@ http_response answer_publish(replica& area, const http_request& request) {
 }
 
 result<scoped_subscription> watch_presence(replica& area, const http_request& request,
-                                           line_callback tell) {
+                                           line_callback on_line) {
     if (!request.by.prefix.empty()) {
         return fail(errc::forbidden, "this token is for objects whose keys begin with '" +
                                          request.by.prefix + "', and not for presence");
     }
     for (const char* name : {"prefix", "from", "conflicts"}) {
-        if (!request.given(name)) continue;
+        if (!request.find_parameter(name)) continue;
         return fail(errc::invalid_argument, std::string(name) + " is not for presence: a watch of "
                                                                 "presence begins with all members");
     }
-    return area.on_presence([tell = std::move(tell)](const presence_event& now) {
+    return area.on_presence([on_line = std::move(on_line)](const presence_event& now) {
         json::object line = json_of_present(now);
         line["gone"] = now.gone();
-        tell(to_text(line) + '\n');
+        on_line(to_text(line) + '\n');
     });
 }
 
 result<scoped_subscription> watch_messages(replica& area, const http_request& request,
-                                           line_callback tell) {
-    std::string topic(request.given("topic").value_or("*"));
-    return area.on_message(std::move(topic), [tell = std::move(tell)](const message_event& one) {
-        if (one.topic == redis_server_topic) return;
-        tell(to_text(json::object{{"member", one.member},
-                                  {"topic", one.topic},
-                                  {"text", one.text},
-                                  {"local", one.local},
-                                  {"missed", one.missed}}) +
-             '\n');
-    });
+                                           line_callback on_line) {
+    std::string topic(request.find_parameter("topic").value_or("*"));
+    return area.on_message(std::move(topic),
+                           [on_line = std::move(on_line)](const message_event& one) {
+                               if (one.topic == redis_server_topic) return;
+                               on_line(to_text(json::object{{"member", one.member},
+                                                            {"topic", one.topic},
+                                                            {"text", one.text},
+                                                            {"local", one.local},
+                                                            {"missed", one.missed}}) +
+                                       '\n');
+                           });
 }
 
 json::object json_of(const presence_status& status) {

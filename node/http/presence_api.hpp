@@ -13,14 +13,14 @@ namespace weft {
 // POST /v1/messages.
 [[nodiscard]] http_response answer_publish(replica& area, const http_request& request);
 
-// These two give a JSON line to `tell` for each event, until the result ends.
+// These two pass a JSON line to `on_line` for each event, until the returned subscription ends.
 using line_callback = std::function<void(std::string line)>;
 // GET /v1/watch?presence=true.
 [[nodiscard]] result<scoped_subscription> watch_presence(replica& area, const http_request& request,
-                                                         line_callback tell);
+                                                         line_callback on_line);
 // GET /v1/messages.
 [[nodiscard]] result<scoped_subscription> watch_messages(replica& area, const http_request& request,
-                                                         line_callback tell);
+                                                         line_callback on_line);
 
 [[nodiscard]] boost::json::object json_of(const presence_status& status);
 

@@ -12,7 +12,7 @@
 namespace weft {
 
 // Removes the presence entries that clients have not renewed in time. The node outlives its clients, so its
-// entries would else stay. From any thread.
+// entries would otherwise stay. From any thread.
 class presence_expiries {
 public:
     // Sets an entry. Without `life` it stays.

@@ -19,7 +19,7 @@ http_response api::primary() const { return ok(json_of(node_.primary())); }
 // A request with at=primary is for the primary alone. On another member this fails with unreachable, and the
 // error's detail is the primary's name.
 result<http_request> api::at_primary(const http_request& asked) const {
-    auto where = asked.given("at");
+    auto where = asked.find_parameter("at");
     if (!where) return asked;
     if (*where != "primary")
         return fail(errc::invalid_argument, "at is primary, not '" + std::string(*where) + "'");
@@ -60,7 +60,7 @@ void api::change_primary(const http_request& request, const reply_function& repl
     if (!asked->transfer.empty())
         return node_.transfer_primary(asked->transfer, asked->drain_ms, done);
     primary_settings how = asked->enable ? primary_settings{} : node_.primary().settings;
-    if (asked->enable && dr_.given) how.stays_in_region = !dr_.primary_moves;
+    if (asked->enable && dr_.configured) how.stays_in_region = !dr_.primary_moves;
     if (asked->settings.is_object()) {
         if (auto read = read_primary_settings(asked->settings, how); !read)
             return reply(refusal(read.error()));
@@ -73,33 +73,35 @@ bool api::is_supervisor(const http_request& request) {
     return request.path == std::vector<std::string>{"v1", "primary", "jobs"};
 }
 
-// Tells a line whenever a program may run here, must stop, or may go on for a while without hearing more. The
-// parameter `job` is the job's name, and `run` the id of the process that asks.
+// Sends a line whenever a program may run here, must stop, or may go on for a while without further notice.
+// The parameter "job" is the job's name, and "run" is the id of the process that asks.
 std::function<void()> api::run_on_primary(const http_request& request,
-                                          const std::function<void(std::string line)>& tell) {
-    auto say = [tell](json::object what) { tell(to_text(what) + '\n'); };
+                                          const std::function<void(std::string line)>& on_line) {
+    auto send_line = [on_line](json::object what) { on_line(to_text(what) + '\n'); };
     auto stop_ms = [node = &node_] { return node->primary().settings.stop_ms; };
     auto end = node_.add_primary_job(
-        {[=](std::uint64_t token) { say({{"run", token}, {"stop_ms", stop_ms()}}); },
-         [=](std::int64_t within_ms) { say({{"stop", true}, {"stop_ms", within_ms}}); },
-         [=](std::int64_t ms) { say({{"for_ms", ms}, {"stop_ms", stop_ms()}}); }});
-    std::string run(request.parameter("run"));
-    if (run.empty()) return end;
-    job_runs_->connected(run);
-    return [this, end = std::move(end), job = std::string(request.parameter("job")), run] {
-        job_runs_->disconnected(run);
-        abandon_job(job, run);
+        {[=](std::uint64_t fencing_token) {
+             send_line({{"run", fencing_token}, {"stop_ms", stop_ms()}});
+         },
+         [=](std::int64_t within_ms) { send_line({{"stop", true}, {"stop_ms", within_ms}}); },
+         [=](std::int64_t ms) { send_line({{"for_ms", ms}, {"stop_ms", stop_ms()}}); }});
+    std::string process_id(request.parameter("run"));
+    if (process_id.empty()) return end;
+    job_processes_->connected(process_id);
+    return [this, end = std::move(end), job = std::string(request.parameter("job")), process_id] {
+        job_processes_->disconnected(process_id);
+        abandon_job(job, process_id);
         end();
     };
 }
 
-// The process is gone, and its program did not come to its end: all members are told.
-void api::abandon_job(const std::string& job, const std::string& run) {
+// The process is gone, and its program did not come to its end: all members are notified.
+void api::abandon_job(const std::string& job, const std::string& process_id) {
     auto there = find_named_job(node_, job);
     primary_status now = node_.primary();
     if (!there || !*there || !now.here) return;
     named_job next = **there;
-    if (next.run != run || next.ended_ms != 0 || next.token != now.token) return;
+    if (next.run != process_id || next.ended_ms != 0 || next.token != now.token) return;
     next.token = 0;
     (void)note_named_job(node_, job, next);
 }
@@ -110,18 +112,18 @@ namespace {
 // a status it reports that the program has ended.
 struct job_request {
     std::string name;
-    std::string run;
-    std::uint64_t token = 0; // of this primary; 0: it only looks
+    std::string process_id;
+    std::uint64_t fencing_token = 0; // of this primary; 0: the request only reads the state
     std::optional<std::int32_t> status;
     bool once = false; // a job that was interrupted is not begun again
 };
 
 template <class Number>
 field_reader whole_number(std::string_view name, Number& into) {
-    return [name, &into](const json::value& given) -> result<void> {
+    return [name, &into](const json::value& input) -> result<void> {
         boost::system::error_code bad;
-        auto number = given.to_number<std::int64_t>(bad);
-        if (bad || !given.is_number() || number < 0 || !std::in_range<Number>(number))
+        auto number = input.to_number<std::int64_t>(bad);
+        if (bad || !input.is_number() || number < 0 || !std::in_range<Number>(number))
             return fail(wrong_field(name, "a whole number"));
         into = static_cast<Number>(number);
         return {};
@@ -155,11 +157,12 @@ void api::run_named_job(const http_request& request, const reply_function& reply
     bool own = job && job->run == asked->run;
     bool mine = own && job->token == asked->token;
     bool ended = job && job->ended_ms != 0;
-    // What an earlier primary began has ended before this one may run anything. Token 0: its process is gone.
+    // What an earlier primary began has ended before this one may run anything. Fencing token 0: its process
+    // is gone.
     bool runs = job && !ended &&
                 (job->member != node_.name() ? job->token >= now.token
                                              : (job->token == 0 || job->token >= now.token) &&
-                                                   job_runs_->may_run(job->run, stop));
+                                                   job_processes_->may_run(job->run, stop));
     json::object answer{
         {"begins", false}, {"primary", text_or_null(now.name)}, {"why", now.why}, {"job", nullptr}};
     if (job) {

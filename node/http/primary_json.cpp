@@ -12,10 +12,10 @@ namespace json = boost::json;
 namespace {
 
 field_reader seconds(std::string_view name, std::int64_t& into_ms) {
-    return [name, &into_ms](const json::value& given) -> result<void> {
+    return [name, &into_ms](const json::value& input) -> result<void> {
         boost::system::error_code bad;
-        auto number = given.to_number<double>(bad);
-        if (bad || !given.is_number() || number < 0 || number > 1e9)
+        auto number = input.to_number<double>(bad);
+        if (bad || !input.is_number() || number < 0 || number > 1e9)
             return fail(wrong_field(name, "a number of seconds"));
         into_ms = std::llround(number * 1'000);
         return {};
@@ -74,7 +74,7 @@ json::object json_of(const primary_status& now) {
             {"failovers", std::move(past)}};
 }
 
-result<void> read_primary_settings(const json::value& given, primary_settings& how) {
+result<void> read_primary_settings(const json::value& input, primary_settings& how) {
     auto promote = [&](const json::value& one) -> result<void> {
         const json::string* name = one.if_string();
         auto known = name == nullptr ? std::nullopt : parse_promotion({name->data(), name->size()});
@@ -88,7 +88,7 @@ result<void> read_primary_settings(const json::value& given, primary_settings& h
         return {};
     };
     auto read =
-        read_fields(given, {{"promote", promote},
+        read_fields(input, {{"promote", promote},
                             {"failback_s", failback},
                             {"stop_s", seconds("stop_s", how.stop_ms)},
                             {"heartbeat_s", seconds("heartbeat_s", how.times.heartbeat_ms)},
@@ -99,9 +99,9 @@ result<void> read_primary_settings(const json::value& given, primary_settings& h
 
 result<primary_args> read_primary_request(std::string_view body) {
     primary_args out;
-    auto settings = [&](const json::value& given) -> result<void> {
-        if (!given.is_object()) return fail(wrong_field("settings", "an object"));
-        out.settings = given;
+    auto settings = [&](const json::value& input) -> result<void> {
+        if (!input.is_object()) return fail(wrong_field("settings", "an object"));
+        out.settings = input;
         return {};
     };
     auto read = read_fields(body, {{"enable", flag("enable", out.enable)},

@@ -13,14 +13,14 @@ namespace weft {
 [[nodiscard]] boost::json::object json_of(const failover& how);
 
 // What is not given stays as it is in `how`.
-[[nodiscard]] result<void> read_primary_settings(const boost::json::value& given,
+[[nodiscard]] result<void> read_primary_settings(const boost::json::value& input,
                                                  primary_settings& how);
 
 // The body of POST /v1/primary.
 struct primary_args {
     bool enable = false;
     bool again = false;
-    std::string transfer; // to whom
+    std::string transfer; // the member that is to become the primary
     std::int64_t drain_ms = 5'000;
     boost::json::value settings; // an object, or null
 };

@@ -15,8 +15,8 @@
 namespace weft {
 
 // Reads one request from the bytes of a connection, however they arrive. It keeps only the headers that weft
-// looks at, so only the size of the whole header bounds the others. A body in gzip is unpacked as it arrives,
-// and has the limits of one that is not packed.
+// uses, so only the size of the whole header bounds the others. A body in gzip is unpacked as it arrives, and
+// has the limits of one that is not packed.
 class http_reader final : private boost::beast::http::basic_parser<true> {
 public:
     http_reader();
@@ -31,7 +31,7 @@ public:
     [[nodiscard]] const std::optional<http_response>& refused() const { return refused_; }
 
     // These need the header.
-    [[nodiscard]] bool stays_open() const { return keep_alive(); }        // when it was answered
+    [[nodiscard]] bool stays_open() const { return keep_alive(); }        // after the answer
     [[nodiscard]] bool waits_to_go_on() const { return waits_to_go_on_; } // Expect: 100-continue
     // HEAD: `release` gives the request as GET, and the answer is sent without its body.
     [[nodiscard]] bool wants_only_header() const { return wants_only_header_; }

@@ -8,10 +8,10 @@
 namespace weft {
 
 std::string_view http_request::parameter(std::string_view name) const {
-    return given(name).value_or("");
+    return find_parameter(name).value_or("");
 }
 
-std::optional<std::string_view> http_request::given(std::string_view name) const {
+std::optional<std::string_view> http_request::find_parameter(std::string_view name) const {
     auto found = query.find(name);
     if (found == query.end()) return std::nullopt;
     return found->second;

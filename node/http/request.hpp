@@ -17,7 +17,7 @@ class replica;
 // What the sender of a request may do.
 struct grant {
     access_role role = access_role::operate;
-    std::string prefix = {}; // if not empty, only with objects whose keys begin so
+    std::string prefix = {}; // if not empty, only with objects whose keys have this prefix
 
     // Whether it may also see what weft keeps under reserved keys.
     [[nodiscard]] bool sees_all() const { return role == access_role::operate && prefix.empty(); }
@@ -36,14 +36,14 @@ struct http_request {
     std::stop_token left = {}; // for a long read: its client has left
 
     [[nodiscard]] std::string_view parameter(std::string_view name) const; // empty if absent
-    [[nodiscard]] std::optional<std::string_view> given(std::string_view name) const;
+    [[nodiscard]] std::optional<std::string_view> find_parameter(std::string_view name) const;
 };
 
 // Whether HOST, HOST:PORT or [HOST]:PORT can only be reached from this machine: localhost, ::1 or an
 // address 127.x.y.z, not a name that begins like one.
 [[nodiscard]] bool names_loopback(std::string_view host);
 
-// What a parser of HTTP makes of the bytes.
+// A request as the HTTP parser delivers it.
 struct raw_request {
     std::string method;
     std::string target;

@@ -26,7 +26,7 @@ json::object json_of_reset(const reset_options& asked, const reset_summary& summ
             {"lost_operations", summary.lost_operations}};
 }
 
-// What the change does to each key is said as a watch says it.
+// The change's effect on each key has the same form as in a watch.
 json::object json_of_void(const void_change& change) {
     change_event event;
     event.objects = object_changes(change.objects);
@@ -77,9 +77,9 @@ void answer_reset(replica& area, const http_request& request,
             refusal({errc::invalid_argument, "from names the member whose history stays"}));
     for (auto [name, into] :
          {std::pair("dry_run", &asked.dry_run), std::pair("accept_loss", &asked.accept_loss)}) {
-        auto given = flag(request, name);
-        if (!given) return reply(refusal(given.error()));
-        *into = *given;
+        auto parameter = flag(request, name);
+        if (!parameter) return reply(refusal(parameter.error()));
+        *into = *parameter;
     }
     area.reset(asked, [reply, asked](const result<reset_summary>& done) {
         reply(done ? ok(json_of_reset(asked, *done)) : refusal(done.error()));

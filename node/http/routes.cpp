@@ -128,7 +128,7 @@ bool leads_to(const http_request& request, const route& r) {
 }
 
 // Nothing, or an object without fields.
-bool says_nothing(std::string_view body) {
+bool is_empty_body(std::string_view body) {
     if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return true;
     auto parsed = parse_json(body);
     return parsed && parsed->is_object() && parsed->get_object().empty();
@@ -161,7 +161,7 @@ result<void> check_request(const http_request& request, const route& to) {
                     where + ": the body is packed; the header 'Content-Encoding: gzip' has to say "
                             "so");
     }
-    if (to.takes_body || says_nothing(request.body)) return {};
+    if (to.takes_body || is_empty_body(request.body)) return {};
     std::string instead;
     for (std::string_view name : to.parameters)
         instead += (instead.empty() ? "; it has parameters: " : ", ") + std::string(name);
@@ -169,7 +169,7 @@ result<void> check_request(const http_request& request, const route& to) {
 }
 
 result<void> permit_key(const grant& by, std::string_view key) {
-    // The tokens of the cluster are among the reserved keys.
+    // The access tokens of the cluster are among the reserved keys.
     if (is_reserved(key) && !by.sees_all())
         return fail(errc::forbidden,
                     "keys that begin so are weft's own, and this token is not for them");
@@ -209,7 +209,7 @@ result<http_request> permitted(http_request request, const route& to) {
             return request;
         case about::keys: break;
     }
-    if (auto key = request.given("key"); key && !key->empty()) { // of the audit trail
+    if (auto key = request.find_parameter("key"); key && !key->empty()) { // of the audit trail
         if (auto may = permit_key(by, *key); !may) return fail(may.error());
         return request;
     }

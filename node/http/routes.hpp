@@ -31,10 +31,10 @@ struct route {
 // invalid_argument if the request has a parameter or a body that the route does not take.
 [[nodiscard]] result<void> check_request(const http_request& request, const route& to);
 
-// The request, narrowed to what its token allows: a list of all keys becomes a list of the token's prefix.
-// forbidden: the token does not allow it at all.
+// The request, narrowed to what its access token allows: a list of all keys becomes a list of the token's
+// prefix. forbidden: the token does not allow it at all.
 [[nodiscard]] result<http_request> permitted(http_request request, const route& to);
-// forbidden if the token is not for that key.
+// forbidden if the access token does not cover that key.
 [[nodiscard]] result<void> permit_key(const grant& by, std::string_view key);
 // The same for a write; and invalid_argument if weft alone writes there.
 [[nodiscard]] result<void> permit_write(const grant& by, std::string_view key);

@@ -66,7 +66,7 @@ result<void> http_server::state::listen_unix(const std::string& path) {
 }
 
 http_server::state::state(api& to, const places& where)
-    : routes(to), tell(where.on_event), refused(where.on_event), keys(where.keys),
+    : routes(to), on_event(where.on_event), refused(where.on_event), keys(where.keys),
       names(where.names), counted(std::make_shared<buffers>(where.bytes_max, to.buffered_bytes)),
       threaded(where.threads) {
     if (!threaded) return;
@@ -74,20 +74,20 @@ http_server::state::state(api& to, const places& where)
     readers.emplace(limits::http_readers);
 }
 
-// The socket is open already: this only tells people.
+// The socket is open already. This only logs the wait.
 net::awaitable<void> http_server::state::await_address(net::ip::tcp::acceptor* at,
                                                        entrance* whose) {
     error_code gone;
     auto where = at->local_endpoint(gone);
     std::ostringstream option;
     option << whose->option << " " << where;
-    if (tell) tell(address_is_missing(option.str()));
+    if (on_event) on_event(address_is_missing(option.str()));
     net::steady_timer pause(context);
     do {
         pause.expires_after(look_for_address);
         co_await pause.async_wait(no_throw);
     } while (!is_here(where.address()));
-    if (tell) tell(address_is_here(option.str()));
+    if (on_event) on_event(address_is_here(option.str()));
 }
 
 void http_server::state::start() {
@@ -119,8 +119,8 @@ void http_server::state::run(net::io_context& loop, bool ready_only) {
 http_response http_server::state::explain(const std::string& thrown) {
     auto now = std::chrono::steady_clock::now().time_since_epoch();
     std::int64_t second = std::chrono::duration_cast<std::chrono::seconds>(now).count();
-    if (tell && exception_told_s.exchange(second) != second)
-        tell(
+    if (on_event && exception_logged_s.exchange(second) != second)
+        on_event(
             {severity::error, "http.threw",
              "a request led to an exception: " + thrown +
                  ". The node goes on. This is a fault of weft: please report it with the request"});
@@ -139,7 +139,7 @@ void http_server::state::explain(const std::exception_ptr& end) {
 
 // The socket goes over to the watchers' thread.
 void http_server::state::begin_watch(std::unique_ptr<byte_stream> stream, entrance& at,
-                                     http_request request, std::string token) {
+                                     http_request request, std::string bearer_token) {
     error_code failure;
     auto& socket = stream->socket();
     auto kind = socket.local_endpoint(failure).protocol();
@@ -148,7 +148,7 @@ void http_server::state::begin_watch(std::unique_ptr<byte_stream> stream, entran
     socket.non_blocking(true, failure);
     ++at.watching;
     auto fresh = std::make_shared<http_connection>(std::move(stream), at, *this, watched);
-    net::co_spawn(watched, fresh->watch(std::move(request), std::move(token)),
+    net::co_spawn(watched, fresh->watch(std::move(request), std::move(bearer_token)),
                   [this, fresh](const std::exception_ptr& end) { explain(end); });
 }
 

@@ -19,12 +19,12 @@ namespace weft {
 //
 //   loopback  answers only requests that ask for this machine by a name of its own, and none that a web page
 //             of another site sent (node/http/origin.hpp): a browser on the machine is not a way in
-//   else      speaks TLS, and each request needs a token; but for the page, which holds no data
+//   else      speaks TLS, and each request needs an access token; but for the page, which holds no data
 //   closing   destroy it after the replica was closed: then nothing waits for it any more
 class http_server {
 public:
     struct places {
-        std::string control_path; // what lies there is replaced: the caller holds the directory
+        std::string control_path; // an existing file is replaced: the caller holds the directory
         std::string tcp = {};     // "127.0.0.1:7480", "[::]:0"; empty for none
         std::string probe = {};   // the same for probes; any address is allowed
         std::size_t bytes_max = limits::buffer_share(limits::buffer_bytes_max);
@@ -32,7 +32,7 @@ public:
         std::shared_ptr<tls_keys> keys = nullptr;            // for a port that other machines reach
         bool plain = false;                                  // such a port is allowed without keys
         std::vector<std::string> names = {}; // of the proxies before `tcp`, as --http-name has them
-        bool threads = true;                 // else nothing happens but in `run_ready`
+        bool threads = true;                 // if false, work is done only in `run_ready`
     };
     // invalid_argument: no TLS where it is needed, or a path over 107 bytes. io_failed: in use, no right
     [[nodiscard]] static result<std::unique_ptr<http_server>> open(api& routes,
@@ -41,14 +41,14 @@ public:
 
     [[nodiscard]] std::string tcp_url() const; // with the port really bound; empty without TCP
     [[nodiscard]] std::string probe_url() const;
-    // How many are connected, apart from those that probe.
+    // The number of connected clients, without those that probe.
     [[nodiscard]] std::size_t clients() const;
-    // Has each thread of the server call that, soon.
+    // Posts the task to each thread of the server.
     void on_each_thread(const std::function<void()>& what);
-    // Without threads: does all that can be done now, in the caller's. For tests.
+    // For tests without threads: does all pending work in the caller's thread.
     void run_ready();
-    // Waits at most `patience` for the answers that are under way. From now on each connection ends with its
-    // answer.
+    // Waits at most `patience` for the answers that are in progress. From now on each connection ends with
+    // its answer.
     void finish(std::chrono::milliseconds patience);
 
     struct state;

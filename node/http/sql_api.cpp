@@ -10,9 +10,9 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-result<void> read_parameters(const json::value& given, std::vector<value>& into) {
-    if (!given.is_array()) return fail(wrong_field("parameters", "an array of values"));
-    for (const json::value& one : given.get_array()) {
+result<void> read_parameters(const json::value& input, std::vector<value>& into) {
+    if (!input.is_array()) return fail(wrong_field("parameters", "an array of values"));
+    for (const json::value& one : input.get_array()) {
         auto content = whole_value_of(one);
         if (!content) return fail(content.error());
         into.push_back(std::move(*content));
@@ -68,7 +68,8 @@ result<std::string> line_of(const result<sql_answer>& answer) {
 
 std::string_view area_pattern_of(const http_request& request) {
     std::string_view name = request.parameter("area");
-    bool asks = request.path[1] == "sql" || request.path[1] == "tables" || request.given("sql");
+    bool asks =
+        request.path[1] == "sql" || request.path[1] == "tables" || request.find_parameter("sql");
     return asks && name.find('*') != name.npos ? name : std::string_view();
 }
 
@@ -108,25 +109,25 @@ http_response answer_tables(const replica& area, const http_request& request) {
 }
 
 result<std::function<void()>> watch_sql(replica& area, const http_request& request,
-                                        std::shared_ptr<sql_turns> turns, line_callback tell,
-                                        std::function<void(error why)> tell_end) {
+                                        std::shared_ptr<sql_turns> turns, line_callback on_line,
+                                        std::function<void(error why)> on_end) {
     for (const char* name : {"from", "conflicts", "presence"}) {
-        if (request.given(name))
+        if (request.find_parameter(name))
             return fail(errc::invalid_argument, std::string(name) + " is not for a watch of sql");
     }
     sql_options how{.prefix = std::string(request.parameter("prefix")),
                     .areas = std::string(area_pattern_of(request)),
                     .turns = std::move(turns)};
-    if (auto given = request.given("parameters")) {
-        auto parsed = parse_json(*given);
+    if (auto input = request.find_parameter("parameters")) {
+        auto parsed = parse_json(*input);
         if (!parsed) return fail(parsed.error());
         if (auto read = read_parameters(*parsed, how.parameters); !read) return fail(read.error());
     }
     auto made = sql_watch::open(
         area, std::string(request.parameter("sql")), std::move(how),
-        [tell = std::move(tell), tell_end = std::move(tell_end)](const result<sql_answer>& now) {
+        [on_line = std::move(on_line), on_end = std::move(on_end)](const result<sql_answer>& now) {
             auto line = line_of(now);
-            line ? tell(std::move(*line)) : tell_end(line.error());
+            line ? on_line(std::move(*line)) : on_end(line.error());
         });
     if (!made) return fail(made.error());
     auto kept = std::make_shared<std::optional<sql_watch>>(std::move(*made));
@@ -134,7 +135,7 @@ result<std::function<void()>> watch_sql(replica& area, const http_request& reque
 }
 
 result<commit> change_index(replica& area, const http_request& request) {
-    if (!request.given("field")) {
+    if (!request.find_parameter("field")) {
         return fail(errc::invalid_argument,
                     "an index is named by two parameters: ?prefix=task:&field=state");
     }

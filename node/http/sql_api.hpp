@@ -14,11 +14,12 @@ namespace weft {
                                        std::shared_ptr<sql_turns> turns);
 [[nodiscard]] http_response answer_tables(const replica& area, const http_request& request);
 
-// GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Gives what ends the watch.
+// GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Returns a function that ends
+// the watch.
 [[nodiscard]] result<std::function<void()>> watch_sql(replica& area, const http_request& request,
                                                       std::shared_ptr<sql_turns> turns,
-                                                      line_callback tell,
-                                                      std::function<void(error why)> tell_end);
+                                                      line_callback on_line,
+                                                      std::function<void(error why)> on_end);
 
 // POST and DELETE /v1/indexes.
 [[nodiscard]] result<commit> change_index(replica& area, const http_request& request);

@@ -288,12 +288,12 @@ std::string watch_lines(const change_event& change, std::size_t& at,
         do {
             const object_change& one = change.objects[at++];
             line_bytes += sizeof one + one.argument.content_bytes();
-            json::object told = json_of(one);
+            json::object entry = json_of(one);
             if (reads_whole(one)) {
-                told.erase("now");
-                for (auto& [name, content] : whole(one)) told[name] = std::move(content);
+                entry.erase("now");
+                for (auto& [name, content] : whole(one)) entry[name] = std::move(content);
             }
-            changes.push_back(std::move(told));
+            changes.push_back(std::move(entry));
         } while (line_bytes < limits::watch_slice_bytes && at < change.objects.size() &&
                  change.objects[at].key == first.key && top(change.objects[at]) == top(first));
         out += to_text(json::object{

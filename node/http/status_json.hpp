@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-// What the HTTP interface says of a replica and of its changes. docs/http.md describes it.
+// A replica's status and its changes as JSON, for the HTTP interface. docs/http.md describes it.
 namespace weft {
 
 [[nodiscard]] boost::json::object json_of(const snapshot_info& snapshot);

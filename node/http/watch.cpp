@@ -18,11 +18,11 @@ using boost::system::error_code;
 namespace {
 
 constexpr auto stall = std::chrono::milliseconds(limits::http_stall_ms_max);
-constexpr std::chrono::seconds token_check{2}; // how long a watch outlives its token
+constexpr std::chrono::seconds access_token_check{2}; // how long a watch outlives its access token
 
 } // namespace
 
-net::awaitable<void> http_connection::watch(http_request request, std::string token) {
+net::awaitable<void> http_connection::watch(http_request request, std::string bearer_token) {
     struct end_of_watch {
         std::function<void()> end;
         ~end_of_watch() { end(); }
@@ -69,13 +69,13 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
             sent = co_await catch_up(box.shared().get());
         } else {
             auto until = box->alive_due_at();
-            if (!token.empty())
-                until = std::min(until, std::chrono::steady_clock::now() + token_check);
+            if (!bearer_token.empty())
+                until = std::min(until, std::chrono::steady_clock::now() + access_token_check);
             co_await box->woken_by(until);
             result<grant> still;
-            if (!token.empty()) still = routes_.admit(token);
+            if (!bearer_token.empty()) still = routes_.admit(bearer_token);
             if (still) {
-                sent = co_await say_alive(box.shared().get());
+                sent = co_await send_keepalive(box.shared().get());
             } else {
                 sent = co_await end_watch(box.shared().get(), still.error());
             }
@@ -88,13 +88,13 @@ net::awaitable<void> http_connection::watch(http_request request, std::string to
 
 // Says that the node lives, if the client has heard nothing for as long as it wanted. False if the link
 // broke.
-net::awaitable<bool> http_connection::say_alive(watcher* to) {
+net::awaitable<bool> http_connection::send_keepalive(watcher* to) {
     if (to->gone || std::chrono::steady_clock::now() < to->alive_due_at()) co_return true;
-    to->say_lines("{\"alive\":true}\n");
+    to->append_lines("{\"alive\":true}\n");
     co_return co_await write_slice(to);
 }
 
-// Tells the watcher the changes that were not kept for it, until it has caught up. False if the link broke,
+// Sends the watcher the changes that were not kept for it, until it has caught up. False if the link broke,
 // or the replica was closed.
 net::awaitable<bool> http_connection::catch_up(watcher* to) {
     change_feed& feed = *to->feed;
@@ -102,24 +102,24 @@ net::awaitable<bool> http_connection::catch_up(watcher* to) {
     to->collect();
     feed.collects();
     for (bool all = false; !all && !to->gone;) {
-        bool lives = co_await say_alive(to);
+        bool lives = co_await send_keepalive(to);
         if (!lives) co_return false;
         if (feed.reads_state()) {
             auto lines = feed.read_state();
             if (!lines) co_return co_await end_watch(to, lines.error());
-            to->say_lines(*lines);
+            to->append_lines(*lines);
             bool sent = co_await write_slice(to);
             if (!sent) co_return false;
             if (to->must_catch_up()) co_return true; // it took nothing for long, and begins again
             continue;
         }
-        // Only one watcher reads the log at a time, so that writers get their turn on the loop. It also waits
+        // Only one watcher reads the log at a time, so that writers can run on the loop. It also waits
         // for room in the budget. The wait ends: pending changes never fill that room, and a watcher that
         // holds more is writing it out.
         while (server_.reading > 0 || buffers_->watched_bytes > buffers_->third()) {
             pause.expires_after(std::chrono::milliseconds(1));
             co_await pause.async_wait(no_throw);
-            bool heard = co_await say_alive(to);
+            bool heard = co_await send_keepalive(to);
             if (!heard) co_return false;
         }
         rented<missed_box> box(context_);
@@ -145,13 +145,13 @@ net::awaitable<bool> http_connection::catch_up(watcher* to) {
         pause.expires_after(std::chrono::milliseconds(5));
         co_await pause.async_wait(no_throw);
     }
-    to->say_lines(feed.position_line());
+    to->append_lines(feed.position_line());
     co_return co_await write_slice(to);
 }
 
 net::awaitable<bool> http_connection::end_watch(watcher* to, error why) {
     if (why.code == errc::closed) co_return false;
-    to->say_lines(refusal(why).body);
+    to->append_lines(refusal(why).body);
     to->gone = true;
     co_return co_await write_slice(to);
 }

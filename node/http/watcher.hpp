@@ -16,7 +16,7 @@
 #include <optional>
 #include <string>
 
-// What waits in the HTTP server: answers of the replica, and changes for watchers.
+// The queues of the HTTP server: answers from the replica, and changes for watchers.
 namespace weft {
 namespace net = boost::asio;
 
@@ -35,7 +35,7 @@ struct buffers {
     }
 };
 
-// A change, or a finished line of text. All watchers that are still to be told of it share it, so its memory
+// A change, or a finished line of text. All watchers that have not received it yet share it, so its memory
 // is counted once.
 class watched_change {
 public:
@@ -78,12 +78,13 @@ private:
     mutable std::string text_;
 };
 
-// The newest change that watchers were told of, so that the next one shares it. The replica's loop only.
+// The newest change that was queued for a watcher, so that the next watcher shares it. The replica's loop
+// only.
 struct newest_change {
     std::weak_ptr<const watched_change> what;
 };
 
-// Where the replica's loop leaves something for a coroutine of the server, and wakes it. Both own the
+// Passes results from the replica's loop to a coroutine of the server, and wakes that coroutine. Both own the
 // mailbox, because the coroutine and its server may be gone first: a replica that is closed still answers all
 // that waits.
 class mailbox : public std::enable_shared_from_this<mailbox> {
@@ -163,7 +164,7 @@ public:
 
     // From any thread. Only the first answer counts.
     void give(http_response response) {
-        if (given_.exchange(true)) return;
+        if (answered_.exchange(true)) return;
         where_->response = std::move(response);
         where_->arrived = true;
         where_->wake();
@@ -171,12 +172,12 @@ public:
 
 private:
     std::shared_ptr<answer_box> where_;
-    std::atomic<bool> given_ = false;
+    std::atomic<bool> answered_ = false;
     http_response lost_ =
         refusal(500, {errc::aborted, "the node lost the answer; its log says why"});
 };
 
-// Counts what is under way.
+// Counts an operation while it is in progress.
 class counted_in {
 public:
     explicit counted_in(std::atomic<std::size_t>& all) : all_(all) { ++all_; }
@@ -194,11 +195,11 @@ inline std::string chunk_size(std::size_t size) {
     return {digits.data(), end};
 }
 
-// What one watcher was not told yet. Changes are turned into text a slice at a time. If they come faster than
-// the watcher reads, they are not kept, and its feed reads them again from the log. A watcher of anything but
-// changes is dropped instead.
+// The output that one watcher has not received yet. Changes are turned into text a slice at a time. If they
+// come faster than the watcher reads, they are not kept, and its feed reads them again from the log. A
+// watcher of anything but changes is dropped instead.
 struct watcher : mailbox {
-    // `follows`: the watcher keeps a copy. After a state transfer it is told the whole state, not key by key.
+    // `follows`: the watcher keeps a copy. After a state transfer it gets the whole state, not key by key.
     watcher(net::io_context& context, std::shared_ptr<buffers> all,
             std::shared_ptr<newest_change> latest, bool follows)
         : mailbox(context), counted(std::move(all)), newest(std::move(latest)),
@@ -207,7 +208,7 @@ struct watcher : mailbox {
     watcher& operator=(const watcher&) = delete;
     ~watcher() { *counted->bytes -= slice.size(); }
 
-    // When the client has to hear something again.
+    // When the next keepalive is due.
     [[nodiscard]] std::chrono::steady_clock::time_point alive_due_at() const {
         return alive_every.count() == 0 ? std::chrono::steady_clock::time_point::max()
                                         : last_sent_at + alive_every;
@@ -229,7 +230,7 @@ struct watcher : mailbox {
         put(size, true, kept::always,
             [&] { return std::make_shared<const watched_change>(std::move(line), counted); });
     }
-    // Nothing more comes. The watcher is told why, once it has taken what is pending.
+    // Ends the watch. The watcher gets the reason after the pending output.
     void end(error why) {
         {
             std::lock_guard hold(lock);
@@ -270,7 +271,7 @@ struct watcher : mailbox {
     }
 
     // Only the coroutine calls the functions below. `take` makes the next slice, if there is something to
-    // say.
+    // send.
     void take() {
         std::string lines;
         while (lines.size() < limits::watch_slice_bytes) {
@@ -284,10 +285,10 @@ struct watcher : mailbox {
             }
             forget_next();
         }
-        if (!lines.empty()) return say_slice(lines, at == 0);
+        if (!lines.empty()) return append_slice(lines, at == 0);
         auto why = reason();
         if (!why) return;
-        say_lines(refusal(*why).body);
+        append_lines(refusal(*why).body);
         gone = true;
     }
     // The same with changes that were missed and have been read from the log.
@@ -299,7 +300,7 @@ struct watcher : mailbox {
             from_log.pop_front();
             from_log_at = 0;
         }
-        say_slice(lines, from_log_at == 0);
+        append_slice(lines, from_log_at == 0);
     }
     void hold(std::vector<change_event> missed_events) {
         for (change_event& one : missed_events)
@@ -309,11 +310,11 @@ struct watcher : mailbox {
         std::size_t end = from.what.objects.size();
         if (place == 0 && feed->knows(from.what)) place = end;
         if (place < end) lines += from.lines(*feed, place);
-        if (place == end) feed->was_told(from.what);
+        if (place == end) feed->mark_sent(from.what);
     }
     // A position stands only behind whole changes.
-    void say_slice(const std::string& lines, bool whole) {
-        if (!lines.empty()) say_lines(lines + (whole && feed ? feed->position_line() : ""));
+    void append_slice(const std::string& lines, bool whole) {
+        if (!lines.empty()) append_lines(lines + (whole && feed ? feed->position_line() : ""));
     }
     // Whether changes were not kept, and are to be read from the log now.
     [[nodiscard]] bool must_catch_up() {
@@ -336,7 +337,7 @@ struct watcher : mailbox {
         pending_bytes = 0;
         at = from_log_at = 0;
     }
-    void say_lines(const std::string& lines) {
+    void append_lines(const std::string& lines) {
         if (!lines.empty()) say(chunk_size(lines.size()) + "\r\n" + lines + "\r\n");
     }
     void say(std::string text) {
@@ -374,18 +375,18 @@ struct watcher : mailbox {
     std::deque<std::shared_ptr<const watched_change>> pending;
     std::size_t pending_bytes = 0;
     bool keeps_copy;
-    std::chrono::seconds alive_every{0}; // the client wants to hear something that often; 0: no
+    std::chrono::seconds alive_every{0}; // the interval of keepalives; 0: none
     std::chrono::steady_clock::time_point last_sent_at = std::chrono::steady_clock::now();
     std::shared_ptr<change_feed> feed; // null unless changes are watched
     bool missed = true;                // changes are not kept now; a feed begins by reading the log
-    std::optional<error> dropped;      // why the watch ends; told after what is pending
+    std::optional<error> dropped;      // why the watch ends; sent after what is pending
 
     std::size_t at = 0; // the next object of the first that is pending
     std::deque<std::shared_ptr<const watched_change>> from_log; // what was missed, from the log
     std::size_t from_log_at = 0;
     std::string slice;           // text that is not sent yet
     bool waits_to_write = false; // until the socket takes more
-    bool gone = false;           // nothing more is to be made text
+    bool gone = false;           // no more changes are turned into text
 };
 
 } // namespace weft

@@ -21,9 +21,9 @@ result<std::vector<std::string>> take_areas(json::array& operations, const std::
     std::vector<std::string> out;
     for (std::size_t at = 0; at < operations.size(); ++at) {
         json::object* parts = operations[at].if_object();
-        const json::value* given = parts == nullptr ? nullptr : parts->if_contains("area");
-        if (given == nullptr) continue;
-        auto name = string_in(*given);
+        const json::value* input = parts == nullptr ? nullptr : parts->if_contains("area");
+        if (input == nullptr) continue;
+        auto name = string_in(*input);
         if (!name)
             return fail(errc::invalid_argument, R"("area" is a name, or "" for the common area)");
         if (*name != own) {
@@ -162,7 +162,7 @@ void api::import_records(const http_request& request, const reply_function& repl
                                                         " bytes, limit " + std::to_string(most)}));
     }
     batch.first_line = *first_line;
-    if (auto arrays = request.given("arrays")) {
+    if (auto arrays = request.find_parameter("arrays")) {
         using form = import_batch::array_form;
         batch.arrays = *arrays == "set" ? form::set : *arrays == "list" ? form::list : form::value;
         if (batch.arrays == form::value && *arrays != "value")
@@ -170,7 +170,7 @@ void api::import_records(const http_request& request, const reply_function& repl
                                                               std::string(*arrays) + "'"}));
     }
 
-    std::string_view type = request.given("type").value_or("map");
+    std::string_view type = request.find_parameter("type").value_or("map");
     batch.as_documents = type == "remove_wins_map";
     if (!batch.as_documents && type != "map") {
         return reply(refusal({errc::invalid_argument,
@@ -178,24 +178,24 @@ void api::import_records(const http_request& request, const reply_function& repl
     }
     auto life_ms = number<std::int64_t>(request, "expire_ms", 0);
     if (!life_ms) return reply(refusal(life_ms.error()));
-    if (*life_ms < 1 && request.given("expire_ms"))
+    if (*life_ms < 1 && request.find_parameter("expire_ms"))
         return reply(refusal({errc::invalid_argument, "expire_ms is 1 or more"}));
     batch.expire_ms = *life_ms;
 
     record_shape shape;
     shape.key_field = batch.key_field;
-    if (auto types = request.given("types")) {
+    if (auto types = request.find_parameter("types")) {
         shape.all_is_text = *types == "text";
         if (!shape.all_is_text && *types != "found")
             return reply(refusal({errc::invalid_argument,
                                   "types is found or text, not '" + std::string(*types) + "'"}));
     }
-    if (auto columns = request.given("numbers")) shape.numbers = {std::string(*columns)};
-    if (auto columns = request.given("comma_numbers"))
+    if (auto columns = request.find_parameter("numbers")) shape.numbers = {std::string(*columns)};
+    if (auto columns = request.find_parameter("comma_numbers"))
         shape.comma_numbers = {std::string(*columns)};
     // A client that numbers the lines sends JSON lines.
     result<import_outcome> outcome =
-        request.given("line")
+        request.find_parameter("line")
             ? import_lines(area_of(request), batch)
             : import_text(area_of(request), batch, shape, request.query.contains("key"));
     if (!outcome) return reply(refusal(outcome.error()));

@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::uint64_t changes();
 
     // Finds the newest write of each object, among those that newest_writes gave. `done` is called once, on
-    // the loop. Each turn of the loop looks up one operation, in some files of marks and one piece of the
+    // the loop. Each step of the loop looks up one operation, in some files of marks and one piece of the
     // log. The stamps that were found are remembered.
     using callback = std::function<void(const std::vector<known_write>&)>;
     void find(std::vector<std::vector<kept_write>> of, callback done);

@@ -3,6 +3,7 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "crdt/json_scanner.hpp"
 #include "json/exported_object.hpp"
 #include "json/extended.hpp"
 #include "json/text.hpp"
@@ -249,11 +250,11 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
 }
 
 result<import_outcome> import_text(replica& into, import_batch batch, const record_shape& wanted,
-                                   bool key_given) {
+                                   bool has_key_option) {
     constexpr std::uint64_t no_limit = UINT64_MAX;
     std::size_t begin = std::min(batch.lines.find_first_not_of(json_blank), batch.lines.size());
     bool of_objects = batch.lines.substr(begin).starts_with('{');
-    auto source = record_source::of(batch.lines, "the body", wanted, key_given);
+    auto source = record_source::of(batch.lines, "the body", wanted, has_key_option);
     // If no line is a record, import_lines reports the reason for each line.
     bool for_table = !wanted.numbers.empty() || !wanted.comma_numbers.empty();
     if (!source && of_objects && !for_table) return import_lines(into, batch);

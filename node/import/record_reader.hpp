@@ -61,7 +61,7 @@ public:
     virtual result<std::optional<found_record>> next() = 0;
     // As far as the text was read.
     [[nodiscard]] virtual std::vector<text_column> text_columns() const { return {}; }
-    // What else the user may not expect, for people.
+    // Other surprises in the file, as messages for the user.
     [[nodiscard]] virtual std::vector<std::string> notes() const { return {}; }
 };
 [[nodiscard]] std::unique_ptr<record_reader> read_lines(text_window& from, const record_shape& how);
@@ -70,26 +70,10 @@ public:
 [[nodiscard]] std::unique_ptr<record_reader> read_table(text_window& from, const record_shape& how);
 
 // Finds the shape from the beginning of the text. Of a table it consumes everything above the first row of
-// data. `key_given`: the user named the key field. invalid_argument says why the text holds no readable
+// data. `has_key_option`: the user named the key field. invalid_argument says why the text holds no readable
 // records.
 [[nodiscard]] result<record_shape> recognise_shape(text_window& from, record_shape wanted,
-                                                   bool key_given);
-
-inline constexpr std::string_view json_blank = " \t\r\n";
-
-// Finds the end of a JSON value, also of one that comes in parts.
-class json_end {
-public:
-    // Scans `text` from `at`. Gives the position behind the value, or npos if the value goes on; the next
-    // call continues the scan.
-    std::size_t find(std::string_view text, std::size_t at);
-
-private:
-    std::size_t depth_ = 0;
-    bool in_string_ = false;
-    bool escaped_ = false;
-    bool scalar_ = false; // a number or a word has begun
-};
+                                                   bool has_key_option);
 
 // Walks over the fields of a JSON object as text, also if the object is cut off. It stops at anything that is
 // not JSON.

@@ -1,6 +1,7 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
+#include "crdt/json_scanner.hpp"
 #include "json/exported_object.hpp"
 #include "json/extended.hpp"
 #include "json/text.hpp"
@@ -185,8 +186,8 @@ result<void> read_as_numbers(const text_window& from, record_shape& out,
                              const std::vector<std::string>& wanted, char decimal) {
     std::vector<std::string> names;
     for (const table_column& one : out.columns) names.push_back(one.name);
-    for (const std::string& given : wanted) {
-        for (std::string_view rest = given; !rest.empty();) {
+    for (const std::string& option : wanted) {
+        for (std::string_view rest = option; !rest.empty();) {
             std::string_view name =
                 column_named(names, rest) ? rest : rest.substr(0, rest.find(','));
             auto column = column_named(names, trimmed(name));
@@ -228,7 +229,7 @@ result<void> name_columns(const text_window& from, record_shape& out,
 
 // Nothing if the text is no table.
 result<std::optional<record_shape>> shape_of_table(text_window& from, record_shape out,
-                                                   bool key_given) {
+                                                   bool has_key_option) {
     std::string_view text = from.rest();
     std::string delimiters = "\t,;|";
     // A spreadsheet's first line may name the delimiter: sep=;
@@ -240,7 +241,7 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
     }
     std::vector<header_row> possible = possible_headers(text, delimiters);
     const header_row* found = header_with(possible, out.key_field);
-    if (found == nullptr && !key_given) {
+    if (found == nullptr && !has_key_option) {
         found = header_with(possible, "_id");
         if (found != nullptr) out.key_field = "_id";
     }
@@ -278,13 +279,14 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
 
 } // namespace
 
-result<record_shape> recognise_shape(text_window& from, record_shape out, bool key_given) {
+result<record_shape> recognise_shape(text_window& from, record_shape out, bool has_key_option) {
     std::vector<std::string_view> lines = first_lines(from);
     if (lines.empty()) return out;
     std::string_view first = trimmed(lines.front());
     if (first.starts_with('{') && first.size() > limits::import_line_bytes_max) {
         // Nothing behind it is known yet. A record that is too long is a line of its own, like others.
-        bool by_other_name = !key_given && content_of(first, "_id") == object_content::a_record &&
+        bool by_other_name = !has_key_option &&
+                             content_of(first, "_id") == object_content::a_record &&
                              has_field(first, "_id") && !has_field(first, out.key_field);
         if (by_other_name) out.key_field = "_id";
         if (content_of(first, out.key_field) != object_content::a_record)
@@ -298,7 +300,7 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool k
     bool begins_json = first.starts_with('{') || first.starts_with('[');
     if (!begins_json && objects.empty()) {
         std::string begins = presentable(std::string(first), 40);
-        auto table = shape_of_table(from, out, key_given);
+        auto table = shape_of_table(from, out, has_key_option);
         if (!table) return fail(table.error());
         if (*table) return std::move(**table);
         return refused(from, "holds neither JSON nor a table: it begins with '" + begins + "'");
@@ -328,7 +330,7 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool k
         return refused(from, "is a table by columns, as pandas writes it by default: write it with "
                              "to_json(FILE, orient=\"records\", lines=True)");
     }
-    if (!key_given && has("_id")) {
+    if (!has_key_option && has("_id")) {
         out.key_field = "_id";
         return out;
     }

@@ -17,20 +17,20 @@ record_source::record_source(std::unique_ptr<text_window> from, record_shape sha
 }
 
 result<record_source> record_source::open(const std::string& file, const record_shape& wanted,
-                                          bool key_given) {
+                                          bool has_key_option) {
     auto text = text_source::open(file);
-    return text ? open(std::move(*text), wanted, key_given) : fail(text.error());
+    return text ? open(std::move(*text), wanted, has_key_option) : fail(text.error());
 }
 
 result<record_source> record_source::of(std::string_view text, std::string name,
-                                        const record_shape& wanted, bool key_given) {
-    return open(text_source::of(text, std::move(name)), wanted, key_given);
+                                        const record_shape& wanted, bool has_key_option) {
+    return open(text_source::of(text, std::move(name)), wanted, has_key_option);
 }
 
 result<record_source> record_source::open(text_source text, const record_shape& wanted,
-                                          bool key_given) {
+                                          bool has_key_option) {
     auto from = std::make_unique<text_window>(std::move(text));
-    auto shape = recognise_shape(*from, wanted, key_given);
+    auto shape = recognise_shape(*from, wanted, has_key_option);
     // A file that cannot be read at all says why, and not that it has no records.
     if (auto good = from->end(); !good && from->rest().empty()) return fail(good.error());
     if (!shape) return fail(shape.error());

@@ -13,12 +13,12 @@ namespace weft {
 // The records of a file as people save it, each as a JSON object on a line.
 class record_source {
 public:
-    // `key_given`: the user named the key field. Errors: text_source::open, recognise_shape
-    [[nodiscard]] static result<record_source> open(const std::string& file,
-                                                    const record_shape& wanted, bool key_given);
+    // `has_key_option`: the user named the key field. Errors: text_source::open, recognise_shape
+    [[nodiscard]] static result<record_source>
+    open(const std::string& file, const record_shape& wanted, bool has_key_option);
     // Of a text that outlives this; `name` stands for it in messages.
     [[nodiscard]] static result<record_source> of(std::string_view text, std::string name,
-                                                  const record_shape& wanted, bool key_given);
+                                                  const record_shape& wanted, bool has_key_option);
 
     struct batch {
         std::string text;                 // whole lines, each with its newline
@@ -48,7 +48,7 @@ public:
 private:
     record_source(std::unique_ptr<text_window> from, record_shape shape);
     [[nodiscard]] static result<record_source> open(text_source text, const record_shape& wanted,
-                                                    bool key_given);
+                                                    bool has_key_option);
     void count_key(std::string_view record);
 
     std::unique_ptr<text_window> from_;

@@ -1,7 +1,7 @@
 #include "node/import/redis_link.hpp"
 
 #include "base/bytes.hpp"
-#include "node/redis/words.hpp"
+#include "node/redis/arguments.hpp"
 #include "transport/tls_keys.hpp"
 
 #include <boost/url.hpp>
@@ -137,8 +137,8 @@ struct redis_link::state {
     }
 };
 
-bool is_redis_url(const std::string& word) {
-    return word.starts_with("redis://") || word.starts_with("rediss://");
+bool is_redis_url(const std::string& arg) {
+    return arg.starts_with("redis://") || arg.starts_with("rediss://");
 }
 
 redis_link::redis_link(std::unique_ptr<state> owned) : state_(std::move(owned)) {}
@@ -182,8 +182,8 @@ result<std::vector<redis_answer>> redis_link::ask_all(const std::vector<command>
     std::string request;
     for (const command& one : commands) {
         request += "*" + std::to_string(one.size()) + "\r\n";
-        for (const std::string& word : one)
-            request.append("$" + std::to_string(word.size()) + "\r\n").append(word).append("\r\n");
+        for (const std::string& arg : one)
+            request.append("$" + std::to_string(arg.size()) + "\r\n").append(arg).append("\r\n");
     }
     for (std::string_view left = request; !left.empty();) {
         auto size = static_cast<int>(std::min<std::size_t>(left.size(), 16U << 10U));

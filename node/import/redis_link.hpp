@@ -19,7 +19,7 @@ struct redis_answer {
     [[nodiscard]] bool is_error() const { return kind == '-'; }
 };
 
-[[nodiscard]] bool is_redis_url(const std::string& word);
+[[nodiscard]] bool is_redis_url(const std::string& arg);
 
 // A connection to a Redis server, as its client.
 //

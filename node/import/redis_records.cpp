@@ -3,7 +3,7 @@
 #include "base/limits.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
-#include "node/redis/words.hpp"
+#include "node/redis/arguments.hpp"
 
 #include <chrono>
 #include <sstream>
@@ -110,19 +110,19 @@ result<void> read_keys(redis_link& from, const std::vector<redis_answer>& names,
     for (const redis_answer& name : names) {
         for (const char* what : {"TYPE", "PTTL", "STRLEN"}) questions.push_back({what, name.text});
     }
-    auto facts = from.ask_all(questions);
-    if (!facts) return fail(facts.error());
+    auto key_infos = from.ask_all(questions);
+    if (!key_infos) return fail(key_infos.error());
     auto now = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
     std::vector<found_key> keys;
     questions.clear();
     for (std::size_t at = 0; at < names.size(); ++at) {
-        const redis_answer& type = (*facts)[3 * at];
-        std::int64_t left_ms = std::min((*facts)[3 * at + 1].number, INT64_MAX - 1 - now);
-        std::int64_t size = (*facts)[3 * at + 2].number;
+        const redis_answer& type = (*key_infos)[3 * at];
+        std::int64_t left_ms = std::min((*key_infos)[3 * at + 1].number, INT64_MAX - 1 - now);
+        std::int64_t size = (*key_infos)[3 * at + 2].number;
         if (type.text == "none" || left_ms == -2) continue; // it has gone meanwhile
-        if (type.is_error() || (*facts)[3 * at + 1].is_error()) {
+        if (type.is_error() || (*key_infos)[3 * at + 1].is_error()) {
             to.leave_out(names[at].text,
-                         "Redis says: " + (type.is_error() ? type : (*facts)[3 * at + 1]).text);
+                         "Redis says: " + (type.is_error() ? type : (*key_infos)[3 * at + 1]).text);
         } else if (type.text != "string" && type.text != "hash" && type.text != "set" &&
                    type.text != "zset") {
             to.leave_out(names[at].text,

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-// What the cells of a table tell about its columns and rows.
+// Statistics about the columns and rows of a table, gathered from its cells.
 namespace weft {
 
 // Words that people write for a missing value, and the errors of spreadsheets.

@@ -46,11 +46,11 @@ bool is_whole(std::string_view field) {
 }
 
 // What the values of a column that stayed text look like.
-class text_facts {
+class text_statistics {
 public:
     void note(const std::string& field, bool quoted) {
-        constexpr std::uint64_t telling_values = 1'000;
-        if (seen_ == telling_values || stands_for_nothing(field)) return;
+        constexpr std::uint64_t sampled_values_max = 1'000;
+        if (seen_ == sampled_values_max || stands_for_nothing(field)) return;
         ++seen_;
         auto by_point = written_number(field, '.', false);
         auto by_comma = written_number(field, ',', false);
@@ -96,7 +96,7 @@ private:
 class table_records final : public record_reader {
 public:
     table_records(text_window& from, const record_shape& how)
-        : from_(from), how_(how), row_(how.delimiter), facts_(how.columns.size()),
+        : from_(from), how_(how), row_(how.delimiter), statistics_(how.columns.size()),
           types_(how.columns.size()) {
         for (const table_column& one : how_.columns) {
             if (one.name == how_.key_field) key_at_ = names_.size();
@@ -142,9 +142,9 @@ public:
 
     [[nodiscard]] std::vector<text_column> text_columns() const override {
         std::vector<text_column> out;
-        for (std::size_t at = 0; at < facts_.size(); ++at) {
+        for (std::size_t at = 0; at < statistics_.size(); ++at) {
             auto numbers =
-                facts_[at].as_numbers(how_.columns[at].name, all_quoted_, how_.decimal_comma);
+                statistics_[at].as_numbers(how_.columns[at].name, all_quoted_, how_.decimal_comma);
             if (numbers) out.push_back(std::move(*numbers));
         }
         return out;
@@ -153,9 +153,10 @@ public:
     [[nodiscard]] std::vector<std::string> notes() const override {
         std::vector<std::string> out;
         for (std::size_t at = 0; at < types_.size(); ++at) {
-            bool is_told = facts_[at].as_numbers({}, all_quoted_, how_.decimal_comma).has_value();
+            bool is_reported =
+                statistics_[at].as_numbers({}, all_quoted_, how_.decimal_comma).has_value();
             std::string note = types_[at].note(how_.columns[at].name);
-            if (!note.empty() && !is_told) out.push_back(std::move(note));
+            if (!note.empty() && !is_reported) out.push_back(std::move(note));
         }
         if (repeated_headers_ > 0) {
             out.push_back("line " + std::to_string(first_repeated_header_) +
@@ -239,7 +240,7 @@ private:
                      (scalar ? *scalar : json_text_of(field));
             all_quoted_ = all_quoted_ && row_.was_quoted(at);
             if (!scalar && !is_text_for_column && !how_.all_is_text && at != key_at_)
-                facts_[at].note(field, row_.was_quoted(at));
+                statistics_[at].note(field, row_.was_quoted(at));
         }
         text_ += '}';
         totals_.note(row_.fields(), numbers_, line);
@@ -287,7 +288,7 @@ private:
     record_shape how_;
     table_row row_;
     std::vector<std::string> names_; // as JSON
-    std::vector<text_facts> facts_;
+    std::vector<text_statistics> statistics_;
     std::vector<column_type> types_;
     totals_watch totals_;
     std::vector<double> numbers_; // of the row

@@ -153,9 +153,9 @@ result<text_source> text_source::open(const std::string& file) {
     owned->name = file == "-" ? "standard input" : file;
     owned->descriptor = file == "-" ? STDIN_FILENO : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (owned->descriptor < 0) return owned->system_error("open");
-    struct stat facts{};
-    if (::fstat(owned->descriptor, &facts) == 0 && S_ISREG(facts.st_mode))
-        owned->packed_bytes = static_cast<std::uint64_t>(facts.st_size);
+    struct stat status{};
+    if (::fstat(owned->descriptor, &status) == 0 && S_ISREG(status.st_mode))
+        owned->packed_bytes = static_cast<std::uint64_t>(status.st_size);
     return text_source(std::move(owned));
 }
 
@@ -168,7 +168,7 @@ text_source text_source::of(std::string_view text, std::string name) {
 }
 
 result<bool> text_source::read(std::string& to) {
-    constexpr std::size_t telling = 512;
+    constexpr std::size_t sniffed_bytes = 512;
     state& s = *state_;
     if (s.at_end) return false;
     if (s.decode) {
@@ -179,7 +179,7 @@ result<bool> text_source::read(std::string& to) {
         if (!more) return fail(more.error());
     } else {
         result<void> more;
-        while (more && !s.at_end && s.first.size() < telling) more = s.read_on(s.first);
+        while (more && !s.at_end && s.first.size() < sniffed_bytes) more = s.read_on(s.first);
         s.decode.emplace(s.name);
         if (auto put = s.decode->put(s.first, to); !put) return fail(put.error());
         s.first = {};

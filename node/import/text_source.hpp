@@ -9,7 +9,7 @@
 namespace weft {
 
 // The text of a file, in UTF-8 and with line ends that have a newline. The file is plain, gzip (also of
-// several members) or Zstd, and holds UTF-8 or UTF-16, told by its first bytes.
+// several members) or Zstd, and holds UTF-8 or UTF-16, as detected from its first bytes.
 class text_source {
 public:
     // "-" is standard input. not_found, io_failed: the file and what the system says.

@@ -44,7 +44,7 @@ bool is_spreadsheet(std::string_view first) {
 }
 
 // The file as a command takes it.
-std::string word_of_file(const std::string& name) {
+std::string file_argument(const std::string& name) {
     return name == "standard input" ? "/dev/stdin" : word_for_shell(name);
 }
 
@@ -52,7 +52,7 @@ std::string with_name(std::string_view command, const std::string& file) {
     std::string out(command);
     std::size_t at = out.find("FILE");
     bool in_quotes = out[at - 1] == '\'';
-    return out.replace(at, 4, in_quotes ? file : word_of_file(file));
+    return out.replace(at, 4, in_quotes ? file : file_argument(file));
 }
 
 // Whether the text is in an encoding such as Windows-1252. A letter with an accent is one byte there, and two
@@ -101,7 +101,7 @@ result<void> utf8_text::recognise(std::string_view first) {
         return fail(errc::invalid_argument,
                     file_ +
                         " is not UTF-8, but in an older encoding: iconv -f WINDOWS-1252 -t UTF-8 " +
-                        word_of_file(file_) + " | weft import -");
+                        file_argument(file_) + " | weft import -");
     } else {
         encoding_ = encoding::utf8;
     }

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "crdt/json_scanner.hpp"
 #include "json/text.hpp"
 #include "node/import/record_reader.hpp"
 
@@ -11,13 +12,14 @@ namespace {
 
 // JSON has no line breaks inside of strings, so one there stays an error.
 void put_on_one_line(std::string& text) {
-    bool in_string = false;
-    bool escaped = false;
-    for (char& c : text) {
-        bool breaks = c == '\n' || c == '\r';
-        if (breaks) c = in_string ? '\x01' : ' ';
-        if (c == '"' && !escaped) in_string = !in_string;
-        escaped = in_string && c == '\\' && !escaped;
+    auto breaks = [](char c) { return c == '\n' || c == '\r'; };
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (breaks(text[at])) text[at] = ' ';
+        if (text[at] != '"') continue;
+        std::size_t end = std::min(json_closing_quote(text, at + 1), text.size());
+        for (; at < end; ++at) {
+            if (breaks(text[at])) text[at] = '\x01';
+        }
     }
 }
 
@@ -166,35 +168,6 @@ private:
 };
 
 } // namespace
-
-std::size_t json_end::find(std::string_view text, std::size_t at) {
-    for (; at < text.size(); ++at) {
-        char c = text[at];
-        if (in_string_) {
-            if (c == '"' && !escaped_) {
-                in_string_ = false;
-                if (depth_ == 0) return at + 1;
-            }
-            escaped_ = c == '\\' && !escaped_;
-            continue;
-        }
-        bool closes = c == '}' || c == ']';
-        bool separates = c == ',' || c == ':' || json_blank.find(c) != std::string_view::npos;
-        if (depth_ == 0 && scalar_ && (closes || separates)) return at;
-        if (c == '"') {
-            in_string_ = true;
-            escaped_ = false;
-        } else if (c == '{' || c == '[') {
-            ++depth_;
-        } else if (closes) {
-            if (depth_ <= 1) return at + 1;
-            --depth_;
-        } else if (!separates && depth_ == 0) {
-            scalar_ = true;
-        }
-    }
-    return std::string_view::npos;
-}
 
 fields_of_text::fields_of_text(std::string_view object)
     : rest_(object.find('{') == object.npos ? "" : object.substr(object.find('{') + 1)) {}

@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-// What the Redis door bounds. Keys, values and transactions have the limits of base/limits.hpp.
+// The limits of the Redis server. Keys, values and transactions have the limits of base/limits.hpp.
 namespace weft::redis_bounds {
 
 inline constexpr int databases = 16;
@@ -10,11 +10,11 @@ inline constexpr std::size_t clients_max = 10'000;
 
 inline constexpr std::size_t request_bytes_max = 32U
                                                  << 20U; // also of all commands behind one MULTI
-inline constexpr std::int64_t request_words_max = 1 << 20;
+inline constexpr std::int64_t request_args_max = 1 << 20;
 inline constexpr std::size_t line_bytes_max = 64U << 10U;
 // Bounds for a client from another machine, before its AUTH.
-inline constexpr std::int64_t stranger_words_max = 10;
-inline constexpr std::size_t stranger_word_bytes_max = 1'024;
+inline constexpr std::int64_t unauthenticated_args_max = 10;
+inline constexpr std::size_t unauthenticated_arg_bytes_max = 1'024;
 inline constexpr std::size_t stranger_bytes_max =
     4'096; // of what it sends, and of answers that wait
 inline constexpr int stranger_s_max = 10;
@@ -35,10 +35,10 @@ inline constexpr std::size_t answer_bytes_at_once = 1U << 20U;
 inline constexpr std::size_t elements_at_once = 1'000;
 inline constexpr std::size_t readers = 2;                    // those threads
 inline constexpr std::size_t read_bytes_at_once = 4U << 20U; // the same for a larger answer
-// What one command may look at, and copy for its answer; both also in that other thread.
+// How much one command may read, and copy for its answer. Both also apply in a reader thread.
 inline constexpr std::size_t elements_max = 10'000'000;
 inline constexpr std::size_t gathered_bytes_max = 128U << 20U;
-// What a write may look at: all other clients wait for it.
+// How many elements a write may read. All other clients wait for it.
 inline constexpr std::size_t elements_in_write_max = 2'000'000;
 // APPEND turns a longer string into a text, so that it writes only the new bytes.
 inline constexpr std::size_t rewritten_bytes_max = 4U << 10U;
@@ -48,7 +48,7 @@ inline constexpr std::size_t pattern_bytes_max = 2'048;
 
 inline constexpr std::size_t cursors_max = 20'000;       // of SCAN; an older one is refused
 inline constexpr std::size_t subscriptions_max = 10'000; // of one client; also its watched keys
-inline constexpr int area_wait_s = 5;   // for the state of an area; then commands answer LOADING
-inline constexpr int token_check_s = 2; // how long a client outlives its token
+inline constexpr int area_wait_s = 5; // for the state of an area; then commands answer LOADING
+inline constexpr int access_token_check_s = 2; // how long a client outlives its access token
 
 } // namespace weft::redis_bounds

@@ -76,7 +76,7 @@ void redis_call::refuse_subcommand() const {
     if (is(1, "help")) refuse("docs/redis.md of weft lists the subcommands that there are");
     std::string upper(command.name);
     for (char& c : upper) c = static_cast<char>(c - 'a' + 'A');
-    refuse("unknown subcommand '" + std::string(words[1].substr(0, 128)) + "'. Try " + upper +
+    refuse("unknown subcommand '" + std::string(args[1].substr(0, 128)) + "'. Try " + upper +
            " HELP.");
 }
 
@@ -114,11 +114,11 @@ void redis_call::writes(std::size_t elements) const {
            std::to_string(limits::change_operations_max) + " elements");
 }
 
-// ---- words
+// ---- arguments
 
 std::string_view redis_call::key(std::size_t at) {
-    std::string_view name = kept_name(*this, words[at]);
-    check_name_size(words[at], name, limits::key_bytes_max, "the key");
+    std::string_view name = kept_name(*this, args[at]);
+    check_name_size(args[at], name, limits::key_bytes_max, "the key");
     if (name.starts_with(client.prefix)) return name;
     throw redis_error{
         "NOPERM this user has no permissions to access one of the keys used as arguments"};
@@ -133,21 +133,21 @@ std::vector<std::string_view> redis_call::keys(std::size_t first, std::size_t en
 }
 
 std::string_view redis_call::field(std::size_t at) {
-    std::string_view name = kept_name(*this, words[at]);
-    check_name_size(words[at], name, limits::field_bytes_max, "the field");
+    std::string_view name = kept_name(*this, args[at]);
+    check_name_size(args[at], name, limits::field_bytes_max, "the field");
     return name;
 }
 
 std::string_view redis_call::member(std::size_t at) {
     std::string store;
-    std::string_view name = escaped(words[at], store);
-    check_name_size(words[at], name, limits::field_bytes_max - member_mark.size(), "the member");
+    std::string_view name = escaped(args[at], store);
+    check_name_size(args[at], name, limits::field_bytes_max - member_mark.size(), "the member");
     return escapes.emplace_front(member_name(name));
 }
 
 value redis_call::content(std::size_t at) const {
-    check_value_size(words[at].size());
-    return value_for(words[at]);
+    check_value_size(args[at].size());
+    return value_for(args[at]);
 }
 
 std::int64_t redis_call::integer(std::size_t at) const {
@@ -155,13 +155,13 @@ std::int64_t redis_call::integer(std::size_t at) const {
 }
 
 std::int64_t redis_call::integer(std::size_t at, std::int64_t least, std::string_view why) const {
-    auto number = integer_in(words[at]);
+    auto number = integer_in(args[at]);
     if (!number || *number < least) refuse(why);
     return *number;
 }
 
 double redis_call::real(std::size_t at) const {
-    auto number = real_in(words[at]);
+    auto number = real_in(args[at]);
     if (!number) refuse("value is not a valid float");
     return *number;
 }
@@ -176,9 +176,9 @@ int redis_call::database(std::size_t at) const {
 
 std::string_view redis_call::pattern(std::size_t at) const {
     constexpr std::size_t quick_bytes_max = 64; // a match costs the product of both lengths
-    check_name_size(words[at], words[at], redis_bounds::pattern_bytes_max, "the pattern");
-    if (may_move_aside && words[at].size() > quick_bytes_max) throw too_much_at_once{};
-    return words[at];
+    check_name_size(args[at], args[at], redis_bounds::pattern_bytes_max, "the pattern");
+    if (may_move_aside && args[at].size() > quick_bytes_max) throw too_much_at_once{};
+    return args[at];
 }
 
 std::int64_t redis_call::moment(std::size_t at, std::int64_t unit_ms, bool from_now) const {

@@ -1,7 +1,7 @@
 #pragma once
+#include "node/redis/arguments.hpp"
 #include "node/redis/client_state.hpp"
 #include "node/redis/database.hpp"
-#include "node/redis/words.hpp"
 
 #include <forward_list>
 #include <functional>
@@ -22,14 +22,14 @@ struct redis_command {
     enum flag : std::uint16_t {
         reads = 1,
         writes = 2,
-        whole_node = 4, // not for a token with a prefix
+        whole_node = 4, // not for an access token with a prefix
         before_auth = 8,
         while_subscribed = 16, // in version 2 of the protocol
         at_once = 32,          // not queued behind MULTI
         of_session = 64,       // outside of MULTI redis_session does it by itself
     };
-    std::string_view name; // in small letters
-    int words;             // with the name; if negative, at least so many
+    std::string_view name; // in lower case
+    int arity;             // the number of arguments with the name; if negative, the minimum
     unsigned flags;
     void (*run)(redis_call&);
     // Where its keys stand, for COMMAND. The last counts from the end if it is negative.
@@ -60,11 +60,11 @@ struct not_just_now {};
 // The databases that a command may use, indexed by their numbers. All others are null.
 using redis_databases = std::array<redis_database*, redis_bounds::databases>;
 
-// One command while it runs. A function with a parameter `at` reads the word at that index, and throws the
-// error of Redis if the word is wrong.
+// One command while it runs. A function with a parameter `at` reads the argument at that index, and throws
+// the Redis error if it is invalid.
 struct redis_call {
     const redis_command& command;
-    std::span<const std::string_view> words; // the first is the command's name
+    std::span<const std::string_view> args; // the first is the command's name
     redis_reply_writer& out;
     redis_client& client;
     redis_hub& hub;
@@ -76,13 +76,13 @@ struct redis_call {
     [[nodiscard]] redis_database& db() const {
         return *databases.at(static_cast<std::size_t>(client.database));
     }
-    [[nodiscard]] std::size_t size() const { return words.size(); }
+    [[nodiscard]] std::size_t size() const { return args.size(); }
     [[nodiscard]] bool is(std::size_t at, std::string_view lower) const {
-        return is_word(words[at], lower);
+        return is_keyword(args[at], lower);
     }
 
-    // These give escaped names, which live as long as this call. `key` refuses a key that the client's token
-    // does not allow.
+    // These give escaped names, which live as long as this call. `key` refuses a key that the client's access
+    // token does not allow.
     [[nodiscard]] std::string_view key(std::size_t at);
     [[nodiscard]] std::vector<std::string_view> keys(std::size_t first, std::size_t end,
                                                      std::size_t step = 1);
@@ -91,7 +91,7 @@ struct redis_call {
     [[nodiscard]] value content(std::size_t at) const;
 
     [[nodiscard]] std::int64_t integer(std::size_t at) const;
-    // An integer of at least `least`. Any other word is refused with the error `why`.
+    // An integer of at least `least`. Any other argument is refused with the error `why`.
     [[nodiscard]] std::int64_t integer(std::size_t at, std::int64_t least,
                                        std::string_view why) const;
     [[nodiscard]] double real(std::size_t at) const;
@@ -111,10 +111,10 @@ struct redis_call {
     // Refuses more elements than one change takes. Call it before they are gathered.
     void writes(std::size_t elements) const;
 
-    [[noreturn]] void refuse_count() const; // of its words
+    [[noreturn]] void refuse_count() const; // of its arguments
     [[noreturn]] void refuse_subcommand() const;
     [[noreturn]] void refuse_time() const;
-    // Whether the second word is that subcommand. Then it has from `least` to `most` more words.
+    // Whether the second argument is that subcommand. If so, `least` to `most` more arguments must follow.
     [[nodiscard]] bool is_subcommand(std::string_view lower, std::size_t least,
                                      std::size_t most) const;
 };
@@ -126,7 +126,7 @@ struct redis_call {
 // Removes up to `most` keys with that prefix behind `after`, and advances `after`. True if there may be more.
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
                       std::size_t most);
-void check_flush_words(std::span<const std::string_view> words);
+void check_flush_args(std::span<const std::string_view> args);
 
 // INCRBY and INCRBYFLOAT of a string or a field, with their answers. `now` is null if nothing is there.
 void add_integer(redis_call& c, redis_path where, const child_entry* there, const value* now,

@@ -1,7 +1,7 @@
 #include "node/redis/channels.hpp"
 
 #include "base/limits.hpp"
-#include "node/redis/words.hpp"
+#include "node/redis/arguments.hpp"
 
 namespace weft {
 namespace {
@@ -21,12 +21,12 @@ std::uint64_t hash_of_message(std::string_view topic, std::string_view text) {
     return hash_of(topic) * 31 + hash_of(text);
 }
 
-void send_message_to(redis_client& whom, const std::string* pattern, std::string_view channel,
+void send_message_to(redis_client& subscriber, const std::string* pattern, std::string_view channel,
                      std::string_view text) {
-    if (whom.leaves) return;
-    redis_reply_writer& out = whom.out;
+    if (subscriber.leaves) return;
+    redis_reply_writer& out = subscriber.out;
     if (out.bytes.size() > redis_bounds::unread_messages_bytes_max) {
-        whom.leaves = true;
+        subscriber.leaves = true;
     } else {
         out.push(pattern == nullptr ? 3 : 4);
         out.bulk(pattern == nullptr ? "message" : "pmessage");
@@ -34,7 +34,7 @@ void send_message_to(redis_client& whom, const std::string* pattern, std::string
         out.bulk(channel);
         out.bulk(text);
     }
-    whom.wake();
+    subscriber.wake();
 }
 
 } // namespace
@@ -46,7 +46,7 @@ redis_channels::redis_channels(replica& node, redis_post post, redis_post later)
 }
 
 void redis_channels::leave() {
-    for (const std::string& note : elsewhere_.tell({}, true))
+    for (const std::string& note : elsewhere_.announce({}, true))
         (void)node_.publish(redis_server_topic, note);
 }
 
@@ -57,12 +57,12 @@ void redis_channels::tick() {
     if (!channels_.empty() && unsent_.empty()) send_notes({elsewhere_.repeat()});
 }
 
-// The other doors are told once the commands that came together have run.
+// The other servers are notified once the commands that came together have run.
 void redis_channels::note_count(std::string_view channel) {
-    if (untold_.empty())
-        post_([this] { send_notes(elsewhere_.tell(std::exchange(untold_, {}), false)); });
+    if (unannounced_.empty())
+        post_([this] { send_notes(elsewhere_.announce(std::exchange(unannounced_, {}), false)); });
     auto named = channels_.find(channel);
-    untold_[std::string(channel)] = named == channels_.end() ? 0 : named->second.size();
+    unannounced_[std::string(channel)] = named == channels_.end() ? 0 : named->second.size();
 }
 
 void redis_channels::take_note(const std::string& member, const std::string& note) {
@@ -71,31 +71,31 @@ void redis_channels::take_note(const std::string& member, const std::string& not
     auto next = elsewhere_.take(member, note, node_.name(), subscriber_counts::clock::now());
     if (next == subscriber_counts::answer::ask_it)
         send_notes({subscriber_counts::question_for(member)});
-    if (next != subscriber_counts::answer::tell_all || channels_.empty()) return;
+    if (next != subscriber_counts::answer::announce_all || channels_.empty()) return;
     subscriber_counts::counts all;
     for (const auto& [channel, clients] : channels_) all[channel] = clients.size();
-    send_notes(elsewhere_.tell(all, true));
+    send_notes(elsewhere_.announce(all, true));
 }
 
-void redis_channels::subscribe(redis_client& who, std::string_view name, bool is_pattern) {
-    (is_pattern ? who.patterns : who.channels).emplace(name);
-    (is_pattern ? patterns_ : channels_)[std::string(name)].insert(&who);
+void redis_channels::subscribe(redis_client& client, std::string_view name, bool is_pattern) {
+    (is_pattern ? client.patterns : client.channels).emplace(name);
+    (is_pattern ? patterns_ : channels_)[std::string(name)].insert(&client);
     if (!is_pattern) note_count(name);
     update_has_subscribers();
 }
 
-void redis_channels::unsubscribe(redis_client& who, const std::string& name, bool is_pattern) {
-    if ((is_pattern ? who.patterns : who.channels).erase(name) == 0) return;
+void redis_channels::unsubscribe(redis_client& client, const std::string& name, bool is_pattern) {
+    if ((is_pattern ? client.patterns : client.channels).erase(name) == 0) return;
     subscribers& all = is_pattern ? patterns_ : channels_;
-    all[name].erase(&who);
+    all[name].erase(&client);
     if (all[name].empty()) all.erase(name);
     if (!is_pattern) note_count(name);
     update_has_subscribers();
 }
 
-void redis_channels::unsubscribe_all(redis_client& who) {
-    for (const std::string& name : std::set(who.channels)) unsubscribe(who, name, false);
-    for (const std::string& name : std::set(who.patterns)) unsubscribe(who, name, true);
+void redis_channels::unsubscribe_all(redis_client& client) {
+    for (const std::string& name : std::set(client.channels)) unsubscribe(client, name, false);
+    for (const std::string& name : std::set(client.patterns)) unsubscribe(client, name, true);
 }
 
 // ---- sending
@@ -114,7 +114,7 @@ std::size_t redis_channels::check(std::string_view channel, std::string_view tex
     return out;
 }
 
-// This door's subscribers get the message at once, so that it keeps its place among their commands.
+// This server's subscribers get the message at once, so that it keeps its place among their commands.
 result<void> redis_channels::publish(std::string_view channel, std::string_view text,
                                      std::span<const replica* const> written) {
     std::string store;
@@ -199,11 +199,12 @@ void redis_channels::take(const message_event& message) {
 
 void redis_channels::deliver(std::string_view channel, std::string_view text) {
     if (auto named = channels_.find(channel); named != channels_.end()) {
-        for (redis_client* whom : named->second) send_message_to(*whom, nullptr, channel, text);
+        for (redis_client* subscriber : named->second)
+            send_message_to(*subscriber, nullptr, channel, text);
     }
     for (const auto& [pattern, all] : patterns_) {
         if (!matches_pattern(pattern, channel)) continue;
-        for (redis_client* whom : all) send_message_to(*whom, &pattern, channel, text);
+        for (redis_client* subscriber : all) send_message_to(*subscriber, &pattern, channel, text);
     }
 }
 

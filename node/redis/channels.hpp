@@ -1,6 +1,6 @@
 #pragma once
 #include "node/redis/client_state.hpp"
-#include "node/redis/door_messages.hpp"
+#include "node/redis/server_messages.hpp"
 #include "replica/api/replica.hpp"
 
 #include <atomic>
@@ -16,30 +16,30 @@
 
 namespace weft {
 
-// Runs a function in the door's thread, soon. From any thread.
+// Runs a function in the server's thread, soon. From any thread.
 using redis_post = std::function<void(std::function<void()>)>;
 
-// Owns who is subscribed to what. A channel is a topic of weft's messages in the common area.
+// Owns the subscriptions. A channel is a topic of weft's messages in the common area.
 class redis_channels {
 public:
     using subscribers = std::map<std::string, std::set<redis_client*>, std::less<>>;
 
-    // `later` runs a function in the door's thread, in some milliseconds.
+    // `later` runs a function in the server's thread, in some milliseconds.
     redis_channels(replica& node, redis_post post, redis_post later);
-    // Tells the other doors that this one has no subscribers any more.
+    // Notifies the other servers that this one has no subscribers any more.
     void leave();
-    // Every redis_bounds::token_check_s seconds.
+    // Call it every redis_bounds::access_token_check_s seconds.
     void tick();
 
-    void subscribe(redis_client& who, std::string_view name, bool is_pattern);
-    void unsubscribe(redis_client& who, const std::string& name, bool is_pattern);
-    void unsubscribe_all(redis_client& who);
+    void subscribe(redis_client& client, std::string_view name, bool is_pattern);
+    void unsubscribe(redis_client& client, const std::string& name, bool is_pattern);
+    void unsubscribe_all(redis_client& client);
     [[nodiscard]] const subscribers& of(bool patterns) const {
         return patterns ? patterns_ : channels_;
     }
     [[nodiscard]] const subscriber_counts& elsewhere() const { return elsewhere_; }
 
-    // Throws if the channel or the message is too long for weft. Gives how many subscriptions of this door
+    // Throws if the channel or the message is too long for weft. Gives how many subscriptions of this server
     // the message reaches.
     [[nodiscard]] std::size_t check(std::string_view channel, std::string_view text) const;
     // Whether earlier messages still wait for the links. Publishers should wait then.
@@ -47,11 +47,11 @@ public:
     // Sends the message to all members, behind the changes in `written`. Not inside a transaction.
     [[nodiscard]] result<void> publish(std::string_view channel, std::string_view text,
                                        std::span<const replica* const> written);
-    // Gives the message to the subscribers of this door alone.
+    // Gives the message to the subscribers of this server alone.
     void deliver(std::string_view channel, std::string_view text);
     // The same from any thread. Where too many are on their way, the subscribers are closed instead.
     void deliver_soon(std::string channel, std::string text);
-    // Closes the subscribers that may have missed a message on a channel with that beginning. From any
+    // Closes the subscribers that may have missed a message on a channel with that prefix. From any
     // thread.
     void close_subscribers_soon(std::string beginning);
 
@@ -78,13 +78,13 @@ private:
     std::deque<outgoing> unsent_; // no link had room for them
     message_parts parts_;
     subscriber_counts elsewhere_;
-    subscriber_counts::counts untold_; // to the other doors
+    subscriber_counts::counts unannounced_; // to the other servers
     std::atomic<bool> closes_all_soon_ = false;
     subscribers channels_;
     subscribers patterns_;
     std::atomic<bool> has_subscribers_ = false;
     std::atomic<std::size_t> posted_bytes_ = 0;
-    // Hashes of the messages that this door published, and that weft has not told it of yet.
+    // Hashes of the messages that this server published, and that weft has not delivered back to it yet.
     std::mutex own_mutex_;
     std::unordered_multiset<std::uint64_t> own_messages_;
     scoped_subscription messages_;

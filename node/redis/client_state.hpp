@@ -15,7 +15,7 @@
 
 namespace weft {
 
-// What commands know of one client of the Redis door, and may change.
+// What commands know of one client of the Redis server, and may change.
 struct redis_client {
     std::uint64_t id = 0;
     std::string address = {};
@@ -30,11 +30,11 @@ struct redis_client {
     std::function<void()> wake = [] {};
     bool leaves = false; // close it once its answers are sent
 
-    bool needs_token = false; // it comes from another machine
+    bool needs_access_token = false; // it comes from another machine
     std::string token_hash = {};
     access_role role = access_role::operate;
     std::string prefix = {};
-    [[nodiscard]] bool is_admitted() const { return !needs_token || !token_hash.empty(); }
+    [[nodiscard]] bool is_admitted() const { return !needs_access_token || !token_hash.empty(); }
 
     // From MULTI to EXEC.
     struct queue {

@@ -1,7 +1,7 @@
 // The commands of Redis about one client: who it is, its database, and its transaction.
+#include "node/access_token_text.hpp"
 #include "node/redis/call.hpp"
 #include "node/redis/hub.hpp"
-#include "node/token_text.hpp"
 
 #include <algorithm>
 
@@ -15,36 +15,36 @@ void ping(redis_call& c) {
     if (c.client.subscriptions() > 0 && !c.out.is_resp3) {
         c.out.array(2);
         c.out.bulk("pong");
-        return c.out.bulk(c.size() == 2 ? c.words[1] : "");
+        return c.out.bulk(c.size() == 2 ? c.args[1] : "");
     }
-    c.size() == 2 ? c.out.bulk(c.words[1]) : c.out.status("PONG");
+    c.size() == 2 ? c.out.bulk(c.args[1]) : c.out.status("PONG");
 }
 
-// The password is a token of weft. The name of the user is not looked at.
+// The password is an access token. The user name is ignored.
 void log_in(redis_call& c, std::string_view password) {
     if (c.hub.in_transaction) refuse("weft runs AUTH only outside of MULTI");
     // A Redis without a password accepts any password for its default user; so does this.
-    if (!c.client.needs_token && hash_of_token(password).empty()) return;
-    if (!c.hub.admit(c.client, hash_of_token(password)))
+    if (!c.client.needs_access_token && hash_of_access_token(password).empty()) return;
+    if (!c.hub.admit(c.client, hash_of_access_token(password)))
         throw redis_error{"WRONGPASS invalid username-password pair or user is disabled."};
     if (!c.client.prefix.empty()) c.hub.channels.unsubscribe_all(c.client);
 }
 
 void auth(redis_call& c) {
     if (c.size() > 3) refuse_syntax();
-    if (c.size() == 2 && !c.client.needs_token && hash_of_token(c.words[1]).empty()) {
+    if (c.size() == 2 && !c.client.needs_access_token && hash_of_access_token(c.args[1]).empty()) {
         refuse("AUTH <password> called without any password configured for the default user. Are "
                "you sure your configuration is correct?");
     }
-    log_in(c, c.words.back());
+    log_in(c, c.args.back());
     c.out.ok();
 }
 
-std::string_view plain_word(std::string_view word, const std::string& what) {
-    if (word.size() > client_name_bytes_max ||
-        std::ranges::any_of(word, [](char one) { return one < '!' || one > '~'; }))
+std::string_view printable_argument(std::string_view arg, const std::string& what) {
+    if (arg.size() > client_name_bytes_max ||
+        std::ranges::any_of(arg, [](char one) { return one < '!' || one > '~'; }))
         refuse(what + " cannot contain spaces, newlines or special characters.");
-    return word;
+    return arg;
 }
 
 void hello(redis_call& c) {
@@ -56,12 +56,11 @@ void hello(redis_call& c) {
     std::string_view name = c.client.name;
     for (std::size_t at = 2; at < c.size(); ++at) {
         if (c.is(at, "auth") && at + 2 < c.size()) {
-            password = c.words[at += 2];
+            password = c.args[at += 2];
         } else if (c.is(at, "setname") && at + 1 < c.size()) {
-            name = plain_word(c.words[++at], "Client names");
+            name = printable_argument(c.args[++at], "Client names");
         } else {
-            refuse("Syntax error in HELLO option '" + std::string(c.words[at].substr(0, 128)) +
-                   "'");
+            refuse("Syntax error in HELLO option '" + std::string(c.args[at].substr(0, 128)) + "'");
         }
     }
     if (password) log_in(c, *password);
@@ -74,13 +73,13 @@ void hello(redis_call& c) {
     c.client.name = std::string(name);
     c.out.is_resp3 = version == 3;
     c.out.map(7);
-    for (std::string_view word : {"server", "redis", "version", redis_version, "proto"})
-        c.out.bulk(word);
+    for (std::string_view arg : {"server", "redis", "version", redis_version, "proto"})
+        c.out.bulk(arg);
     c.out.integer(version);
     c.out.bulk("id");
     c.out.count(c.client.id);
-    for (std::string_view word : {"mode", "standalone", "role", "master", "modules"})
-        c.out.bulk(word);
+    for (std::string_view arg : {"mode", "standalone", "role", "master", "modules"})
+        c.out.bulk(arg);
     c.out.array(0);
 }
 
@@ -114,18 +113,19 @@ void about_client(redis_call& c) {
             bool is_asked_for =
                 by_type ? c.is(3, one->subscriptions() > 0 ? "pubsub" : "normal")
                         : c.size() == 2 ||
-                              std::ranges::count(c.words.subspan(3), std::to_string(id)) > 0;
+                              std::ranges::count(c.args.subspan(3), std::to_string(id)) > 0;
             if (is_asked_for && (own.prefix.empty() || one == &own)) lines += line_about(*one);
         }
         return c.out.text(lines);
     }
     if (c.is_subcommand("setname", 1, 1)) {
-        own.name = plain_word(c.words[2], "Client names");
+        own.name = printable_argument(c.args[2], "Client names");
     } else if (c.is_subcommand("setinfo", 2, 2)) {
-        std::string what(c.words[2].substr(0, 128));
+        std::string what(c.args[2].substr(0, 128));
         if (!c.is(2, "lib-name") && !c.is(2, "lib-ver"))
             refuse("Unrecognized option '" + what + "'");
-        (c.is(2, "lib-name") ? own.library : own.library_version) = plain_word(c.words[3], what);
+        (c.is(2, "lib-name") ? own.library : own.library_version) =
+            printable_argument(c.args[3], what);
     } else {
         c.refuse_subcommand();
     }
@@ -190,7 +190,7 @@ void watch_keys(redis_call& c) {
 using enum redis_command::flag;
 constexpr std::array connection_table = std::to_array<redis_command>({
     {"ping", -1, while_subscribed, ping, 0, 0, 0},
-    {"echo", 2, 0, [](redis_call& c) { c.out.bulk(c.words[1]); }, 0, 0, 0},
+    {"echo", 2, 0, [](redis_call& c) { c.out.bulk(c.args[1]); }, 0, 0, 0},
     {"auth", -2, before_auth, auth, 0, 0, 0},
     {"hello", -1, before_auth, hello, 0, 0, 0},
     {"client", -2, 0, about_client, 0, 0, 0},

@@ -40,7 +40,7 @@ redis_type redis_type_of(type_id type) {
     return is_set(type.kind) ? redis_type::set : redis_type::string;
 }
 
-std::string redis_words_for(const error& why) {
+std::string redis_error_text(const error& why) {
     switch (why.code) {
         case errc::read_only: return "READONLY You can't write against a read only replica.";
         case errc::over_budget: return "OOM " + why.detail;

@@ -20,7 +20,7 @@ struct refused_write {
     error why;
 };
 // The error as a client of Redis gets it.
-[[nodiscard]] std::string redis_words_for(const error& why);
+[[nodiscard]] std::string redis_error_text(const error& why);
 
 // A key, or a key and a name below it.
 class redis_path {

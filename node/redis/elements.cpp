@@ -148,7 +148,7 @@ void answer_name(redis_reply_writer& out, const value& name) {
 // ---- SCAN
 
 redis_scan redis_scan::of(redis_call& c, std::size_t cursor_at) {
-    std::string_view digits = c.words[cursor_at];
+    std::string_view digits = c.args[cursor_at];
     std::uint64_t number = 0;
     auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
     if (!digits.empty() && (read.ec != std::errc() || read.ptr != digits.data() + digits.size()))
@@ -168,7 +168,7 @@ redis_scan redis_scan::of(redis_call& c, std::size_t cursor_at) {
         } else if (c.is(at, "match")) {
             out.pattern = c.pattern(at + 1);
         } else if (c.is(at, "type") && cursor_at == 1) {
-            out.type = c.words[at + 1];
+            out.type = c.args[at + 1];
         } else {
             refuse_syntax();
         }
@@ -196,7 +196,7 @@ std::vector<redis_element> redis_scan::next(redis_call& c, const redis_elements&
         c.gathers(one.name.content_bytes());
         std::string store;
         if ((!pattern || matches_pattern(*pattern, bytes_of_name(one.name, store))) &&
-            (!type || is_word(*type, to_string(redis_type_of(one.entry->key.type())))))
+            (!type || is_keyword(*type, to_string(redis_type_of(one.entry->key.type())))))
             out.push_back(one);
         return true;
     };
@@ -209,7 +209,7 @@ std::vector<redis_element> redis_scan::next(redis_call& c, const redis_elements&
 
 void scan_key(redis_call& c, redis_type type,
               void (*answer_value)(redis_call&, const child_entry&, const child_entry&)) {
-    if (c.words[2].find_first_not_of("0123456789") != std::string_view::npos)
+    if (c.args[2].find_first_not_of("0123456789") != std::string_view::npos)
         refuse("invalid cursor");
     const child_entry* there = c.db().find_as(c.key(1), type);
     std::vector<redis_element> found = redis_scan::of(c, 2).next(c, redis_elements(there));

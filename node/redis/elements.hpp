@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-// What keys, hashes, sets and sorted sets have in common: SCAN, and drawing by chance.
+// What keys, hashes, sets and sorted sets have in common: SCAN, and random selection.
 namespace weft {
 
 // A key, a field or a member.
@@ -48,7 +48,7 @@ private:
 [[nodiscard]] std::string_view bytes_of_name(const value& name, std::string& store);
 void answer_name(redis_reply_writer& out, const value& name);
 
-// The words of SCAN from its cursor on.
+// The arguments of SCAN from its cursor on.
 struct redis_scan {
     std::optional<value> after;
     std::optional<std::string_view> pattern = {};
@@ -63,7 +63,7 @@ struct redis_scan {
 void scan_key(redis_call& c, redis_type type,
               void (*answer_value)(redis_call&, const child_entry& of, const child_entry& element));
 
-// HRANDFIELD and ZRANDMEMBER. `with` is the word that asks for the values.
+// HRANDFIELD and ZRANDMEMBER. `with` is the keyword that asks for the values.
 void draw_with_values(redis_call& c, redis_type type, std::string_view with,
                       void (*answer_value)(redis_call&, const child_entry& of,
                                            const child_entry& element));

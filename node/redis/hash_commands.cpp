@@ -43,7 +43,7 @@ std::size_t put_fields(redis_call& c) {
     std::string_view key = c.key(1);
     for (std::size_t at = 4; at < c.size(); at += 2) { // a refusal comes before the first write
         (void)c.field(at);
-        check_value_size(c.words[at + 1].size());
+        check_value_size(c.args[at + 1].size());
     }
     std::size_t added = 0;
     for (std::size_t at = 2; at < c.size(); at += 2) {
@@ -101,7 +101,7 @@ void add_to_field(redis_call& c) {
 }
 
 void add_fraction_to_field(redis_call& c) {
-    auto by = long_real_in(c.words[3]);
+    auto by = long_real_in(c.args[3]);
     if (!by) refuse("value is not a valid float");
     if (std::isinf(*by)) refuse("value is NaN or Infinity");
     found_field now(c.db(), c.key(1), c.field(2));

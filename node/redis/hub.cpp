@@ -1,17 +1,17 @@
 #include "node/redis/hub.hpp"
 
 #include "base/reserved_key.hpp"
+#include "node/redis/arguments.hpp"
 #include "node/redis/key_events.hpp"
-#include "node/redis/words.hpp"
 #include "replica/history/initial_sync.hpp"
 
 namespace weft {
 
 // Cursors begin at a random number, so that one of an earlier process is not known. JavaScript reads them
 // as doubles.
-redis_hub::redis_hub(replica& of, redis_settings given, threads where, std::uint64_t seed)
-    : node(of), settings(std::move(given)), run(std::move(where)),
-      channels(node, run.own, run.later), random_(seed) {
+redis_hub::redis_hub(replica& of, redis_settings options, threads where, std::uint64_t seed)
+    : node(of), settings(std::move(options)), post_to(std::move(where)),
+      channels(node, post_to.own, post_to.later), random_(seed) {
     first_cursor_ = 1 + random_.below(std::uint64_t{1} << 50U);
 }
 
@@ -28,7 +28,7 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
         auto opened = node.open_area(area_name(database));
         if (!opened) return opened;
         one.area = std::move(*opened);
-        if (tells_events_) follow(database);
+        if (notifies_events_) follow(database);
     }
     if (auto whole = one.area->check_synced(); !whole) return fail(whole.error());
     if (!one.was_whole && one.area->area_name().empty()) { // nearly every write reads first
@@ -94,15 +94,15 @@ std::vector<int> redis_hub::used_databases() const {
     return out;
 }
 
-bool redis_hub::admit(redis_client& who, std::string token_hash) const {
+bool redis_hub::admit(redis_client& client, std::string token_hash) const {
     std::optional<access_token> known;
     if (!token_hash.empty())
         (void)node.read(
             [&](const keyspace& state) { known = find_access_token(state, token_hash); });
     if (!known) return false;
-    who.token_hash = std::move(token_hash);
-    who.role = known->role;
-    who.prefix = known->prefix;
+    client.token_hash = std::move(token_hash);
+    client.role = known->role;
+    client.prefix = known->prefix;
     return true;
 }
 
@@ -114,7 +114,7 @@ std::string redis_hub::event_letters() const {
 }
 
 void redis_hub::set_event_letters(std::string letters) {
-    tells_events_ = letters.find_first_of("KE") != letters.npos;
+    notifies_events_ = letters.find_first_of("KE") != letters.npos;
     follows_changed_ = true;
     std::lock_guard hold(mutex_);
     event_letters_ = std::move(letters);
@@ -137,12 +137,12 @@ void redis_hub::follow(int database) {
     open_database& one = databases_.at(static_cast<std::size_t>(database));
     if (one.events || !one.area) return;
     auto made = one.area->subscribe_prefix(
-        "", [this, database](const change_event& change) { tell(database, change); });
+        "", [this, database](const change_event& change) { notify_change(database, change); });
     if (made) one.events.emplace(*one.area, *made);
 }
 
 // In the thread of the replica's callbacks.
-void redis_hub::tell(int database, const change_event& change) {
+void redis_hub::notify_change(int database, const change_event& change) {
     std::string letters = event_letters();
     std::string place = "@" + std::to_string(database) + "__:";
     // Only the changed keys are known, and not what was done to them.
@@ -174,7 +174,7 @@ void redis_hub::after_commands(bool succeeded) {
         if (succeeded) (void)publish(channel, text);
     }
     if (!std::exchange(follows_changed_, false)) return;
-    if (!tells_events_) {
+    if (!notifies_events_) {
         for (open_database& one : databases_) one.events.reset();
         return;
     }

@@ -14,22 +14,22 @@
 
 namespace weft {
 
-// What all clients of a Redis door share. It knows no sockets.
+// What all clients of a Redis server share. It knows no sockets.
 //
-//   threads  the door's own, but for functions that say otherwise
+//   threads  the server's own, but for functions that say otherwise
 class redis_hub {
 public:
     struct threads {
         redis_post own;
         redis_post aside;    // runs reads that take long
         redis_post flushing; // the same for FLUSHDB, so that no read waits for it
-        redis_post later;    // the door's own, in some milliseconds
+        redis_post later;    // the server's own, in some milliseconds
     };
-    redis_hub(replica& node, redis_settings settings, threads run, std::uint64_t seed);
+    redis_hub(replica& node, redis_settings settings, threads post_to, std::uint64_t seed);
 
     replica& node;
     const redis_settings settings;
-    const threads run;
+    const threads post_to;
     redis_channels channels;
     std::map<std::uint64_t, redis_client*> clients; // by id
     std::uint64_t clients_ever = 0;
@@ -37,12 +37,12 @@ public:
     std::uint16_t port = 0;
     const std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
     bool in_transaction = false;     // EXEC runs, so commands may use no other area
-    std::atomic<bool> stops = false; // work aside is to end
+    std::atomic<bool> stops = false; // work in other threads must end
 
     [[nodiscard]] std::string area_name(int database) const;
     // Opens the area, and keeps it in memory. Not inside a transaction.
     [[nodiscard]] result<std::shared_ptr<replica>> area(int database);
-    // Before the door opens. Fails only if this member does not hold the area of database 0.
+    // Before the server opens. Fails only if this member does not hold the area of database 0.
     [[nodiscard]] result<void> prepare_area();
     // Whether a command should wait, because the area's state is on its way from another member.
     [[nodiscard]] bool is_arriving(int database);
@@ -53,13 +53,13 @@ public:
     // The databases whose areas this member holds. Not inside a transaction.
     [[nodiscard]] std::vector<int> used_databases() const;
 
-    // Gives the client the rights of that token. False if the token is not known.
-    [[nodiscard]] bool admit(redis_client& who, std::string token_hash) const;
+    // Gives the client the rights of that access token. False if the token is not known.
+    [[nodiscard]] bool admit(redis_client& client, std::string token_hash) const;
 
     // The letters of the setting notify-keyspace-events.
     [[nodiscard]] std::string event_letters() const;
     void set_event_letters(std::string letters);
-    [[nodiscard]] bool tells_events() const { return tells_events_; }
+    [[nodiscard]] bool notifies_events() const { return notifies_events_; }
     // If the channel or pattern is one of keyspace events, its database is followed from now on.
     void note_subscription(std::string_view name);
     // Subscribers at other members get the message after the writes that came before it here.
@@ -87,7 +87,7 @@ private:
         std::optional<scoped_subscription> events;
     };
     void follow(int database);
-    void tell(int database, const change_event& change);
+    void notify_change(int database, const change_event& change);
 
     mutable std::mutex mutex_; // guards the next four
     std::string event_letters_;
@@ -95,7 +95,7 @@ private:
     std::uint64_t first_cursor_ = 0;
     random_generator random_;
 
-    bool tells_events_ = false;
+    bool notifies_events_ = false;
     bool follows_changed_ = false;
     std::vector<std::pair<std::string, std::string>> unpublished_;
     std::array<open_database, redis_bounds::databases> databases_;

@@ -31,13 +31,13 @@ void type_of_key(redis_call& c) {
 template <std::int64_t UnitMs, bool FromNow>
 void expire_key(redis_call& c) {
     constexpr std::array<std::string_view, 4> names{"nx", "xx", "gt", "lt"};
-    std::array<bool, 4> given{};
+    std::array<bool, 4> flags{};
     for (std::size_t at = 3; at < c.size(); ++at) {
         const auto* name = std::ranges::find_if(names, [&](auto one) { return c.is(at, one); });
-        if (name == names.end()) refuse("Unsupported option " + std::string(c.words[at]));
-        given.at(static_cast<std::size_t>(name - names.begin())) = true;
+        if (name == names.end()) refuse("Unsupported option " + std::string(c.args[at]));
+        flags.at(static_cast<std::size_t>(name - names.begin())) = true;
     }
-    auto [nx, xx, gt, lt] = given;
+    auto [nx, xx, gt, lt] = flags;
     if (nx && (xx || gt || lt))
         refuse("NX and XX, GT or LT options at the same time are not compatible");
     if (gt && lt) refuse("GT and LT options at the same time are not compatible");
@@ -147,9 +147,9 @@ void answer_names(redis_call& c, const std::vector<redis_element>& all) {
 void list_keys(redis_call& c) {
     std::string_view pattern = c.pattern(1);
     std::vector<redis_element> found;
-    std::size_t looked_at = 0;
-    auto look = [&](std::string_view) {
-        c.reads(++looked_at);
+    std::size_t visited = 0;
+    auto visit_key = [&](std::string_view) {
+        c.reads(++visited);
         return true;
     };
     auto take = [&](const redis_element& one) {
@@ -158,9 +158,9 @@ void list_keys(redis_call& c) {
             c.gathers(one.name.content_bytes());
             found.push_back(one);
         }
-        return look({});
+        return visit_key({});
     };
-    keys_for(c, pattern).for_each({}, take, look);
+    keys_for(c, pattern).for_each({}, take, visit_key);
     answer_names(c, found);
 }
 
@@ -178,18 +178,19 @@ void random_key(redis_call& c) {
 void count_keys(redis_call& c) {
     if (c.client.prefix.empty()) return c.out.count(c.db().size());
     std::size_t count = 0;
-    std::size_t looked_at = 0;
-    auto look = [&](std::string_view) {
-        c.reads(++looked_at);
+    std::size_t visited = 0;
+    auto visit_key = [&](std::string_view) {
+        c.reads(++visited);
         return true;
     };
-    keys_for(c).for_each({}, [&](const redis_element&) { return ++count > 0 && look({}); }, look);
+    keys_for(c).for_each(
+        {}, [&](const redis_element&) { return ++count > 0 && visit_key({}); }, visit_key);
     c.out.count(count);
 }
 
 // FLUSHDB behind MULTI. Outside of MULTI redis_session::flush does it.
 void flush_database(redis_call& c) {
-    check_flush_words(c.words);
+    check_flush_args(c.args);
     std::string after;
     (void)remove_some_keys(c.db(), c.client.prefix, after, limits::change_operations_max + 1);
     c.out.ok();
@@ -228,9 +229,9 @@ constexpr std::array key_table = std::to_array<redis_command>({
 
 std::span<const redis_command> key_commands() { return key_table; }
 
-void check_flush_words(std::span<const std::string_view> words) {
-    if (words.size() > 2 ||
-        (words.size() == 2 && !is_word(words[1], "sync") && !is_word(words[1], "async")))
+void check_flush_args(std::span<const std::string_view> args) {
+    if (args.size() > 2 ||
+        (args.size() == 2 && !is_keyword(args[1], "sync") && !is_keyword(args[1], "async")))
         refuse_syntax();
 }
 

@@ -9,29 +9,30 @@ namespace {
 
 constexpr std::string_view all_groups = "g$lshzxetd"; // what the letter A stands for
 
-// Nothing is told if `what` is empty.
+// There is no event if `what` is empty.
 redis_key_event event_of(const object_change& one, const change_event& change) {
-    auto told = [&](std::string_view what, char group) {
+    auto make_event = [&](std::string_view what, char group) {
         return redis_key_event{one.key, what, group};
     };
-    if (change.expired) return told("expired", 'x');
-    if (one.what == "insert" && one.type.kind == type_kind::text) return told("set", '$');
-    if (one.what == "expire" || one.what == "persist") return told(one.what, 'g');
-    if (one.what == "reset" || one.what == "forget" || one.what == "create") return told("", 'g');
+    if (change.expired) return make_event("expired", 'x');
+    if (one.what == "insert" && one.type.kind == type_kind::text) return make_event("set", '$');
+    if (one.what == "expire" || one.what == "persist") return make_event(one.what, 'g');
+    if (one.what == "reset" || one.what == "forget" || one.what == "create")
+        return make_event("", 'g');
     bool removes = one.what == "remove" || one.what == "retract";
     bool adds = one.what == "increment";
     bool is_fraction = adds && one.argument.kind() == value_kind::real;
     if (!one.fields.empty() && is_member_name(one.fields[0]))
-        return told(removes ? "zrem" : adds ? "zincr" : "zadd", 'z');
+        return make_event(removes ? "zrem" : adds ? "zincr" : "zadd", 'z');
     if (!one.fields.empty())
-        return told(removes       ? "hdel"
-                    : is_fraction ? "hincrbyfloat"
-                    : adds        ? "hincrby"
-                                  : "hset",
-                    'h');
-    if (removes) return told("del", 'g');
-    if (is_set(one.type.kind)) return told(one.what == "add" ? "sadd" : "srem", 's');
-    return told(is_fraction ? "incrbyfloat" : adds ? "incrby" : "set", '$');
+        return make_event(removes       ? "hdel"
+                          : is_fraction ? "hincrbyfloat"
+                          : adds        ? "hincrby"
+                                        : "hset",
+                          'h');
+    if (removes) return make_event("del", 'g');
+    if (is_set(one.type.kind)) return make_event(one.what == "add" ? "sadd" : "srem", 's');
+    return make_event(is_fraction ? "incrbyfloat" : adds ? "incrby" : "set", '$');
 }
 
 } // namespace
@@ -57,19 +58,19 @@ std::vector<redis_key_event> key_events_of(const change_event& change) {
     return out;
 }
 
-std::string event_letters(std::string_view given) {
+std::string event_letters(std::string_view letters) {
     constexpr std::string_view others = "nKEm";
-    if (given.find_first_not_of(std::string(all_groups) + "A" + std::string(others)) !=
-        given.npos) {
+    if (letters.find_first_not_of(std::string(all_groups) + "A" + std::string(others)) !=
+        letters.npos) {
         throw redis_error{"ERR CONFIG SET failed (possibly related to argument "
                           "'notify-keyspace-events') - Invalid event class character. Use "
                           "'Ag$lshzxeKEtmdn'."};
     }
-    auto is_given = [&](char group) { return wants_event(given, group); };
+    auto is_wanted = [&](char group) { return wants_event(letters, group); };
     std::string out;
-    std::ranges::copy_if(all_groups, std::back_inserter(out), is_given);
+    std::ranges::copy_if(all_groups, std::back_inserter(out), is_wanted);
     if (out == all_groups) out = "A";
-    std::ranges::copy_if(others, std::back_inserter(out), is_given);
+    std::ranges::copy_if(others, std::back_inserter(out), is_wanted);
     return out;
 }
 

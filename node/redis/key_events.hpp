@@ -19,7 +19,7 @@ struct redis_key_event {
 
 // The letters of notify-keyspace-events in the form that CONFIG GET of Redis shows. Throws for a letter that
 // Redis lacks.
-[[nodiscard]] std::string event_letters(std::string_view given);
+[[nodiscard]] std::string event_letters(std::string_view letters);
 [[nodiscard]] bool wants_event(std::string_view letters, char group);
 
 } // namespace weft

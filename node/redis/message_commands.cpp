@@ -18,7 +18,7 @@ void subscribe_to(redis_call& c) {
         refuse("a client has at most " + std::to_string(redis_bounds::subscriptions_max) +
                " subscriptions");
     for (std::size_t at = 1; at < c.size(); ++at) (void)c.pattern(at);
-    for (std::string_view name : c.words.subspan(1)) {
+    for (std::string_view name : c.args.subspan(1)) {
         c.hub.channels.subscribe(c.client, name, IsPattern);
         c.hub.note_subscription(name);
         confirm_subscription(c, name);
@@ -27,7 +27,7 @@ void subscribe_to(redis_call& c) {
 
 template <bool IsPattern>
 void unsubscribe_from(redis_call& c) {
-    std::vector<std::string> names(c.words.begin() + 1, c.words.end());
+    std::vector<std::string> names(c.args.begin() + 1, c.args.end());
     const auto& all = IsPattern ? c.client.patterns : c.client.channels;
     if (names.empty()) names.assign(all.begin(), all.end());
     if (names.empty()) confirm_subscription(c, std::nullopt);
@@ -40,12 +40,12 @@ void unsubscribe_from(redis_call& c) {
 void publish_message(redis_call& c) {
     if (c.client.role == access_role::read)
         throw redis_error{"NOPERM this user has no permissions to run the 'publish' command"};
-    std::size_t reached = c.hub.channels.check(c.words[1], c.words[2]);
+    std::size_t reached = c.hub.channels.check(c.args[1], c.args[2]);
     if (c.hub.in_transaction) {
-        c.hub.publish_later(c.words[1], c.words[2]);
+        c.hub.publish_later(c.args[1], c.args[2]);
     } else if (c.hub.channels.is_held_up()) {
         throw not_just_now{};
-    } else if (auto sent = c.hub.publish(c.words[1], c.words[2]); !sent) {
+    } else if (auto sent = c.hub.publish(c.args[1], c.args[2]); !sent) {
         refuse(to_string(sent.error()));
     }
     c.out.count(reached);
@@ -56,7 +56,7 @@ void describe_channels(redis_call& c) {
     if (c.is_subcommand("numpat", 0, 0)) return c.out.count(c.hub.channels.of(true).size());
     if (c.is_subcommand("numsub", 0, SIZE_MAX)) {
         c.out.array(2 * (c.size() - 2));
-        for (std::string_view name : c.words.subspan(2)) {
+        for (std::string_view name : c.args.subspan(2)) {
             auto found = named.find(name);
             c.out.bulk(name);
             c.out.count((found == named.end() ? 0 : found->second.size()) +

@@ -1,7 +1,7 @@
 #include "node/redis/reply_writer.hpp"
 
+#include "node/redis/arguments.hpp"
 #include "node/redis/bounds.hpp"
-#include "node/redis/words.hpp"
 
 #include <array>
 #include <charconv>

@@ -1,7 +1,7 @@
 #include "node/redis/request_reader.hpp"
 
+#include "node/redis/arguments.hpp"
 #include "node/redis/bounds.hpp"
-#include "node/redis/words.hpp"
 
 #include <charconv>
 
@@ -32,14 +32,14 @@ redis_request_reader::outcome redis_request_reader::refuse(std::string_view why)
 }
 
 redis_request_reader::outcome redis_request_reader::read(std::span<char>& input, bool is_trusted,
-                                                         std::vector<std::string_view>& words) {
+                                                         std::vector<std::string_view>& args) {
     if (input.empty()) return outcome::unfinished;
     outcome out =
         input[0] == '*' ? read_array({input.data(), input.size()}, is_trusted) : read_line(input);
     if (out != outcome::whole) return out;
-    for (auto [first, size] : places_) words.emplace_back(input.data() + first, size);
+    for (auto [first, size] : places_) args.emplace_back(input.data() + first, size);
     input = input.subspan(std::exchange(at_, 0));
-    words_left_ = -1;
+    args_left_ = -1;
     places_.clear();
     return out;
 }
@@ -59,15 +59,15 @@ redis_request_reader::read_length(std::string_view input, std::int64_t& length, 
 
 redis_request_reader::outcome redis_request_reader::read_array(std::string_view input,
                                                                bool is_trusted) {
-    if (words_left_ < 0) {
+    if (args_left_ < 0) {
         std::int64_t count = 0;
         if (outcome read = read_length(input, count, true); read != outcome::whole) return read;
-        if (count > redis_bounds::request_words_max) return refuse("invalid multibulk length");
-        if (!is_trusted && count > redis_bounds::stranger_words_max)
+        if (count > redis_bounds::request_args_max) return refuse("invalid multibulk length");
+        if (!is_trusted && count > redis_bounds::unauthenticated_args_max)
             return refuse("unauthenticated multibulk length");
-        words_left_ = std::max<std::int64_t>(count, 0);
+        args_left_ = std::max<std::int64_t>(count, 0);
     }
-    for (; words_left_ > 0; --words_left_) {
+    for (; args_left_ > 0; --args_left_) {
         if (at_ == input.size()) return outcome::unfinished;
         if (input[at_] != '$') return refuse(std::string("expected '$', got '") + input[at_] + "'");
         std::size_t begin = at_;
@@ -76,7 +76,7 @@ redis_request_reader::outcome redis_request_reader::read_array(std::string_view 
         auto size = static_cast<std::size_t>(length);
         if (length < 0 || size + at_ > redis_bounds::request_bytes_max)
             return refuse("invalid bulk length");
-        if (!is_trusted && size > redis_bounds::stranger_word_bytes_max)
+        if (!is_trusted && size > redis_bounds::unauthenticated_arg_bytes_max)
             return refuse("unauthenticated bulk length");
         if (input.size() < at_ + size + 2) {
             at_ = begin;
@@ -96,7 +96,7 @@ redis_request_reader::outcome redis_request_reader::read_line(std::span<char> in
                                                   : refuse("too big inline request");
     at_ = end + 1;
     line = line.substr(0, end);
-    // Each word is written over its own text, which is never shorter.
+    // Each argument is written over its own text, which is never shorter.
     for (std::size_t at = 0; at < line.size();) {
         if (is_blank(line[at])) {
             ++at;

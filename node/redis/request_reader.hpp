@@ -18,12 +18,12 @@ public:
     enum class outcome : std::uint8_t { whole, unfinished, wrong };
 
     // `input` begins with the request. After `unfinished`, call again with the same bytes and more behind
-    // them. After `whole`, the request's words are added to `words`, and `input` begins behind the request.
-    // The words point into the input, where quoted ones are rewritten in place. A request may have no words.
-    // Without `is_trusted` only small requests are taken.
+    // them. After `whole`, the request's arguments are added to `args`, and `input` begins behind the
+    // request. The arguments point into the input, where quoted ones are rewritten in place. A request may
+    // have no arguments. Without `is_trusted` only small requests are accepted.
     [[nodiscard]] outcome read(std::span<char>& input, bool is_trusted,
-                               std::vector<std::string_view>& words);
-    // The error after `wrong`, in the words of Redis. Nothing more can be read then.
+                               std::vector<std::string_view>& args);
+    // The error after `wrong`, as Redis would report it. Nothing more can be read then.
     [[nodiscard]] const std::string& problem() const { return problem_; }
 
 private:
@@ -32,9 +32,10 @@ private:
     [[nodiscard]] outcome read_line(std::span<char> input);
     [[nodiscard]] outcome refuse(std::string_view why);
 
-    std::size_t at_ = 0;           // how many bytes of the request are read
-    std::int64_t words_left_ = -1; // of an array whose length is read
-    std::vector<std::pair<std::uint32_t, std::uint32_t>> places_; // offset and size of each word
+    std::size_t at_ = 0;          // how many bytes of the request are read
+    std::int64_t args_left_ = -1; // of an array whose length is read
+    std::vector<std::pair<std::uint32_t, std::uint32_t>>
+        places_; // offset and size of each argument
     std::string problem_;
 };
 

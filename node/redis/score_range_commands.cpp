@@ -19,9 +19,9 @@ struct rank_span {
 // Gives how many members lie in front of one end of a range.
 using range_end = std::function<std::size_t(const score_order&)>;
 
-range_end end_by_score(std::string_view word, bool is_upper) {
-    bool is_open = word.starts_with('(');
-    std::string text(word.substr(is_open ? 1 : 0));
+range_end end_by_score(std::string_view arg, bool is_upper) {
+    bool is_open = arg.starts_with('(');
+    std::string text(arg.substr(is_open ? 1 : 0));
     char* end = nullptr;
     double score = std::strtod(text.c_str(), &end);
     if (*end != '\0' || std::isnan(score)) refuse("min or max is not a float");
@@ -32,21 +32,21 @@ range_end end_by_score(std::string_view word, bool is_upper) {
     };
 }
 
-range_end end_by_bytes(std::string_view word, bool is_upper) {
-    if (word == "-" || word == "+")
-        return [=](const score_order& all) { return word == "+" ? all.size() : 0; };
-    if (!word.starts_with('(') && !word.starts_with('['))
+range_end end_by_bytes(std::string_view arg, bool is_upper) {
+    if (arg == "-" || arg == "+")
+        return [=](const score_order& all) { return arg == "+" ? all.size() : 0; };
+    if (!arg.starts_with('(') && !arg.starts_with('['))
         refuse("min or max not valid string range item");
     return [=](const score_order& all) {
         return all.count_before([=](const score_order::entry& one) {
             std::string store;
             std::string_view raw = unescaped(one.member(), store);
-            return word.starts_with('(') != is_upper ? raw <= word.substr(1) : raw < word.substr(1);
+            return arg.starts_with('(') != is_upper ? raw <= arg.substr(1) : raw < arg.substr(1);
         });
     };
 }
 
-// A range as its words give it. They are checked before the key is looked at.
+// A range, parsed from arguments. They are checked before the key is read.
 class member_range {
 public:
     member_range(redis_call& c, range_by by, std::size_t low, std::size_t high,
@@ -59,8 +59,8 @@ public:
         }
         if (from_highest) std::swap(low, high);
         auto* read = by == range_by::score ? end_by_score : end_by_bytes;
-        lower_ = read(c.words[low], false);
-        upper_ = read(c.words[high], true);
+        lower_ = read(c.args[low], false);
+        upper_ = read(c.args[high], true);
     }
 
     [[nodiscard]] rank_span in(const score_order& all) const {

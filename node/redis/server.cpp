@@ -25,18 +25,18 @@ class redis_connection;
 }
 
 struct redis_server::state {
-    state(replica& node, places given, ack_level level);
+    state(replica& node, places options, ack_level level);
 
     [[nodiscard]] result<void> listen_by_tcp();
     [[nodiscard]] result<void> listen_at_path(const std::string& path);
     template <class Acceptor>
     net::awaitable<void> accept(Acceptor* from);
-    net::awaitable<void> look_at_clients();
+    net::awaitable<void> poll_clients();
     void run();
 
     places where;
     ack_level ack;
-    entrance door{"--redis"};
+    entrance gate{"--redis"};
     refusals refused;
     std::string url;
     std::size_t buffered_bytes = 0; // of all connections
@@ -61,9 +61,9 @@ public:
     redis_connection(redis_server::state& of, byte_stream::socket_type socket, std::string address)
         : server_(of), stream_(std::make_unique<plain_stream>(std::move(socket))),
           session_(
-              std::make_shared<redis_session>(of.hub, of.ack, std::move(address), of.door.open)) {
+              std::make_shared<redis_session>(of.hub, of.ack, std::move(address), of.gate.open)) {
         session_->client.wake = [this] { go_on_soon(); };
-        ++server_.door.connections;
+        ++server_.gate.connections;
     }
 
     // The first byte says whether TLS begins.
@@ -80,7 +80,7 @@ public:
                 auto greeted = co_await own.greet(false);
                 if (!greeted) server_.refused.add("--redis", greeted.error().detail);
                 if (!greeted) co_return close();
-            } else if (server_.door.open && !server_.where.plain) {
+            } else if (server_.gate.open && !server_.where.plain) {
                 session_->client.out.error(
                     "ERR this port speaks TLS: use rediss://, or redis-cli --tls");
                 session_->client.leaves = true;
@@ -90,13 +90,13 @@ public:
         read();
     }
 
-    // Closes a client that has not logged in for long, or whose token is revoked.
-    void check_token() {
-        redis_client& who = session_->client;
+    // Closes a client that has not logged in for long, or whose access token is revoked.
+    void check_access_token() {
+        redis_client& client = session_->client;
         bool is_late = std::chrono::steady_clock::now() >
-                       who.since + std::chrono::seconds(redis_bounds::stranger_s_max);
-        if (who.token_hash.empty() ? who.needs_token && is_late
-                                   : !server_.hub.admit(who, who.token_hash))
+                       client.since + std::chrono::seconds(redis_bounds::stranger_s_max);
+        if (client.token_hash.empty() ? client.needs_access_token && is_late
+                                      : !server_.hub.admit(client, client.token_hash))
             close();
     }
 
@@ -106,7 +106,7 @@ public:
         error_code ignored;
         stream_->socket().close(ignored);
         server_.buffered_bytes -= counted_bytes_;
-        --server_.door.connections;
+        --server_.gate.connections;
         server_.connections.erase(this); // whoever calls has another pointer
     }
 
@@ -167,11 +167,12 @@ private:
     }
 
     void answer() {
-        const redis_client& who = session_->client;
+        const redis_client& client = session_->client;
         if (!write() || !count_buffers()) return close();
-        bool is_done =
-            who.leaves || (input_ended_ && !has_more_work_ && !session_->waits() && !goes_on_soon_);
-        bool takes_nothing = who.leaves && unsent_bytes() > redis_bounds::unread_messages_bytes_max;
+        bool is_done = client.leaves ||
+                       (input_ended_ && !has_more_work_ && !session_->waits() && !goes_on_soon_);
+        bool takes_nothing =
+            client.leaves && unsent_bytes() > redis_bounds::unread_messages_bytes_max;
         if ((is_done && unsent_bytes() == 0) || takes_nothing ||
             (input_ended_ && session_->waits_without_end()))
             return close();
@@ -254,8 +255,8 @@ std::string address_of(const byte_stream::socket_type& socket) {
 
 } // namespace
 
-redis_server::state::state(replica& node, places given, ack_level level)
-    : where(std::move(given)), ack(level), refused(where.on_event),
+redis_server::state::state(replica& node, places options, ack_level level)
+    : where(std::move(options)), ack(level), refused(where.on_event),
       hub(node, where.settings,
           {[this](std::function<void()> what) { net::post(context, std::move(what)); },
            [this](std::function<void()> what) { net::post(aside, std::move(what)); },
@@ -268,13 +269,13 @@ redis_server::state::state(replica& node, places given, ack_level level)
           std::uint64_t{std::random_device()()} << 32U | std::random_device()()) {}
 
 result<void> redis_server::state::listen_by_tcp() {
-    auto listens = listen_at(context, door, where.settings.listen, where.keys || where.plain);
+    auto listens = listen_at(context, gate, where.settings.listen, where.keys || where.plain);
     if (!listens) return fail(listens.error());
     listener = std::move(*listens);
     error_code ignored;
     auto own = listener->local_endpoint(ignored);
     std::ostringstream text;
-    text << (door.open && where.keys ? "rediss://" : "redis://") << own;
+    text << (gate.open && where.keys ? "rediss://" : "redis://") << own;
     url = text.str();
     hub.port = own.port();
     net::co_spawn(context, accept(listener.get()), net::detached);
@@ -340,12 +341,12 @@ net::awaitable<void> redis_server::state::accept(Acceptor* from) {
     }
 }
 
-net::awaitable<void> redis_server::state::look_at_clients() {
+net::awaitable<void> redis_server::state::poll_clients() {
     net::steady_timer pause(context);
     for (;;) {
-        pause.expires_after(std::chrono::seconds(redis_bounds::token_check_s));
+        pause.expires_after(std::chrono::seconds(redis_bounds::access_token_check_s));
         co_await pause.async_wait(no_throw);
-        for (const auto& [unused, one] : std::map(connections)) one->check_token();
+        for (const auto& [unused, one] : std::map(connections)) one->check_access_token();
         hub.channels.tick();
     }
 }
@@ -361,22 +362,22 @@ void redis_server::state::run() {
 }
 
 result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places where) {
-    const redis_settings given = where.settings;
-    auto ack = parse_ack(given.ack);
+    const redis_settings options = where.settings;
+    auto ack = parse_ack(options.ack);
     if (!ack) {
         return fail(errc::invalid_argument,
-                    "--redis-ack is memory, disk, replicated=K or majority, not '" + given.ack +
+                    "--redis-ack is memory, disk, replicated=K or majority, not '" + options.ack +
                         "'");
     }
-    if (auto good = given.area.empty() ? result<void>() : check_area_name(given.area); !good)
+    if (auto good = options.area.empty() ? result<void>() : check_area_name(options.area); !good)
         return fail(good.error().code, "--redis-area: " + good.error().detail);
     auto owned = std::make_unique<state>(node, std::move(where), *ack);
     for (int database = 1; database < redis_bounds::databases; ++database) {
-        if (owned->hub.area_name(database) == given.area)
-            return fail(errc::invalid_argument, "--redis-area " + given.area + " is database " +
+        if (owned->hub.area_name(database) == options.area)
+            return fail(errc::invalid_argument, "--redis-area " + options.area + " is database " +
                                                     std::to_string(database) + " already");
     }
-    std::string_view place = given.listen;
+    std::string_view place = options.listen;
     bool is_path = place.starts_with("unix:") || place.find('/') != place.npos;
     for (std::string_view scheme : {"unix://", "unix:"})
         place.remove_prefix(place.starts_with(scheme) ? scheme.size() : 0);
@@ -388,7 +389,7 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
         owned->where.on_event({severity::warning, "redis.area",
                                "clients of Redis can do nothing: " + ready.error().detail});
     }
-    net::co_spawn(owned->context, owned->look_at_clients(), net::detached);
+    net::co_spawn(owned->context, owned->poll_clients(), net::detached);
     owned->thread = std::thread([of = owned.get()] { of->run(); });
     return std::unique_ptr<redis_server>(new redis_server(std::move(owned)));
 }
@@ -398,7 +399,7 @@ redis_server::redis_server(std::unique_ptr<state> owned) : state_(std::move(owne
 redis_server::~redis_server() { stop(); }
 
 std::string redis_server::url() const { return state_->url; }
-std::size_t redis_server::clients() const { return state_->door.connections; }
+std::size_t redis_server::clients() const { return state_->gate.connections; }
 
 void redis_server::on_its_thread(std::function<void()> what) {
     net::post(state_->context, std::move(what));

@@ -10,10 +10,10 @@
 
 namespace weft {
 
-// The door for clients of Redis: docs/redis.md. One thread reads, runs and answers; node/redis/bounds.hpp
+// The server for clients of Redis: docs/redis.md. One thread reads, runs and answers; node/redis/bounds.hpp
 // bounds what clients can take.
 //
-//   loopback  needs no token; with keys it takes TLS, too
+//   loopback  needs no access token; with keys it takes TLS, too
 //   else      speaks TLS, and takes nothing before AUTH
 //   closing   `stop` it before the replica is closed, and destroy it afterwards
 class redis_server {
@@ -30,7 +30,7 @@ public:
 
     [[nodiscard]] std::string url() const; // with the port really bound
     [[nodiscard]] std::size_t clients() const;
-    // Has the server's thread call that, soon.
+    // Posts the task to the server's thread.
     void on_its_thread(std::function<void()> what);
     // No command runs once this has returned.
     void stop();

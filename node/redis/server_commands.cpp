@@ -77,11 +77,11 @@ void info(redis_call& c) {
     for (const auto& [name, lines] : sections) {
         std::string lower = name;
         lower[0] = small_letter(lower[0]);
-        auto names_it = [&](std::string_view word) {
-            return is_word(word, lower) || is_word(word, "all") || is_word(word, "default") ||
-                   is_word(word, "everything");
+        auto names_it = [&](std::string_view arg) {
+            return is_keyword(arg, lower) || is_keyword(arg, "all") || is_keyword(arg, "default") ||
+                   is_keyword(arg, "everything");
         };
-        if (c.size() > 1 && std::ranges::none_of(c.words.subspan(1), names_it)) continue;
+        if (c.size() > 1 && std::ranges::none_of(c.args.subspan(1), names_it)) continue;
         text.append(text.empty() ? "# " : "\r\n# ").append(name).append("\r\n");
         for (const auto& [field, content] : lines)
             text.append(field).append(":").append(content).append("\r\n");
@@ -106,7 +106,7 @@ void get_config(redis_call& c) {
                     {"timeout", "0"},
                     {std::string(events_setting), c.hub.event_letters()}};
     std::erase_if(all, [&](const auto& one) {
-        return std::ranges::none_of(c.words.subspan(2), [&](std::string_view pattern) {
+        return std::ranges::none_of(c.args.subspan(2), [&](std::string_view pattern) {
             std::string lower(pattern.substr(0, redis_bounds::pattern_bytes_max));
             for (char& sign : lower) sign = small_letter(sign);
             return matches_pattern(lower, one.first);
@@ -126,9 +126,9 @@ void configure(redis_call& c) {
         throw redis_error{"NOPERM this user has no permissions to run the 'config|set' command"};
     if (c.size() > 4 || !c.is(2, events_setting)) {
         refuse("Unknown option or number of arguments for CONFIG SET - '" +
-               std::string(c.words[c.is(2, events_setting) ? 4 : 2].substr(0, 128)) + "'");
+               std::string(c.args[c.is(2, events_setting) ? 4 : 2].substr(0, 128)) + "'");
     }
-    c.hub.set_event_letters(event_letters(c.words[3]));
+    c.hub.set_event_letters(event_letters(c.args[3]));
     c.out.ok();
 }
 
@@ -138,7 +138,7 @@ void describe_command(redis_reply_writer& out, const redis_command* one) {
     if (one == nullptr) return out.null();
     out.array(10);
     out.bulk(one->name);
-    out.integer(one->words);
+    out.integer(one->args);
     out.set(one->is(redis_command::reads | redis_command::writes) ? 1 : 0);
     if (one->is(redis_command::reads)) out.status("readonly");
     if (one->is(redis_command::writes)) out.status("write");
@@ -148,8 +148,8 @@ void describe_command(redis_reply_writer& out, const redis_command* one) {
 }
 
 void keys_of_command(redis_call& c) {
-    const redis_command* one = find_redis_command(c.words[2]);
-    auto given = static_cast<int>(c.size() - 2);
+    const redis_command* one = find_redis_command(c.args[2]);
+    auto count_of_args = static_cast<int>(c.size() - 2);
     if (one == nullptr) refuse("Invalid command specified");
     // These say how many keys follow.
     int counted_at = 0;
@@ -157,19 +157,19 @@ void keys_of_command(redis_call& c) {
         if (one->name.starts_with(name)) counted_at = 1 + one->first_key;
     }
     if (one->first_key == 0 && counted_at == 0) refuse("The command has no key arguments");
-    if (one->words > 0 ? given != one->words : given < -one->words)
+    if (one->args > 0 ? count_of_args != one->args : count_of_args < -one->args)
         refuse("Invalid number of arguments specified for command");
-    std::span<const std::string_view> words = c.words.subspan(2);
+    std::span<const std::string_view> args = c.args.subspan(2);
     std::vector<std::string_view> keys;
-    int last = one->last_key < 0 ? given + one->last_key : one->last_key;
+    int last = one->last_key < 0 ? count_of_args + one->last_key : one->last_key;
     for (int at = one->first_key; at > 0 && at <= last; at += one->key_step)
-        keys.push_back(words[static_cast<std::size_t>(at)]);
+        keys.push_back(args[static_cast<std::size_t>(at)]);
     if (counted_at > 0) {
-        std::int64_t count = integer_in(words[static_cast<std::size_t>(counted_at)]).value_or(0);
-        if (count < 1 || count >= given - counted_at)
+        std::int64_t count = integer_in(args[static_cast<std::size_t>(counted_at)]).value_or(0);
+        if (count < 1 || count >= count_of_args - counted_at)
             refuse("Invalid arguments specified for command");
-        keys.insert(keys.end(), words.begin() + counted_at + 1,
-                    words.begin() + counted_at + 1 + count);
+        keys.insert(keys.end(), args.begin() + counted_at + 1,
+                    args.begin() + counted_at + 1 + count);
     }
     c.out.array(keys.size());
     for (std::string_view key : keys) c.out.bulk(key);
@@ -182,7 +182,7 @@ void about_commands(redis_call& c) {
         for (const redis_command* one : all) describe_command(c.out, one);
     } else if (c.is(1, "info")) {
         c.out.array(c.size() - 2);
-        for (std::string_view name : c.words.subspan(2))
+        for (std::string_view name : c.args.subspan(2))
             describe_command(c.out, find_redis_command(name));
     } else if (c.is_subcommand("count", 0, 0)) {
         c.out.count(all.size());
@@ -198,7 +198,7 @@ void about_commands(redis_call& c) {
     }
 }
 
-void tell_time(redis_call& c) {
+void answer_time(redis_call& c) {
     auto us = std::chrono::duration_cast<std::chrono::microseconds>(
                   std::chrono::system_clock::now().time_since_epoch())
                   .count();
@@ -211,7 +211,7 @@ constexpr std::array server_table = std::to_array<redis_command>({
     {"info", -1, 0, info, 0, 0, 0},
     {"config", -2, 0, configure, 0, 0, 0},
     {"command", -1, 0, about_commands, 0, 0, 0},
-    {"time", 1, 0, tell_time, 0, 0, 0},
+    {"time", 1, 0, answer_time, 0, 0, 0},
 });
 
 } // namespace

@@ -1,6 +1,6 @@
 #include "node/redis/session.hpp"
 
-#include "node/redis/look_ahead.hpp"
+#include "node/redis/prefetch.hpp"
 
 #include <algorithm>
 
@@ -9,23 +9,24 @@ namespace {
 
 using flag = redis_command::flag;
 
-std::string unknown_command(std::span<const std::string_view> words) {
+std::string unknown_command(std::span<const std::string_view> args) {
     constexpr std::size_t shown_max = 128;
-    auto shown = [](std::string_view word, std::size_t most) {
-        return std::string(word.substr(0, std::min(most, word.find('\0'))));
+    auto shown = [](std::string_view arg, std::size_t most) {
+        return std::string(arg.substr(0, std::min(most, arg.find('\0'))));
     };
     std::string others;
-    for (std::size_t at = 1; at < words.size() && others.size() < shown_max; ++at)
-        others += "'" + shown(words[at], shown_max - others.size()) + "' ";
-    return "ERR unknown command '" + shown(words[0], shown_max) +
+    for (std::size_t at = 1; at < args.size() && others.size() < shown_max; ++at)
+        others += "'" + shown(args[at], shown_max - others.size()) + "' ";
+    return "ERR unknown command '" + shown(args[0], shown_max) +
            "', with args beginning with: " + others;
 }
 
 } // namespace
 
-redis_session::redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_token)
+redis_session::redis_session(redis_hub& hub, ack_level ack, std::string address,
+                             bool needs_access_token)
     : client{.id = ++hub.clients_ever, .address = std::move(address)}, hub_(hub), ack_(ack) {
-    client.needs_token = needs_token;
+    client.needs_access_token = needs_access_token;
     hub.clients[client.id] = &client;
 }
 
@@ -48,14 +49,14 @@ void redis_session::take(std::string_view more) {
 // False if no request is whole.
 bool redis_session::read_requests() {
     requests_.clear();
-    words_.clear();
+    args_.clear();
     next_ = unbatched_end_ = 0;
     if (read_ == input_.size()) {
         read_ = 0;
         input_.clear();
         if (input_.capacity() > redis_bounds::own_bytes) {
             std::string().swap(input_);
-            std::vector<std::string_view>().swap(words_);
+            std::vector<std::string_view>().swap(args_);
         }
     }
     std::array<std::size_t, redis_bounds::commands_at_once> ends; // NOLINT(*-member-init)
@@ -65,11 +66,11 @@ bool redis_session::read_requests() {
     using outcome = redis_request_reader::outcome;
     while (count < most && reader_.problem().empty()) {
         std::span<char> rest = std::span(input_).subspan(read_);
-        std::size_t before = words_.size();
-        outcome found = reader_.read(rest, client.is_admitted(), words_);
+        std::size_t before = args_.size();
+        outcome found = reader_.read(rest, client.is_admitted(), args_);
         read_ = input_.size() - rest.size();
         if (found == outcome::whole) {
-            if (words_.size() > before) ends[count++] = words_.size();
+            if (args_.size() > before) ends[count++] = args_.size();
         } else if (count == 0 && !arrived_.empty()) {
             take(std::exchange(arrived_, {}));
         } else {
@@ -77,8 +78,8 @@ bool redis_session::read_requests() {
         }
     }
     for (std::size_t at = 0, first = 0; at < count; first = ends[at++])
-        requests_.push_back({find_redis_command(words_[first]),
-                             std::span(words_).subspan(first, ends[at] - first)});
+        requests_.push_back(
+            {find_redis_command(args_[first]), std::span(args_).subspan(first, ends[at] - first)});
     if (count == 0 && !reader_.problem().empty()) {
         client.out.error(reader_.problem());
         client.leaves = true;
@@ -98,10 +99,10 @@ bool redis_session::work() {
 
 // Empty if the command may run.
 std::string redis_session::refusal_of(const request& one) const {
-    if (one.command == nullptr) return unknown_command(one.words);
+    if (one.command == nullptr) return unknown_command(one.args);
     const redis_command& what = *one.command;
-    auto given = static_cast<int>(one.words.size());
-    if (what.words > 0 ? given != what.words : given < -what.words)
+    auto count_of_args = static_cast<int>(one.args.size());
+    if (what.args > 0 ? count_of_args != what.args : count_of_args < -what.args)
         return "ERR " + wrong_count_of(what.name);
     if (what.is(flag::before_auth)) return {};
     if (!client.is_admitted()) return "NOAUTH Authentication required.";
@@ -121,7 +122,7 @@ void redis_session::run_next() {
     const request& one = requests_[next_];
     // A web page can make a browser send a request of HTTP here, with commands in its body.
     if (one.command == nullptr &&
-        (is_word(one.words[0], "post") || is_word(one.words[0], "host:"))) {
+        (is_keyword(one.args[0], "post") || is_keyword(one.args[0], "host:"))) {
         client.leaves = true;
         return;
     }
@@ -146,8 +147,8 @@ void redis_session::run_next() {
     };
     if (what.is(flag::reads | flag::writes) && !what.is(flag::of_session)) {
         std::size_t count = 1;
-        // Keyspace events are told for each change.
-        bool is_alone = next_ < unbatched_end_ || client.queued || hub_.tells_events();
+        // Keyspace events are published for each change.
+        bool is_alone = next_ < unbatched_end_ || client.queued || hub_.notifies_events();
         while (!is_alone && next_ + count < requests_.size() && is_simple(requests_[next_ + count]))
             ++count;
         return run_together(count);
@@ -173,18 +174,18 @@ void redis_session::run_next() {
 
 void redis_session::queue(const request& one) {
     redis_client::queue& to = *client.queued;
-    for (std::string_view word : one.words) to.bytes += word.size() + sizeof(std::string);
+    for (std::string_view arg : one.args) to.bytes += arg.size() + sizeof(std::string);
     if (to.bytes > redis_bounds::request_bytes_max) {
         to.is_spoiled = true;
         return client.out.error("ERR the commands of one transaction have at most " +
                                 std::to_string(redis_bounds::request_bytes_max >> 20U) + " MiB");
     }
-    to.commands.emplace_back(one.words.begin(), one.words.end());
+    to.commands.emplace_back(one.args.begin(), one.args.end());
     client.out.status("QUEUED");
 }
 
 void redis_session::perform(const request& one, const redis_databases& with, bool may_move_aside) {
-    redis_call call{*one.command, one.words, client.out, client, hub_, with, may_move_aside};
+    redis_call call{*one.command, one.args, client.out, client, hub_, with, may_move_aside};
     std::size_t from = client.out.bytes.size();
     auto lift = [](redis_reply_writer* out) { out->size_at_once_max = SIZE_MAX; };
     std::unique_ptr<redis_reply_writer, decltype(lift)> bounded(&client.out, lift);
@@ -203,9 +204,9 @@ redis_session::database_set redis_session::databases_of(const request& one, int 
     out.set(static_cast<std::size_t>(selected));
     bool copies = one.command->name == "copy";
     if (!copies && one.command->name != "move") return out;
-    for (std::size_t at = 2; at < one.words.size(); ++at) {
-        auto other =
-            !copies || is_word(one.words[at - 1], "db") ? database_in(one.words[at]) : std::nullopt;
+    for (std::size_t at = 2; at < one.args.size(); ++at) {
+        auto other = !copies || is_keyword(one.args[at - 1], "db") ? database_in(one.args[at])
+                                                                   : std::nullopt;
         if (other) out.set(static_cast<std::size_t>(*other));
     }
     return out;
@@ -225,10 +226,10 @@ void redis_session::run_together(std::size_t count) {
     bool moves_aside = false;
     auto made = locked(which, writes, [&](const redis_databases& with) {
         if (count > 1) {
-            std::array<std::span<const std::string_view>, redis_bounds::commands_at_once> words;
-            std::ranges::transform(some, words.begin(), &request::words);
-            look_ahead(with.at(static_cast<std::size_t>(client.database))->root(),
-                       std::span(words).first(count));
+            std::array<std::span<const std::string_view>, redis_bounds::commands_at_once> args;
+            std::ranges::transform(some, args.begin(), &request::args);
+            prefetch_commands(with.at(static_cast<std::size_t>(client.database))->root(),
+                              std::span(args).first(count));
         }
         for (; done < count && answers.size() - from < redis_bounds::answer_bytes_at_once; ++done) {
             std::size_t before = answers.size();
@@ -246,7 +247,7 @@ void redis_session::run_together(std::size_t count) {
         unbatched_end_ = std::max(unbatched_end_, next_ + count);
         if (count > 1) return;
         ++next_;
-        return client.out.error(redis_words_for(made.error()));
+        return client.out.error(redis_error_text(made.error()));
     }
     if (moves_aside) return read_aside(requests_[next_++]);
     next_ += done;

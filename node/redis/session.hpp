@@ -12,17 +12,17 @@
 
 namespace weft {
 
-// One client of the Redis door, without its socket: takes its bytes, runs its commands in order, and leaves
+// One client of the Redis server, without its socket: takes its bytes, runs its commands in order, and leaves
 // the answers in `client.out`.
 //
 //   together  commands that arrive together run under one lock, and their writes are one change. If weft
 //             refuses that change, they run again one by one
 //   waits     for an acknowledgement, and for work in another thread. Then `client.wake` is called, and
 //             `work` goes on
-//   threads   the door's
+//   threads   the server's
 class redis_session : public std::enable_shared_from_this<redis_session> {
 public:
-    redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_token);
+    redis_session(redis_hub& hub, ack_level ack, std::string address, bool needs_access_token);
     redis_session(const redis_session&) = delete;
     redis_session& operator=(const redis_session&) = delete;
     // Call it when the client is gone, before the session is destroyed. The destructor may run in another
@@ -44,7 +44,7 @@ private:
     using database_set = std::bitset<redis_bounds::databases>;
     struct request {
         const redis_command* command; // null if it is not known
-        std::span<const std::string_view> words;
+        std::span<const std::string_view> args;
     };
     using locked_work = std::function<void(const redis_databases&)>;
 
@@ -70,7 +70,7 @@ private:
     // `ack_` demands.
     void acknowledge(const std::optional<commit>& change, std::size_t from, std::size_t count);
     // Begins a wait, and gives the function that ends it. Call that function from any thread. `then` runs in
-    // the door's thread afterwards, unless the client is gone.
+    // the server's thread afterwards, unless the client is gone.
     template <class Outcome>
     [[nodiscard]] std::function<void(Outcome)> wait_then(std::function<void(Outcome)> then);
 
@@ -80,7 +80,7 @@ private:
     std::string input_;
     std::size_t read_ = 0; // of `input_`
     std::string arrived_;  // bytes that came while `requests_` point into `input_`
-    std::vector<std::string_view> words_;
+    std::vector<std::string_view> args_;
     std::vector<request> requests_;
     std::size_t next_ = 0;          // of `requests_`
     std::size_t unbatched_end_ = 0; // the requests before this index run one by one

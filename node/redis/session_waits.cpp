@@ -52,7 +52,8 @@ result<void> remove_all_keys(replica& area, const std::string& prefix,
 template <class Outcome>
 std::function<void(Outcome)> redis_session::wait_then(std::function<void(Outcome)> then) {
     waits_ = true;
-    return [weak = weak_from_this(), post = hub_.run.own, then = std::move(then)](Outcome outcome) {
+    return [weak = weak_from_this(), post = hub_.post_to.own,
+            then = std::move(then)](Outcome outcome) {
         post([weak, then, outcome = std::move(outcome)]() mutable {
             auto self = weak.lock();
             if (!self || self->has_ended_) return;
@@ -73,7 +74,7 @@ void redis_session::acknowledge(const std::optional<commit>& change, std::size_t
         wait_then<result<void>>([this, held = std::move(held), count](const result<void>& safe) {
             if (safe) client.out.bytes += held;
             for (std::size_t left = safe ? 0 : count; left > 0; --left)
-                client.out.error(redis_words_for(safe.error()));
+                client.out.error(redis_error_text(safe.error()));
         }));
 }
 
@@ -83,7 +84,7 @@ void redis_session::read_aside(const request& one) {
     std::int64_t now_ms = 0;
     if (area) (void)(*area)->read([&](const state_view& now) { now_ms = now.now_ms; });
     auto state = area ? (*area)->freeze() : fail(area.error());
-    if (!state) return client.out.error(redis_words_for(state.error()));
+    if (!state) return client.out.error(redis_error_text(state.error()));
     redis_client reader{.database = client.database};
     reader.prefix = client.prefix;
     reader.out.is_resp3 = client.out.is_resp3;
@@ -92,35 +93,36 @@ void redis_session::read_aside(const request& one) {
         client.out.bytes.empty() ? client.out.bytes.swap(*answer)
                                  : (void)client.out.bytes.append(*answer);
     });
-    hub_.run.aside([&hub = hub_, command = one.command, state = *state, now_ms, reader, done,
-                    asker = weak_from_this(),
-                    kept = std::vector<std::string>(one.words.begin(), one.words.end())]() mutable {
-        if (asker.expired()) return;
-        std::vector<std::string_view> words(kept.begin(), kept.end());
-        redis_database db(state, now_ms);
-        redis_databases with{};
-        with.at(static_cast<std::size_t>(reader.database)) = &db;
-        redis_call call{*command, words, reader.out, reader, hub, with};
-        try {
-            command->run(call);
-        } catch (const redis_error& why) {
-            std::string().swap(reader.out.bytes);
-            reader.out.error(why.text);
-        } catch (const std::bad_alloc&) {
-            std::string().swap(reader.out.bytes);
-            reader.out.error("OOM the node has no memory for this answer");
-        }
-        done(std::make_shared<std::string>(std::move(reader.out.bytes)));
-    });
+    hub_.post_to.aside(
+        [&hub = hub_, command = one.command, state = *state, now_ms, reader, done,
+         asker = weak_from_this(),
+         kept = std::vector<std::string>(one.args.begin(), one.args.end())]() mutable {
+            if (asker.expired()) return;
+            std::vector<std::string_view> args(kept.begin(), kept.end());
+            redis_database db(state, now_ms);
+            redis_databases with{};
+            with.at(static_cast<std::size_t>(reader.database)) = &db;
+            redis_call call{*command, args, reader.out, reader, hub, with};
+            try {
+                command->run(call);
+            } catch (const redis_error& why) {
+                std::string().swap(reader.out.bytes);
+                reader.out.error(why.text);
+            } catch (const std::bad_alloc&) {
+                std::string().swap(reader.out.bytes);
+                reader.out.error("OOM the node has no memory for this answer");
+            }
+            done(std::make_shared<std::string>(std::move(reader.out.bytes)));
+        });
 }
 
 void redis_session::pause() {
-    hub_.run.later([goes_on = wait_then<bool>([](bool) {})] { goes_on(true); });
+    hub_.post_to.later([goes_on = wait_then<bool>([](bool) {})] { goes_on(true); });
 }
 
 void redis_session::exec() {
     if (!client.queued) refuse("EXEC without MULTI");
-    auto publishes = [](const auto& words) { return is_word(words[0], "publish"); };
+    auto publishes = [](const auto& args) { return is_keyword(args[0], "publish"); };
     if (hub_.channels.is_held_up() && std::ranges::any_of(client.queued->commands, publishes)) {
         --next_;
         return pause();
@@ -135,12 +137,12 @@ void redis_session::exec() {
     bool writes = false;
     int selected = client.database;
     for (const std::vector<std::string>& kept : queued.commands) {
-        const auto& words = all.emplace_back(kept.begin(), kept.end());
-        const redis_command& what = *find_redis_command(words[0]);
+        const auto& args = all.emplace_back(kept.begin(), kept.end());
+        const redis_command& what = *find_redis_command(args[0]);
         if (what.is(redis_command::reads | redis_command::writes))
-            which |= databases_of({&what, words}, selected);
+            which |= databases_of({&what, args}, selected);
         writes = writes || what.is(redis_command::writes);
-        if (what.name == "select") selected = database_in(words[1]).value_or(selected);
+        if (what.name == "select") selected = database_in(args[1]).value_or(selected);
     }
     for (const auto& [place, held] : watched) which.set(static_cast<std::size_t>(place.first));
 
@@ -153,7 +155,7 @@ void redis_session::exec() {
                 return client.out.null_array();
         }
         client.out.array(all.size());
-        for (const auto& words : all) perform({find_redis_command(words[0]), words}, with, false);
+        for (const auto& args : all) perform({find_redis_command(args[0]), args}, with, false);
     });
     hub_.in_transaction = false;
     if (made) {
@@ -162,27 +164,27 @@ void redis_session::exec() {
         client.database = before;
         client.out.bytes.resize(from);
         client.out.error("EXECABORT Transaction discarded because of: " +
-                         redis_words_for(made.error()));
+                         redis_error_text(made.error()));
     }
     hub_.after_commands(made.has_value());
 }
 
 void redis_session::flush(const request& one) {
-    check_flush_words(one.words);
+    check_flush_args(one.args);
     std::vector<std::shared_ptr<replica>> areas;
     for (int database :
          one.command->name == "flushall" ? hub_.used_databases() : std::vector{client.database}) {
         auto opened = hub_.area(database);
-        if (!opened) throw redis_error{redis_words_for(opened.error())};
+        if (!opened) throw redis_error{redis_error_text(opened.error())};
         areas.push_back(std::move(*opened));
         written_.set(static_cast<std::size_t>(database));
     }
     auto done = wait_then<result<void>>([this](const result<void>& removed) {
         if (removed) return client.out.ok();
         hub_.note_failure(removed.error());
-        client.out.error(redis_words_for(removed.error()));
+        client.out.error(redis_error_text(removed.error()));
     });
-    hub_.run.flushing([&stops = hub_.stops, areas, prefix = client.prefix, ack = ack_, done] {
+    hub_.post_to.flushing([&stops = hub_.stops, areas, prefix = client.prefix, ack = ack_, done] {
         std::vector<commit> changes;
         for (const auto& area : areas) {
             auto removed = remove_all_keys(*area, prefix, stops);
@@ -196,7 +198,7 @@ void redis_session::flush(const request& one) {
 
 void redis_session::wait_for_members(const request& one) {
     const redis_databases none{};
-    redis_call call{*one.command, one.words, client.out, client, hub_, none};
+    redis_call call{*one.command, one.args, client.out, client, hub_, none};
     std::int64_t wanted = call.integer(1);
     std::int64_t timeout_ms =
         call.integer(2, INT64_MIN, "timeout is not an integer or out of range");
@@ -209,7 +211,7 @@ void redis_session::wait_for_members(const request& one) {
             continue;
         auto area = hub_.area(database);
         auto last = area ? (*area)->last_commit() : fail(area.error());
-        if (!last) throw redis_error{redis_words_for(last.error())};
+        if (!last) throw redis_error{redis_error_text(last.error())};
         changes.push_back(*last);
         while (members <= wanted && (*area)->check(ack_level::replicated(members + 1))) ++members;
     }

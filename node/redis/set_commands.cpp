@@ -65,16 +65,16 @@ private:
 
 void add_members(redis_call& c) {
     found_set to(c.db(), c.key(1));
-    for (std::string_view one : c.words.subspan(2)) to.check(one);
+    for (std::string_view one : c.args.subspan(2)) to.check(one);
     std::size_t added = 0;
-    for (std::string_view one : c.words.subspan(2)) added += to.add(one) ? 1 : 0;
+    for (std::string_view one : c.args.subspan(2)) added += to.add(one) ? 1 : 0;
     c.out.count(added);
 }
 
 void remove_members(redis_call& c) {
     found_set from(c.db(), c.key(1));
     std::size_t removed = 0;
-    for (std::string_view one : c.words.subspan(2))
+    for (std::string_view one : c.args.subspan(2))
         removed += from.remove(from.element_for(one)) ? 1 : 0;
     c.db().tidy(c.key(1));
     c.out.count(removed);
@@ -85,12 +85,12 @@ void move_member(redis_call& c) {
     if (c.db().find(c.key(1)) == nullptr) return c.out.integer(0);
     found_set from(c.db(), c.key(1));
     found_set to(c.db(), target);
-    bool has = from.has(c.words[3]);
+    bool has = from.has(c.args[3]);
     if (has && c.key(1) != target) {
-        to.check(c.words[3]);
-        (void)from.remove(from.element_for(c.words[3]));
+        to.check(c.args[3]);
+        (void)from.remove(from.element_for(c.args[3]));
         c.db().tidy(c.key(1));
-        (void)to.add(c.words[3]);
+        (void)to.add(c.args[3]);
     }
     c.out.truth(has);
 }
@@ -99,7 +99,7 @@ void are_members(redis_call& c) {
     c.reads(c.size());
     found_set in(c.db(), c.key(1));
     c.out.array(c.size() - 2);
-    for (std::string_view one : c.words.subspan(2)) c.out.truth(in.has(one));
+    for (std::string_view one : c.args.subspan(2)) c.out.truth(in.has(one));
 }
 
 template <bool Removes>
@@ -148,11 +148,11 @@ std::vector<std::string> combine_sets(redis_call& c, std::size_t first, std::siz
     if (most >= size_of(source)) c.reads(work);
 
     std::set<std::string, std::less<>> out;
-    std::size_t looked_at = 0;
+    std::size_t visited = 0;
     auto each_in = [&](const found_set& one, const std::function<void(std::string_view)>& visit) {
         one.elements().for_each({}, [&](const redis_element& element) {
             std::string store;
-            c.reads(++looked_at);
+            c.reads(++visited);
             visit(bytes_of_name(element.name, store));
             return out.size() < most;
         });
@@ -233,7 +233,7 @@ constexpr std::array set_table = std::to_array<redis_command>({
     {"smove", 4, writes, move_member, 1, 2},
     {"smembers", 2, reads, list_members},
     {"sismember", 3, reads,
-     [](redis_call& c) { c.out.truth(found_set(c.db(), c.key(1)).has(c.words[2])); }},
+     [](redis_call& c) { c.out.truth(found_set(c.db(), c.key(1)).has(c.args[2])); }},
     {"smismember", -3, reads, are_members},
     {"scard", 2, reads,
      [](redis_call& c) { c.out.count(found_set(c.db(), c.key(1)).elements().size()); }},

@@ -5,7 +5,7 @@ namespace weft {
 
 // The options of 'weft serve' for clients of Redis.
 struct redis_settings {
-    std::string listen;           // HOST:PORT or unix:PATH; empty: there is no such door
+    std::string listen;           // HOST:PORT or unix:PATH; empty: there is no such server
     std::string area = "redis:0"; // of database 0
     std::string ack = "memory";   // what OK means
 };

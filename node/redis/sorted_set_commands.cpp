@@ -119,7 +119,7 @@ double score_of_element(const child_entry& of, const child_entry& element) {
 
 enum class score_algebra : std::uint8_t { common, all, only_first };
 
-// The words of ZUNION and its relatives, from the number of keys on.
+// The arguments of ZUNION and its relatives, from the number of keys on.
 struct combination {
     std::vector<const child_entry*> sources; // sets and sorted sets
     std::vector<double> weights;
@@ -144,9 +144,9 @@ struct combination {
         for (at += keys; at < c.size(); ++at) {
             if (weighs && c.is(at, "weights") && keys < c.size() - at) {
                 for (double& weight : weights) {
-                    auto given = real_in(c.words[++at]);
-                    if (!given) refuse("weight value is not a float");
-                    weight = *given;
+                    auto parsed = real_in(c.args[++at]);
+                    if (!parsed) refuse("weight value is not a float");
+                    weight = *parsed;
                 }
             } else if (weighs && c.is(at, "aggregate") && at + 1 < c.size()) {
                 choose_aggregate(c, ++at);
@@ -188,7 +188,7 @@ struct combination {
             c.writes(by_name.size() + 1);
             by_name.emplace(std::move(name), score);
         };
-        std::size_t looked_at = 0;
+        std::size_t visited = 0;
         for (std::size_t at = 0; at < sources.size(); ++at) {
             if (how != score_algebra::all && at != lead) continue;
             redis_elements(sources[at]).for_each({}, [&](const redis_element& one) {
@@ -197,7 +197,7 @@ struct combination {
                 std::string name = member_name(escaped(bytes_of_name(one.name, raw), store));
                 double score = weighed(
                     at, one.entry == nullptr ? 1 : score_of_element(*sources[at], *one.entry));
-                c.reads(looked_at += how == score_algebra::all ? 1 : sources.size());
+                c.reads(visited += how == score_algebra::all ? 1 : sources.size());
                 if (how != score_algebra::all) {
                     if (auto sum = score_in_all(name, score, how)) keep(std::move(name), *sum);
                 } else if (auto known = by_name.find(name); known != by_name.end()) {

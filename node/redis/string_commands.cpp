@@ -109,7 +109,7 @@ template <bool OnlyNew>
 void set_several(redis_call& c) {
     if (c.size() % 2 == 0) c.refuse_count();
     std::vector<std::string_view> keys = c.keys(1, c.size(), 2);
-    for (std::size_t at = 2; at < c.size(); at += 2) check_value_size(c.words[at].size());
+    for (std::size_t at = 2; at < c.size(); at += 2) check_value_size(c.args[at].size());
     if (OnlyNew && std::ranges::any_of(keys, [&](auto key) { return c.db().find(key) != nullptr; }))
         return c.out.integer(0);
     for (std::size_t at = 0; at < keys.size(); ++at)
@@ -164,7 +164,7 @@ void add_fraction(redis_call& c) {
     constexpr std::string_view no_number = "value is not a valid float";
     std::string_view key = c.key(1);
     found_string now(c.db(), key);
-    auto by = long_real_in(c.words[2]);
+    auto by = long_real_in(c.args[2]);
     if (!by) refuse(no_number);
     add_real(c, key, now.there, now.content, *by, no_number);
 }
@@ -215,15 +215,15 @@ void write_over(redis_call& c, std::string_view key, found_string& now, std::siz
 void append_to_string(redis_call& c) {
     std::string_view key = c.key(1);
     found_string now(c.db(), key);
-    write_over(c, key, now, now.bytes().size(), c.words[2]);
+    write_over(c, key, now, now.bytes().size(), c.args[2]);
 }
 
 void set_range(redis_call& c) {
     if (c.integer(2) < 0) refuse("offset is out of range");
     std::string_view key = c.key(1);
     found_string now(c.db(), key);
-    if (c.words[3].empty()) return c.out.count(now.bytes().size());
-    write_over(c, key, now, static_cast<std::size_t>(c.integer(2)), c.words[3]);
+    if (c.args[3].empty()) return c.out.count(now.bytes().size());
+    write_over(c, key, now, static_cast<std::size_t>(c.integer(2)), c.args[3]);
 }
 
 void get_range(redis_call& c) {

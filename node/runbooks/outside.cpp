@@ -10,8 +10,8 @@
 namespace weft {
 namespace net = boost::asio;
 
-result<http_said> ask_http(const std::string& method, const std::string& url,
-                           const std::string& body, std::chrono::milliseconds patience) {
+result<http_reply> ask_http(const std::string& method, const std::string& url,
+                            const std::string& body, std::chrono::milliseconds patience) {
     auto parsed = boost::urls::parse_uri(url);
     bool tls = parsed && parsed->scheme() == "https";
     if (!parsed || (!tls && parsed->scheme() != "http") || parsed->host().empty())
@@ -28,7 +28,7 @@ result<http_said> ask_http(const std::string& method, const std::string& url,
     request.body = as_bytes(body);
     auto answer = (*connection)->exchange(request, 1U << 20U);
     if (!answer) return fail(answer.error().code, url + ": " + answer.error().detail);
-    return http_said{answer->status, std::string(as_text(answer->body))};
+    return http_reply{answer->status, std::string(as_text(answer->body))};
 }
 
 result<void> knock(const std::string& address, std::chrono::milliseconds patience) {
@@ -52,7 +52,7 @@ result<void> knock(const std::string& address, std::chrono::milliseconds patienc
 
 own_check check_of(const configured_check& what) {
     auto patience = std::chrono::seconds(what.timeout_s);
-    auto look = [what, patience]() -> result<void> {
+    auto probe = [what, patience]() -> result<void> {
         if (!what.tcp.empty()) return knock(what.tcp, patience);
         if (!what.http.empty()) {
             auto answer = ask_http("GET", what.http, "", patience);
@@ -69,9 +69,10 @@ own_check check_of(const configured_check& what) {
         }
         if (ended->status == 0) return {};
         return fail(errc::io_failed, what.run.front() + ": status " +
-                                         std::to_string(ended->status) + ": " + ended->said);
+                                         std::to_string(ended->status) + ": " + ended->output);
     };
-    return {what.name, what.group, look, std::chrono::seconds(what.every_s), patience, what.needed};
+    return {what.name, what.group, probe, std::chrono::seconds(what.every_s),
+            patience,  what.needed};
 }
 
 } // namespace weft

@@ -6,18 +6,18 @@
 #include <string>
 #include <vector>
 
-// What is beyond the cluster: services that a node needs, and that runbooks talk to.
+// Reaches services outside the cluster: those that a node needs, and those that runbooks call.
 namespace weft {
 
-struct http_said {
+struct http_reply {
     unsigned status = 0;
     std::string body;
 };
 // http: or https:, whose certificate is checked.
-[[nodiscard]] result<http_said> ask_http(const std::string& method, const std::string& url,
-                                         const std::string& body,
-                                         std::chrono::milliseconds patience);
-// Whether somebody takes connections at HOST:PORT.
+[[nodiscard]] result<http_reply> ask_http(const std::string& method, const std::string& url,
+                                          const std::string& body,
+                                          std::chrono::milliseconds patience);
+// Checks that HOST:PORT accepts connections.
 [[nodiscard]] result<void> knock(const std::string& address, std::chrono::milliseconds patience);
 
 // A check of the configuration: [[health]].

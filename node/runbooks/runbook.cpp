@@ -22,8 +22,8 @@ constexpr std::size_t filled_bytes_max = 1U << 20U;
 
 class runbook_reader : public toml_reader {
 public:
-    runbook_reader(const std::string& file_name, const runbook_variables& given)
-        : toml_reader(file_name), given_(given) {}
+    runbook_reader(const std::string& file_name, const runbook_variables& values)
+        : toml_reader(file_name), values_(values) {}
 
     // Text, with what was given in the place of ${name}.
     result<void> fill(const toml::node& there, std::string& text) const {
@@ -34,8 +34,8 @@ public:
             std::size_t end = text.find('}', from);
             if (end == std::string::npos) return fail(at(there, "'${' without a '}'"));
             std::string name = text.substr(from + 2, end - from - 2);
-            auto content = given_.find(name);
-            if (content == given_.end())
+            auto content = values_.find(name);
+            if (content == values_.end())
                 return fail(at(there, "what is '" + name + "'? Say it with --set " + name + "=…"));
             out += text.substr(done, from - done) + content->second;
             done = end + 1;
@@ -63,8 +63,8 @@ public:
             std::vector<std::string> all;
             if (auto done = texts(all)(there); !done) return done;
             if (all.size() == 1 && !there.is_array()) all = split(all.front());
-            for (std::string& word : all) {
-                if (auto done = fill(there, word); !done) return done;
+            for (std::string& arg : all) {
+                if (auto done = fill(there, arg); !done) return done;
             }
             if (all.empty()) return fail(at(there, "words belong there"));
             bool well_formed =
@@ -75,7 +75,7 @@ public:
                                 std::find(methods.begin(), methods.end(), all[0]) != methods.end());
             if (!well_formed)
                 return fail(at(there, "a method and a URL belong there: \"POST http://…\""));
-            into.words = std::move(all);
+            into.argv = std::move(all);
             return {};
         };
     }
@@ -106,7 +106,7 @@ public:
         bool does = step.action.what != runbook_action::kind::none;
         bool counts =
             step.action.what == runbook_action::kind::weft &&
-            (step.action.words.front() == "incr" || step.action.words.front() == "transfer");
+            (step.action.argv.front() == "incr" || step.action.argv.front() == "transfer");
         if (counts && step.after.what == runbook_action::kind::none) {
             return fail(at(there, "the next primary may do '" + to_string(step.action) +
                                       "' once more: say with 'after' how it sees that it is done"));
@@ -126,22 +126,22 @@ private:
                 {"run", action(runbook_action::kind::run, into)}};
     }
 
-    const runbook_variables& given_;
+    const runbook_variables& values_;
 };
 
 } // namespace
 
 std::string to_string(const runbook_action& what) {
     std::string out = what.what == runbook_action::kind::weft ? "weft" : "";
-    for (const std::string& word : what.words) out += (out.empty() ? "" : " ") + word;
+    for (const std::string& arg : what.argv) out += (out.empty() ? "" : " ") + arg;
     return out;
 }
 
 result<runbook> parse_runbook(std::string_view text, const std::string& file_name,
-                              const runbook_variables& given) {
+                              const runbook_variables& values) {
     auto parsed = parse_toml(text, file_name);
     if (!parsed) return fail(parsed.error());
-    runbook_reader reader(file_name, given);
+    runbook_reader reader(file_name, values);
     runbook out;
     auto variables = [&](const toml::node& there) -> result<void> {
         const toml::table* table = there.as_table();
@@ -166,7 +166,7 @@ result<runbook> parse_runbook(std::string_view text, const std::string& file_nam
                              {"variables", variables},
                              {"step", steps}});
     if (!done) return fail(done.error());
-    for (const auto& [name, content] : given) {
+    for (const auto& [name, content] : values) {
         if (out.variables.contains(name)) continue;
         std::vector<std::string_view> known;
         for (const auto& [one, what] : out.variables) known.push_back(one);

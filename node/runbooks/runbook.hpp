@@ -19,7 +19,7 @@ struct runbook_action {
         run,  // a program
     };
     kind what = kind::none;
-    std::vector<std::string> words; // of weft and run; of http: method, URL and body
+    std::vector<std::string> argv; // of weft and run; of http: method, URL and body
 };
 [[nodiscard]] std::string to_string(const runbook_action& what);
 
@@ -34,7 +34,7 @@ struct runbook_step {
     std::chrono::seconds timeout{60}; // for each action and each check
 };
 
-// Steps to take in a disaster, each with what is looked at before and after: docs/recovery.md.
+// Steps to take in a disaster, each with a check before and after: docs/recovery.md.
 struct runbook {
     std::string name;
     std::map<std::string, std::string> variables; // each with its description
@@ -47,9 +47,9 @@ using runbook_variables = std::map<std::string, std::string>;
 // Reads TOML, with ${name} replaced in all texts. invalid_argument, with the line, for what it does not know;
 // names the variables that are not given.
 [[nodiscard]] result<runbook> parse_runbook(std::string_view text, const std::string& file_name,
-                                            const runbook_variables& given);
+                                            const runbook_variables& values);
 
-// Those that come with weft, by name; empty if there is none of that name.
+// The text of a runbook that comes with weft; empty if there is none of that name.
 [[nodiscard]] std::string_view shipped_runbook(std::string_view name);
 [[nodiscard]] std::vector<std::string_view> shipped_runbooks();
 // A shipped one by its name, or a file.

@@ -19,8 +19,8 @@ namespace json = boost::json;
 namespace {
 
 using clock = std::chrono::steady_clock;
-constexpr std::size_t words_bytes_max = 100;
-constexpr std::size_t step_bytes_max = 3 * words_bytes_max;
+constexpr std::size_t message_bytes_max = 100;
+constexpr std::size_t step_bytes_max = 3 * message_bytes_max;
 
 constexpr std::array state_names{
     std::pair{step_state::waiting, "waiting"},   std::pair{step_state::begun, "begun"},
@@ -28,12 +28,12 @@ constexpr std::array state_names{
     std::pair{step_state::left_out, "left out"}, std::pair{step_state::failed, "failed"},
     std::pair{step_state::undone, "undone"}};
 
-// The last line of what a program said.
-std::string last_words(std::string_view said) {
-    while (said.ends_with('\n')) said.remove_suffix(1);
-    std::size_t line = said.rfind('\n');
-    if (line != std::string_view::npos) said.remove_prefix(line + 1);
-    return presentable(std::string(said), words_bytes_max);
+// The last line of a program's output.
+std::string last_line(std::string_view message) {
+    while (message.ends_with('\n')) message.remove_suffix(1);
+    std::size_t line = message.rfind('\n');
+    if (line != std::string_view::npos) message.remove_prefix(line + 1);
+    return presentable(std::string(message), message_bytes_max);
 }
 
 void wait_for_a_moment(const std::stop_token& stop, std::chrono::milliseconds most) {
@@ -76,9 +76,9 @@ private:
     }
 
     result<void> take(const runbook_step& step, runbook_progress::step& now) {
-        auto ends = [&](step_state how, std::string said) -> result<void> {
+        auto ends = [&](step_state how, std::string message) -> result<void> {
             now.state = how;
-            now.said = presentable(std::move(said), step_bytes_max);
+            now.message = presentable(std::move(message), step_bytes_max);
             return {};
         };
         auto exists = [](const runbook_action& one) {
@@ -102,16 +102,16 @@ private:
             if (!holds) return ends(step_state::failed, "before it: " + holds.error().detail);
             if (!exists(step.action)) return ends(step_state::done, *holds);
         }
-        std::string said;
+        std::string message;
         if (exists(step.action)) {
             now.state = step_state::begun;
             begun_ = true;
             if (auto kept = around_.keep(progress_); !kept) return kept;
             auto done = perform(step.action, step);
             if (!done) return ends(step_state::failed, done.error().detail);
-            said = *done;
+            message = *done;
         }
-        return exists(step.after) ? wait_for(step, now) : ends(step_state::done, said);
+        return exists(step.after) ? wait_for(step, now) : ends(step_state::done, message);
     }
 
     // What a step brings about may take a moment.
@@ -125,7 +125,7 @@ private:
                 continue;
             }
             now.state = holds ? step_state::done : step_state::failed;
-            now.said =
+            now.message =
                 presentable(holds ? *holds : "after it: " + holds.error().detail, step_bytes_max);
             return {};
         }
@@ -141,14 +141,15 @@ private:
             auto done = perform(step.undo, step);
             if (at == from && done) continue; // it stays the one that failed
             now.state = done ? step_state::undone : step_state::failed;
-            if (!done) now.said = presentable("to undo it: " + done.error().detail, step_bytes_max);
+            if (!done)
+                now.message = presentable("to undo it: " + done.error().detail, step_bytes_max);
         }
     }
 
     // Sends the request in a thread of its own, which is left behind if the primary's role ends meanwhile.
-    result<http_said> ask(const std::string& method, const std::string& url,
-                          const std::string& body, std::chrono::seconds patience) {
-        auto answer = std::make_shared<std::promise<result<http_said>>>();
+    result<http_reply> ask(const std::string& method, const std::string& url,
+                           const std::string& body, std::chrono::seconds patience) {
+        auto answer = std::make_shared<std::promise<result<http_reply>>>();
         auto arrives = answer->get_future();
         std::thread([=] { answer->set_value(ask_http(method, url, body, patience)); }).detach();
         while (arrives.wait_for(std::chrono::milliseconds(20)) != std::future_status::ready) {
@@ -160,31 +161,31 @@ private:
     // Performs an action. Gives the last line that it printed, or why it failed.
     result<std::string> perform(const runbook_action& what, const runbook_step& step) {
         if (what.what == runbook_action::kind::http) {
-            std::string body = what.words.size() > 2 ? what.words[2] : "";
-            auto answer = ask(what.words[0], what.words[1], body, step.timeout);
+            std::string body = what.argv.size() > 2 ? what.argv[2] : "";
+            auto answer = ask(what.argv[0], what.argv[1], body, step.timeout);
             if (!answer) return fail(answer.error());
             std::string status =
                 to_string(what) + ": HTTP status " + std::to_string(answer->status);
             if (answer->status / 100 != 2) return fail(errc::io_failed, status);
             return status;
         }
-        program_words words{what.words, {{"WEFT_DIR", around_.dir}}};
+        process_command argv{what.argv, {{"WEFT_DIR", around_.dir}}};
         if (what.what == runbook_action::kind::weft) {
-            words = own_program(what.words, around_.dir);
+            argv = own_program(what.argv, around_.dir);
         } else if (around_.supervised) {
             std::vector<std::string> all{"primary", "run", "--once", "--"};
-            all.insert(all.end(), what.words.begin(), what.words.end());
-            words = own_program(all, around_.dir);
+            all.insert(all.end(), what.argv.begin(), what.argv.end());
+            argv = own_program(all, around_.dir);
         }
-        auto ended = run_to_end(words, step.timeout, stop_);
+        auto ended = run_to_end(argv, step.timeout, stop_);
         if (!ended) return fail(ended.error());
-        std::string said = last_words(ended->said);
+        std::string message = last_line(ended->output);
         if (ended->interrupted)
             return fail(errc::timed_out, to_string(what) + ": it took longer than " +
                                              std::to_string(step.timeout.count()) + " s");
-        if (ended->status == 0) return said;
+        if (ended->status == 0) return message;
         return fail(errc::io_failed, to_string(what) + ": status " + std::to_string(ended->status) +
-                                         (said.empty() ? "" : ": " + said));
+                                         (message.empty() ? "" : ": " + message));
     }
 
     const runbook& what_;
@@ -216,15 +217,15 @@ std::string encode_runbook(const runbook_progress& what) {
                        {"text", what.text}};
     json::array steps;
     for (const auto& one : what.steps)
-        steps.push_back(json::array{static_cast<int>(one.state), one.took_ms, one.said});
+        steps.push_back(json::array{static_cast<int>(one.state), one.took_ms, one.message});
     return to_text(asked) + '\n' + to_text(json::array{what.by, std::move(steps)});
 }
 
 result<runbook_progress> decode_runbook(std::string_view from) {
     std::size_t line = std::min(from.find('\n'), from.size());
     runbook_progress out;
-    auto variables = [&](const json::value& given) -> result<void> {
-        const json::object* all = given.if_object();
+    auto variables = [&](const json::value& input) -> result<void> {
+        const json::object* all = input.if_object();
         if (all == nullptr) return fail(wrong_field("variables", "an object of texts"));
         for (const auto& [name, content] : *all) {
             if (auto done = text(name, out.variables[std::string(name)])(content); !done)
@@ -268,7 +269,7 @@ json::object json_of(const runbook_progress& now, const runbook& what) {
         steps.push_back(json::object{{"name", what.steps[at].name},
                                      {"state", to_string(one.state)},
                                      {"took_ms", one.took_ms},
-                                     {"said", one.said}});
+                                     {"said", one.message}});
     }
     return {{"name", what.name},
             {"by", now.by},
@@ -284,7 +285,7 @@ result<void> work_through(const runbook& what, runbook_progress& progress,
 
 namespace {
 
-constexpr std::chrono::milliseconds look_every(300);
+constexpr std::chrono::milliseconds poll_interval(300);
 
 // Has the voters keep the progress. If it is too large, the steps' output is dropped, from the first step on.
 result<void> keep_at_voters(replica& node, runbook_progress now) {
@@ -296,7 +297,7 @@ result<void> keep_at_voters(replica& node, runbook_progress now) {
     std::string text = encode_runbook(now);
     for (auto& one : now.steps) {
         if (text.size() <= limits::runbook_bytes_max) break;
-        one.said.clear();
+        one.message.clear();
         text = encode_runbook(now);
     }
     auto kept = std::make_shared<std::promise<result<void>>>();
@@ -305,7 +306,7 @@ result<void> keep_at_voters(replica& node, runbook_progress now) {
     return kept->get_future().get();
 }
 
-// On the primary, until no runbook is under way.
+// On the primary, until no runbook is in progress.
 void work_as_primary(replica& node, const std::string& dir, const std::stop_token& stop) {
     runbook_surroundings around{
         dir, [&](const runbook_progress& now) { return keep_at_voters(node, now); }, false, true};
@@ -319,7 +320,7 @@ void work_as_primary(replica& node, const std::string& dir, const std::stop_toke
             asked->by = node.name();
             (void)work_through(*what, *asked, around, stop); // else the next primary does
         }
-        wait_for_a_moment(stop, look_every);
+        wait_for_a_moment(stop, poll_interval);
     }
 }
 
@@ -327,9 +328,9 @@ void work_as_primary(replica& node, const std::string& dir, const std::stop_toke
 
 runbook_worker::runbook_worker(replica& node, std::string dir)
     : node_(node), dir_(std::move(dir)),
-      looks_([this](const std::stop_token& stop) { look(stop); }) {}
+      poller_([this](const std::stop_token& stop) { poll(stop); }) {}
 
-void runbook_worker::look(const std::stop_token& stop) {
+void runbook_worker::poll(const std::stop_token& stop) {
     std::atomic<bool> over = false; // the work ended, and not because the role did
     std::optional<primary_task> work;
     while (!stop.stop_requested()) {
@@ -343,7 +344,7 @@ void runbook_worker::look(const std::stop_token& stop) {
             if (begun) work = std::move(*begun);
         }
         // Without a primary there is no runbook.
-        wait_for_a_moment(stop, now.enabled ? look_every : 4 * look_every);
+        wait_for_a_moment(stop, now.enabled ? poll_interval : 4 * poll_interval);
     }
 }
 

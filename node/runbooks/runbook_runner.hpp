@@ -32,7 +32,7 @@ struct runbook_progress {
     runbook_variables variables;
     struct step {
         step_state state = step_state::waiting;
-        std::string said = {}; // why it failed, or what it printed last
+        std::string message = {}; // why it failed, or what it printed last
         std::int64_t took_ms = 0;
     };
     std::vector<step> steps;
@@ -69,11 +69,11 @@ public:
     runbook_worker(replica& node, std::string dir);
 
 private:
-    void look(const std::stop_token& stop);
+    void poll(const std::stop_token& stop);
 
     replica& node_;
     std::string dir_;
-    std::jthread looks_;
+    std::jthread poller_;
 };
 
 } // namespace weft

@@ -88,15 +88,15 @@ class afresh_files final : public afresh_store {
 public:
     afresh_files(const env& environment, std::string cluster, wal& log, snapshot_store& snapshots,
                  identity_store& identities)
-        : files_(environment.files), run_(environment.run),
+        : files_(environment.files), loop_(environment.run),
           pending_(files_, std::string(afresh_prefix)), cluster_(std::move(cluster)), log_(log),
           snapshots_(snapshots), identities_(identities) {}
 
-    void write_later(state_image given, std::function<void(result<snapshot_info>)> done) override {
-        auto opened = open_snapshots(pending_, run_);
+    void write_later(state_image image, std::function<void(result<snapshot_info>)> done) override {
+        auto opened = open_snapshots(pending_, loop_);
         if (!opened) return done(fail(opened.error()));
         writer_ = std::move(*opened);
-        writer_->write_later(std::move(given), std::move(done));
+        writer_->write_later(std::move(image), std::move(done));
     }
 
     bool may_commit() const override { return log_.started() && log_.is_idle(); }
@@ -114,10 +114,10 @@ public:
         return done ? files_.sync_directory() : done;
     }
 
-    result<void> commit(const replica_identity& who) override {
+    result<void> commit(const replica_identity& writer) override {
         writer_.reset();
-        if (auto stored = identities_.store(who); !stored) return stored;
-        if (auto settled = settle_afresh(files_, who.base); !settled) return settled;
+        if (auto stored = identities_.store(writer); !stored) return stored;
+        if (auto settled = settle_afresh(files_, writer.base); !settled) return settled;
         if (auto listed = snapshots_.look_again(); !listed) return listed;
         return log_.begin_anew(header_);
     }
@@ -166,7 +166,7 @@ public:
 
 private:
     disk& files_;
-    loop& run_;
+    loop& loop_;
     prefixed_files pending_;
     std::string cluster_;
     wal& log_;

@@ -19,7 +19,7 @@ namespace weft {
 // with that `base`, and removes the files of any other.
 [[nodiscard]] result<void> settle_afresh(disk& files, std::optional<log_index> base);
 
-// All that is given outlives the store.
+// The arguments must outlive the store.
 [[nodiscard]] std::unique_ptr<afresh_store> open_afresh_files(const env& environment,
                                                               std::string cluster, wal& log,
                                                               snapshot_store& snapshots,

@@ -473,11 +473,11 @@ void audit_log::synced(const result<void>& outcome) {
 
 result<audit_page> audit_log::find(const audit_query& asked) {
     audit_page out;
-    std::size_t looked_at = 0;
+    std::size_t visited = 0;
     for (const segment& here : segments_) {
         bool earlier = here.readable() && here.newest < asked.since;
         if (here.start + here.size <= asked.from || earlier) continue;
-        if (looked_at++ == segments_a_page) {
+        if (visited++ == segments_a_page) {
             out.next = std::max(here.start, asked.from);
             return out;
         }
@@ -487,7 +487,7 @@ result<audit_page> audit_log::find(const audit_query& asked) {
         if (!content) return fail(content.error());
         std::size_t at = segment_header_bytes;
         if (auto header = check_header(here.start, *content); !header) {
-            if (asked.from <= here.start + at) { // else an earlier page said so
+            if (asked.from <= here.start + at) { // else an earlier page reported it
                 out.damaged.push_back(
                     {errc::log_damaged, where + ": damaged at byte 0: " + header.error().detail});
             }

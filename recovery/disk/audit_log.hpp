@@ -77,7 +77,7 @@ private:
     void schedule_retention(); // sets the timer, if there are entries
     void count_bytes();
     using sync_callback = std::function<void(result<void>)>;
-    void begin_sync(); // unless one is under way, or nobody waits
+    void begin_sync(); // unless one is in progress, or nobody waits
     void sync_next(std::vector<std::shared_ptr<file>> left);
     void synced(const result<void>& outcome);
 
@@ -88,7 +88,7 @@ private:
     std::shared_ptr<file> open_; // the newest one, if it can be appended to
     std::vector<std::shared_ptr<file>> unsynced_;
     bool directory_unsynced_ = false;         // a segment was made since the last sync
-    std::vector<sync_callback> syncing_;      // wait for the sync under way
+    std::vector<sync_callback> syncing_;      // wait for the sync in progress
     std::vector<sync_callback> sync_waiters_; // wait for the next sync
     std::unique_ptr<timer> retention_timer_;
     bool retention_scheduled_ = false;

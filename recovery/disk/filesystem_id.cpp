@@ -18,11 +18,11 @@ namespace {
 using uuid = std::array<unsigned char, 16>;
 
 // FS_IOC_GETFSUUID, since Linux 6.9: newer than the headers of Debian 12.
-struct told_uuid {
+struct uuid_answer {
     unsigned char size;
     uuid bytes;
 };
-constexpr unsigned long get_uuid = _IOR(0x15, 0, told_uuid);
+constexpr unsigned long get_uuid = _IOR(0x15, 0, uuid_answer);
 
 // XFS_IOC_FSGEOMETRY_V1, which every XFS answers.
 struct xfs_geometry {
@@ -82,8 +82,8 @@ std::uint64_t filesystem_id(int descriptor, std::uint64_t device) {
     static_assert(sizeof found.f_fsid == sizeof id);
     std::memcpy(&id, &found.f_fsid, sizeof id);
     if (id != packed(device) && id != 0) return id; // of Btrfs, one for each subvolume
-    told_uuid told{};
-    if (::ioctl(descriptor, get_uuid, &told) == 0) return fold(told.bytes);
+    uuid_answer answer{};
+    if (::ioctl(descriptor, get_uuid, &answer) == 0) return fold(answer.bytes);
     xfs_geometry xfs{};
     if (found.f_type == XFS_SUPER_MAGIC && ::ioctl(descriptor, get_xfs_geometry, &xfs) == 0)
         return fold(xfs.bytes);

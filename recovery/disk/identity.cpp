@@ -22,50 +22,50 @@ static_assert(static_cast<int>(sync_policy::commit) == 0 &&
               static_cast<int>(sync_policy::interval) == 1 &&
               static_cast<int>(sync_policy::none) == 2);
 
-bytes encode(const identity& who, const file_stat& self) {
+bytes encode(const identity& writer, const file_stat& self) {
     byte_writer out;
     out.u64(self.inode);
     out.u64(static_cast<std::uint64_t>(self.birth_ns));
-    out.u64(static_cast<std::uint64_t>(who.id));
-    out.u64(static_cast<std::uint64_t>(who.predecessor));
-    out.text(who.cluster);
-    out.text(who.member);
-    out.text(who.region);
-    out.text(who.where.machine);
-    out.u64(who.where.device);
-    out.u64(who.where.inode);
-    out.u64(static_cast<std::uint64_t>(who.where.birth_ns));
-    out.u64(who.ceiling.raw);
-    out.u8(static_cast<std::uint8_t>(who.policy));
-    out.u64(who.durable);
-    out.u64(who.base ? static_cast<std::uint64_t>(*who.base) + 1 : 0);
-    out.u64(who.log_first ? static_cast<std::uint64_t>(*who.log_first) + 1 : 0);
-    out.varint(who.snapshots.size());
-    for (log_index at : who.snapshots) out.u64(static_cast<std::uint64_t>(at));
-    out.u64(who.rules_version);
-    out.u64(static_cast<std::uint64_t>(who.rules_since));
-    out.u64(static_cast<std::uint64_t>(who.forked));
-    out.u64(who.where.filesystem);
-    out.text(who.where.boot);
-    out.varint(who.earlier.ids.size());
-    for (replica_id before : who.earlier.ids) out.u64(static_cast<std::uint64_t>(before));
-    out.varint(who.earlier.unclaimed);
-    out.varint(who.formats.size());
-    for (const member_format& f : who.formats) {
+    out.u64(static_cast<std::uint64_t>(writer.id));
+    out.u64(static_cast<std::uint64_t>(writer.predecessor));
+    out.text(writer.cluster);
+    out.text(writer.member);
+    out.text(writer.region);
+    out.text(writer.where.machine);
+    out.u64(writer.where.device);
+    out.u64(writer.where.inode);
+    out.u64(static_cast<std::uint64_t>(writer.where.birth_ns));
+    out.u64(writer.ceiling.raw);
+    out.u8(static_cast<std::uint8_t>(writer.policy));
+    out.u64(writer.durable);
+    out.u64(writer.base ? static_cast<std::uint64_t>(*writer.base) + 1 : 0);
+    out.u64(writer.log_first ? static_cast<std::uint64_t>(*writer.log_first) + 1 : 0);
+    out.varint(writer.snapshots.size());
+    for (log_index at : writer.snapshots) out.u64(static_cast<std::uint64_t>(at));
+    out.u64(writer.rules_version);
+    out.u64(static_cast<std::uint64_t>(writer.rules_since));
+    out.u64(static_cast<std::uint64_t>(writer.forked));
+    out.u64(writer.where.filesystem);
+    out.text(writer.where.boot);
+    out.varint(writer.earlier.ids.size());
+    for (replica_id before : writer.earlier.ids) out.u64(static_cast<std::uint64_t>(before));
+    out.varint(writer.earlier.unclaimed);
+    out.varint(writer.formats.size());
+    for (const member_format& f : writer.formats) {
         out.text(f.member);
         out.varint(f.level);
         out.varint(f.version);
     }
-    out.varint(who.met.size());
-    for (const std::string& url : who.met) {
+    out.varint(writer.met.size());
+    for (const std::string& url : writer.met) {
         out.varint(url.size());
         out.raw(as_bytes(url));
     }
-    out.u8(who.awaits_state ? 1 : 0);
-    out.u8(static_cast<std::uint8_t>((who.clock_behind ? 1U : 0U) | (who.removed ? 2U : 0U)));
-    encode_vector(out, who.unsent);
-    out.varint(who.newest.size());
-    for (const stamped_dot& one : who.newest) {
+    out.u8(writer.awaits_state ? 1 : 0);
+    out.u8(static_cast<std::uint8_t>((writer.clock_behind ? 1U : 0U) | (writer.removed ? 2U : 0U)));
+    encode_vector(out, writer.unsent);
+    out.varint(writer.newest.size());
+    for (const stamped_dot& one : writer.newest) {
         out.u64(static_cast<std::uint64_t>(one.at.replica));
         out.varint(one.at.counter);
         out.u64(one.stamp.raw);
@@ -146,14 +146,15 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_stat& 
 
 // Writes the new identity under a temporary name, without a sync. The file records its creation time, and its
 // modification time is set to that. So if the same bytes are written over it later, it shows as a copy.
-result<std::unique_ptr<file>> write_fresh(disk& files, const identity& who) {
+result<std::unique_ptr<file>> write_fresh(disk& files, const identity& writer) {
     auto gone = files.remove(fresh_name); // left by a crash
     if (!gone && gone.error().code != errc::not_found) return fail(gone.error());
     auto fresh = files.create(fresh_name);
     if (!fresh) return fresh;
     auto self = (*fresh)->facts();
     if (!self) return fail(self.error());
-    if (auto written = (*fresh)->append(encode(who, *self)); !written) return fail(written.error());
+    if (auto written = (*fresh)->append(encode(writer, *self)); !written)
+        return fail(written.error());
     if (auto set = (*fresh)->set_written(self->written_ns); !set) return fail(set.error());
     return fresh;
 }
@@ -282,43 +283,44 @@ result<std::optional<identity>> load_identity(disk& files) {
     if (unwrapped->size != content->size()) return damaged(unwrapped->size, "bytes follow its end");
     auto self = (*opened)->facts();
     if (!self) return fail(self.error());
-    auto who = decode(unwrapped->version, unwrapped->body, *self);
-    if (!who) return damaged(0, who.error().detail);
-    return *who;
+    auto writer = decode(unwrapped->version, unwrapped->body, *self);
+    if (!writer) return damaged(0, writer.error().detail);
+    return *writer;
 }
 
-result<std::vector<std::string>> missing_files(disk& files, const identity& who) {
+result<std::vector<std::string>> missing_files(disk& files, const identity& writer) {
     auto there = files.list();
     if (!there) return there;
     std::vector<std::string> out;
-    auto look = [&](std::string name) {
+    auto note_if_missing = [&](std::string name) {
         if (!std::binary_search(there->begin(), there->end(), name)) out.push_back(std::move(name));
     };
-    if (who.log_first) look(segment_name(static_cast<std::uint64_t>(*who.log_first)));
-    for (log_index at : who.snapshots) look(snapshot_name(at));
+    if (writer.log_first)
+        note_if_missing(segment_name(static_cast<std::uint64_t>(*writer.log_first)));
+    for (log_index at : writer.snapshots) note_if_missing(snapshot_name(at));
     return out;
 }
 
-result<void> store_identity(disk& files, const identity& who) {
-    auto fresh = write_fresh(files, who);
+result<void> store_identity(disk& files, const identity& writer) {
+    auto fresh = write_fresh(files, writer);
     if (!fresh) return fail(fresh.error());
     if (auto synced = (*fresh)->sync(); !synced) return synced;
     if (auto renamed = files.rename(fresh_name, identity_file); !renamed) return renamed;
     return files.sync_directory();
 }
 
-std::shared_ptr<void> store_identity_later(disk& files, loop& run, const identity& who,
+std::shared_ptr<void> store_identity_later(disk& files, loop& event_loop, const identity& writer,
                                            std::function<void(result<void>)> done) {
-    struct under_way {
+    struct pending_write {
         std::unique_ptr<file> fresh;
     };
-    auto out = std::make_shared<under_way>();
+    auto out = std::make_shared<pending_write>();
     auto answer = [still = std::weak_ptr(out), done = std::move(done)](const result<void>& how) {
         if (!still.expired()) done(how);
     };
-    auto fresh = write_fresh(files, who);
+    auto fresh = write_fresh(files, writer);
     if (!fresh) { // answered on the loop like every other outcome
-        run.post([answer, failed = fresh.error()] { answer(fail(failed)); });
+        event_loop.post([answer, failed = fresh.error()] { answer(fail(failed)); });
         return out;
     }
     out->fresh = std::move(*fresh);

@@ -16,7 +16,7 @@ namespace weft {
 
 inline constexpr std::string_view identity_file = "identity.weft";
 
-// Who writes in a directory. Kept in `identity.weft`, docs/internals/formats.md.
+// The identity of the replica that writes in a directory. Kept in `identity.weft`, docs/internals/formats.md.
 struct identity {
     replica_id id{};
     replica_id predecessor{}; // the last incarnation before that wrote, if it is known; else 0
@@ -84,17 +84,17 @@ struct identity_decision {
 [[nodiscard]] result<std::optional<identity>> load_identity(disk& files);
 
 // The names of the files that the identity lists, but the directory lacks.
-[[nodiscard]] result<std::vector<std::string>> missing_files(disk& files, const identity& who);
+[[nodiscard]] result<std::vector<std::string>> missing_files(disk& files, const identity& writer);
 
 // Replaces the identity file at once and durably: written beside it, synced, renamed, directory
 // synced. Do this before wal::start.
-[[nodiscard]] result<void> store_identity(disk& files, const identity& who);
+[[nodiscard]] result<void> store_identity(disk& files, const identity& writer);
 
 // The same without waiting. `done` is called once, on the loop. One call at a time. After an error the file
 // holds either the old identity or this one. Keep the returned handle until `done` is called: dropping it
 // stops the work, and `done` is then not called.
-[[nodiscard]] std::shared_ptr<void> store_identity_later(disk& files, loop& run,
-                                                         const identity& who,
+[[nodiscard]] std::shared_ptr<void> store_identity_later(disk& files, loop& event_loop,
+                                                         const identity& writer,
                                                          std::function<void(result<void>)> done);
 
 } // namespace weft

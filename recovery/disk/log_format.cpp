@@ -112,7 +112,7 @@ std::string problem_of(byte_view from) {
     return "the checksum of a record does not match";
 }
 
-// Records may start anywhere, because the damage may hide where. Each one's mark is looked at
+// Records may start anywhere, because the damage may hide where. Each one's mark is checked
 // first, so that few checksums are computed; the bound of 1 TiB ahead serves that too.
 std::optional<std::uint64_t> mark_beyond(std::uint64_t position, std::uint64_t segment_first,
                                          byte_view content, std::size_t offset) {

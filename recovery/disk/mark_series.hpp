@@ -11,7 +11,7 @@ namespace weft {
 class mark_series {
 public:
     void write(byte_writer& out, const time_mark& mark);
-    [[nodiscard]] time_mark read(byte_reader& in); // worth nothing unless in.good()
+    [[nodiscard]] time_mark read(byte_reader& in); // the result is valid only if in.good()
 
 private:
     std::vector<origin_state> before_;

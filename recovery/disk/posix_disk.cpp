@@ -82,14 +82,14 @@ result<void> sync_now(descriptor& open, const std::string& path) {
     return {};
 }
 
-// The one thread of a disk. It owns what it works on, so files may go while a sync is under way.
+// The one thread of a disk. It owns what it works on, so files may go while a sync is in progress.
 //
 // A thread that waits for a sync may be lent to the worker. It then does that sync itself, and goes on at
 // once. Otherwise two more threads would have to wake up first.
 class sync_worker {
 public:
-    explicit sync_worker(loop& run) : answers_(std::make_shared<answers>()) {
-        answers_->run = &run;
+    explicit sync_worker(loop& event_loop) : answers_(std::make_shared<answers>()) {
+        answers_->event_loop = &event_loop;
     }
     ~sync_worker() { end(); }
     // Finishes and answers all queued syncs. After that the loop may be destroyed, even if open files keep
@@ -102,7 +102,7 @@ public:
         changed_.notify_one();
         if (thread_.joinable()) thread_.join();
         std::lock_guard hold(answers_->mutex);
-        answers_->run = nullptr;
+        answers_->event_loop = nullptr;
     }
     sync_worker(const sync_worker&) = delete;
     sync_worker& operator=(const sync_worker&) = delete;
@@ -137,7 +137,7 @@ private:
     // Where answers are posted. It is shared, because a lent thread may outlive this object.
     struct answers {
         std::mutex mutex;
-        loop* run = nullptr; // null once it is gone
+        loop* event_loop = nullptr; // null once it is gone
     };
 
     void work() {
@@ -159,8 +159,8 @@ private:
         if (outcome && what.synced) what.synced();
         what.open.reset();
         std::lock_guard hold(to.mutex);
-        if (to.run == nullptr) return;
-        to.run->post([done = std::move(what.done), outcome] { done(outcome); });
+        if (to.event_loop == nullptr) return;
+        to.event_loop->post([done = std::move(what.done), outcome] { done(outcome); });
     }
     // Hands the first job to the lent thread. The job stays queued if that thread no longer waits.
     void give_first(idle_thread& waiting) {
@@ -183,7 +183,7 @@ private:
 };
 
 // Of an open file or directory; nothing, with errno set, if the system refuses.
-std::optional<file_stat> facts_of(int number, std::uint64_t* device = nullptr) {
+std::optional<file_stat> stat_of(int number, std::uint64_t* device = nullptr) {
     struct statx found{};
     constexpr unsigned wanted = STATX_INO | STATX_BTIME | STATX_MTIME | STATX_CTIME;
     if (::statx(number, "", AT_EMPTY_PATH, wanted, &found) != 0) return std::nullopt;
@@ -267,7 +267,7 @@ public:
     }
 
     result<file_stat> facts() override {
-        auto found = facts_of(open_->number);
+        auto found = stat_of(open_->number);
         if (!found) return refused("statx", path_);
         return *found;
     }
@@ -317,9 +317,9 @@ private:
 
 class posix_disk final : public disk {
 public:
-    posix_disk(shared_descriptor directory, std::string path, loop& run)
+    posix_disk(shared_descriptor directory, std::string path, loop& event_loop)
         : directory_(std::move(directory)), path_(std::move(path)),
-          worker_(new sync_worker(run), [home = home_process()](sync_worker* one) {
+          worker_(new sync_worker(event_loop), [home = home_process()](sync_worker* one) {
               if (!home.left()) delete one; // else its thread is not here
           }) {}
     ~posix_disk() override {
@@ -338,10 +338,10 @@ public:
             ssize_t got = ::pread(number, owner.data(), owner.size(), 0);
             std::string_view pid(owner.data(), got < 0 ? 0 : static_cast<std::size_t>(got));
             pid = pid.substr(0, pid.find('\n'));
-            std::string whom = pid.empty() ? "another process" : "process " + std::string(pid);
+            std::string holder = pid.empty() ? "another process" : "process " + std::string(pid);
             if (pid == std::to_string(::getpid()))
-                whom = "a replica of this process, until that object is destroyed";
-            return fail(errc::locked, path_text(path_) + ": in use by " + whom +
+                holder = "a replica of this process, until that object is destroyed";
+            return fail(errc::locked, path_text(path_) + ": in use by " + holder +
                                           "; a directory belongs to one replica at a time");
         }
         // Only for the message above: the lock holds without it, even on a full disk.
@@ -354,7 +354,7 @@ public:
 
     result<directory_facts> facts() override {
         directory_facts out;
-        auto found = facts_of(directory_->number, &out.device);
+        auto found = stat_of(directory_->number, &out.device);
         if (!found) return refused("statx", path_);
         out.machine = first_line("/etc/machine-id");
         out.boot = first_line("/proc/sys/kernel/random/boot_id");
@@ -484,7 +484,7 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& run) {
+result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& event_loop) {
     while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
     if (auto made = make_directories(directory); !made) {
         return fail(made.error().code, path_text(directory) + ": " + made.error().detail +
@@ -493,7 +493,7 @@ result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& run) 
     int number = open_path(directory, O_RDONLY | O_DIRECTORY);
     if (number < 0) return refused("open", directory, errno, directory);
     return std::make_unique<posix_disk>(std::make_shared<descriptor>(number, true),
-                                        std::move(directory), run);
+                                        std::move(directory), event_loop);
 }
 
 } // namespace weft

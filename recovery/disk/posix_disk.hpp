@@ -6,15 +6,16 @@
 
 namespace weft {
 
-// A real directory, made with its parents if it is missing.
+// Opens a directory of the file system as a disk. Creates the directory and its parents if they are missing.
 //
-//   names    plain file names; one with a '/' and "..", "." or "" are invalid_argument
-//   errors   disk_full for ENOSPC and EDQUOT, not_found for ENOENT, locked, else io_failed; each
-//            names the path, the call and what the system said
-//   threads  all calls from one thread; one worker thread for the calls that end in `_later`,
-//            started by the first of them. Its answers go through `run`, which must outlive the
-//            disk and its files. Destroying the disk waits for the calls under way
+//   names    plain file names. A name with a '/', and "..", "." and "", are invalid_argument
+//   errors   disk_full for ENOSPC and EDQUOT, not_found for ENOENT, locked, else io_failed. Each names the
+//            path, the system call and the system's message
+//   threads  make all calls from one thread. The first call that ends in `_later` starts one worker thread.
+//            Its callbacks run on `event_loop`, which must outlive the disk and its files. Destroying the
+//            disk waits for the calls in progress
 //   lock     flock on the file `lock`, which holds the owner's process id and is not listed
-[[nodiscard]] result<std::unique_ptr<disk>> open_posix_disk(std::string directory, loop& run);
+[[nodiscard]] result<std::unique_ptr<disk>> open_posix_disk(std::string directory,
+                                                            loop& event_loop);
 
 } // namespace weft

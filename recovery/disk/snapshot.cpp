@@ -295,7 +295,7 @@ private:
             if (auto taken = take(0, in_.header_raw()); !taken) return taken;
             parts_ = {0, in_.place()};
         }
-        while (parts_.back() <= offset) { // where one ends that was not looked at yet
+        while (parts_.back() <= offset) { // where one ends that was not read yet
             in_.go_to(parts_.back());
             auto length = in_.next_size();
             if (!length) return fail(length.error());
@@ -325,17 +325,17 @@ private:
 
 class snapshot_files final : public snapshot_store {
 public:
-    snapshot_files(disk& files, loop& run, std::vector<snapshot_info> kept)
-        : files_(files), run_(run), kept_(std::move(kept)) {}
+    snapshot_files(disk& files, loop& event_loop, std::vector<snapshot_info> kept)
+        : files_(files), loop_(event_loop), kept_(std::move(kept)) {}
 
     void write_later(state_image image, std::function<void(result<snapshot_info>)> done) override {
         WEFT_CHECK(!job_);
         job_.emplace(files_, std::move(image), std::move(done));
-        run_.post([this, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, alive = std::weak_ptr(alive_)] {
             if (!alive.expired()) begin();
         });
     }
-    std::uint64_t under_way_bytes() const override { return under_way_bytes_; }
+    std::uint64_t under_way_bytes() const override { return in_progress_bytes_; }
     const std::vector<snapshot_info>& kept() const override { return kept_; }
 
     result<void> look_again() override {
@@ -366,7 +366,7 @@ public:
         WEFT_CHECK(!verifying_);
         verifying_.emplace();
         verifying_->done = std::move(done);
-        run_.post([this, at, cluster, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, at, cluster, alive = std::weak_ptr(alive_)] {
             if (!alive.expired()) begin_verifying(at, cluster);
         });
     }
@@ -394,8 +394,8 @@ public:
 
 private:
     struct job {
-        job(disk& files, state_image image, std::function<void(result<snapshot_info>)> whom)
-            : out(files, std::move(image)), done(std::move(whom)) {}
+        job(disk& files, state_image image, std::function<void(result<snapshot_info>)> callback)
+            : out(files, std::move(image)), done(std::move(callback)) {}
 
         snapshot_writer out;
         std::function<void(result<snapshot_info>)> done;
@@ -427,7 +427,7 @@ private:
     void verify() {
         auto more = verifying_->source->next({});
         if (!more || !*more) return end_verifying(more ? result<void>{} : fail(more.error()));
-        run_.post([this, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, alive = std::weak_ptr(alive_)] {
             if (!alive.expired()) verify();
         });
     }
@@ -449,7 +449,7 @@ private:
     void write_some() {
         snapshot_writer& out = job_->out;
         if (auto written = out.write_some(); !written) return finish(fail(written.error()));
-        under_way_bytes_ = out.size();
+        in_progress_bytes_ = out.size();
         go_on();
     }
 
@@ -460,7 +460,7 @@ private:
         if (job_->waits) return;
         if (due) sync();
         if (out.ended()) return;
-        run_.post([this, job = std::weak_ptr(job_->alive)] {
+        loop_.post([this, job = std::weak_ptr(job_->alive)] {
             if (!job.expired()) write_some();
         });
     }
@@ -496,9 +496,9 @@ private:
             job_->out.give_up();
         }
         auto done = std::move(job_->done);
-        release_later(run_, job_->out.take_state());
+        release_later(loop_, job_->out.take_state());
         job_.reset();
-        under_way_bytes_ = 0;
+        in_progress_bytes_ = 0;
         done(std::move(outcome));
     }
 
@@ -510,13 +510,14 @@ private:
     }
 
     disk& files_;
-    loop& run_;
+    loop& loop_;
     std::vector<snapshot_info> kept_;
     std::optional<job> job_;
-    std::atomic<std::uint64_t> under_way_bytes_ = 0;
+    std::atomic<std::uint64_t> in_progress_bytes_ = 0;
     std::optional<verification> verifying_;
     std::map<log_index, std::unique_ptr<checked_reader>> readers_; // of those that peers fetch
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);   // guards answers under way
+    std::shared_ptr<bool> alive_ =
+        std::make_shared<bool>(true); // the lifetime token for pending callbacks
 };
 
 } // namespace
@@ -557,7 +558,7 @@ result<std::vector<snapshot_info>> list_snapshots(disk& files) {
     return kept;
 }
 
-result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& run) {
+result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop) {
     auto names = files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
@@ -568,7 +569,7 @@ result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& run) {
     }
     auto kept = list_snapshots(files);
     if (!kept) return fail(kept.error());
-    return std::make_unique<snapshot_files>(files, run, std::move(*kept));
+    return std::make_unique<snapshot_files>(files, event_loop, std::move(*kept));
 }
 
 struct snapshot_source::position {

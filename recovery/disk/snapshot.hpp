@@ -18,7 +18,7 @@ namespace weft {
 [[nodiscard]] result<std::vector<snapshot_info>> list_snapshots(disk& files);
 
 // Opens the snapshots for writing and reading. Removes unfinished files.
-[[nodiscard]] result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& run);
+[[nodiscard]] result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop);
 
 // Writes a snapshot and waits until it is durable. Before anything else uses the directory.
 [[nodiscard]] result<void> write_snapshot_now(disk& files, state_image image);

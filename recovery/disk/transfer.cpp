@@ -14,7 +14,7 @@
 namespace weft {
 namespace {
 
-// Joined between two looks at other work.
+// How many entries are joined before the loop does other work.
 constexpr std::size_t join_entries = 4'000;
 
 std::optional<transfer_ref> parse_transfer_name(std::string_view name) {
@@ -30,9 +30,9 @@ std::optional<transfer_ref> parse_transfer_name(std::string_view name) {
 
 class transfer_files final : public transfer_store {
 public:
-    transfer_files(disk& files, loop& run, std::string cluster,
+    transfer_files(disk& files, loop& event_loop, std::string cluster,
                    std::optional<staged_transfer> staged)
-        : files_(files), run_(run), cluster_(std::move(cluster)), staged_(staged) {}
+        : files_(files), loop_(event_loop), cluster_(std::move(cluster)), staged_(staged) {}
 
     std::optional<staged_transfer> staged() const override { return staged_; }
 
@@ -91,7 +91,7 @@ private:
     }
 
     void go_on(std::function<void()> with) {
-        run_.post([alive = std::weak_ptr(alive_), with = std::move(with)] {
+        loop_.post([alive = std::weak_ptr(alive_), with = std::move(with)] {
             if (!alive.expired()) with();
         });
     }
@@ -185,16 +185,16 @@ private:
     void finish(result<joined_state> outcome) {
         auto done = std::move(job_->done);
         for (state_image* one : {&job_->mine, &job_->theirs})
-            release_later(run_, std::move(one->objects));
+            release_later(loop_, std::move(one->objects));
         if (job_->join) {
-            for (keyspace& side : job_->join->take_sides()) release_later(run_, std::move(side));
+            for (keyspace& side : job_->join->take_sides()) release_later(loop_, std::move(side));
         }
         job_.reset();
         done(std::move(outcome));
     }
 
     disk& files_;
-    loop& run_;
+    loop& loop_;
     std::string cluster_;
     std::optional<staged_transfer> staged_;
     std::unique_ptr<file> file_;
@@ -210,7 +210,7 @@ std::string transfer_name(const transfer_ref& what) {
            ".new";
 }
 
-result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& run,
+result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& event_loop,
                                                        std::string cluster) {
     auto names = files.list();
     if (!names) return fail(names.error());
@@ -228,7 +228,7 @@ result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& run,
             return fail(removed.error());
         }
     }
-    return std::make_unique<transfer_files>(files, run, std::move(cluster), staged);
+    return std::make_unique<transfer_files>(files, event_loop, std::move(cluster), staged);
 }
 
 } // namespace weft

@@ -20,7 +20,7 @@ constexpr std::int64_t volume_retry_ms = 1000;
 class disk_volume final : public area_store {
 public:
     disk_volume(env& environment, const volume_options& options)
-        : time_(environment.time), run_(environment.run),
+        : time_(environment.time), loop_(environment.run),
           files_(
               environment.files, options, [this] { work_soon(); }, [this] { work(); }),
           log_(files_.log()), link_(new volume_link{environment.files, environment.run,
@@ -35,9 +35,9 @@ public:
         return opened;
     }
 
-    void tell(listener whom) override {
-        listener_ = std::move(whom);
-        told_full_ = false;
+    void tell(listener callback) override {
+        listener_ = std::move(callback);
+        reported_full_ = false;
         if (log_.full() || log_.broken()) work_soon();
     }
 
@@ -115,22 +115,22 @@ private:
     static result<void> closed() { return fail(errc::closed, "the store of the areas is closed"); }
 
     void answer_closed(std::function<void(result<void>)> done) {
-        if (!link_->abandoned) run_.post([done = std::move(done)] { done(closed()); });
+        if (!link_->abandoned) loop_.post([done = std::move(done)] { done(closed()); });
     }
 
     void stop() {
         link_->open = false;
-        log_.give_up(closed().error()); // a sync that is under way takes no further step
+        log_.give_up(closed().error()); // a sync that is in progress takes no further step
         if (retry_) retry_->cancel();
         // Destroying these functions may destroy anything, so it comes last.
         auto syncs = std::exchange(syncs_, {});
         auto scrubs = std::exchange(scrubs_, {});
-        auto whom = std::exchange(listener_, {});
+        auto callback = std::exchange(listener_, {});
     }
 
     void work_soon() {
         if (!link_->open || std::exchange(work_posted_, true)) return;
-        run_.post([this, link = link_] {
+        loop_.post([this, link = link_] {
             if (!link->open) return;
             work_posted_ = false;
             work();
@@ -148,7 +148,7 @@ private:
         bool unanswered = log_.broken() && !(syncs_.empty() && scrubs_.empty());
         if (unanswered || (log_.all_written() && files_.should_clean())) work_soon();
         retry_if_full();
-        tell_listener();
+        notify_listener();
     }
 
     // Returns whether the volume is still open, as do the next two functions.
@@ -189,7 +189,7 @@ private:
     void retry_if_full() {
         if (!log_.full() || log_.broken() || std::exchange(retry_set_, true)) return;
         if (!retry_) {
-            retry_ = run_.make_timer([this] {
+            retry_ = loop_.make_timer([this] {
                 retry_set_ = false;
                 log_.retry();
                 work_soon();
@@ -198,19 +198,19 @@ private:
         retry_->set(time_.now().after_ms(volume_retry_ms));
     }
 
-    void tell_listener() {
+    void notify_listener() {
         if (log_.broken()) {
             error why = *log_.broken();
             if (auto failed = std::exchange(listener_.failed, nullptr)) failed(why);
-        } else if (listener_.disk_full && told_full_ != log_.full()) {
-            told_full_ = log_.full();
+        } else if (listener_.disk_full && reported_full_ != log_.full()) {
+            reported_full_ = log_.full();
             auto disk_full = listener_.disk_full;
             disk_full(log_.full());
         }
     }
 
     time_source& time_;
-    loop& run_;
+    loop& loop_;
     volume_files files_;
     volume_log& log_;
     std::shared_ptr<volume_link> link_;
@@ -221,7 +221,7 @@ private:
     bool retry_set_ = false;
     bool work_posted_ = false;
     bool in_before_record_ = false;
-    bool told_full_ = false;
+    bool reported_full_ = false;
 };
 
 } // namespace

@@ -20,7 +20,8 @@ result<void> volume_writable(const volume_link& link) {
 void sync_volume_later(volume_link& link, std::function<void(result<void>)> done) {
     if (link.open) return link.store.sync_later(std::move(done));
     if (link.abandoned) return;
-    link.run.post([done = std::move(done), closed = volume_readable(link)] { done(closed); });
+    link.event_loop.post(
+        [done = std::move(done), closed = volume_readable(link)] { done(closed); });
 }
 
 class open_volume_file final : public file {

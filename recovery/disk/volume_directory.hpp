@@ -12,7 +12,7 @@ namespace weft {
 // How directories and files reach their volume. They share this object, so it outlives the volume.
 struct volume_link {
     disk& real;
-    loop& run;
+    loop& event_loop;
     std::string place; // of the real directory
     area_store& store;
     volume_files* files = nullptr;

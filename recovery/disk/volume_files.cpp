@@ -15,7 +15,7 @@ constexpr std::uint64_t volume_gap_bytes_max =
 // The work of one slice of cleaning, and what its steps cost, in bytes copied.
 constexpr std::int64_t volume_slice_cost = 1 << 20;
 constexpr std::int64_t volume_file_cost = 128;
-constexpr std::int64_t volume_look_cost = 2;
+constexpr std::int64_t volume_visit_cost = 2;
 constexpr std::int64_t volume_read_cost = 1024;
 
 // How many bytes to read from `position`, in extent `at`, to get as much of the file before `end` as is near.
@@ -184,7 +184,7 @@ bool volume_files::copy(const volume_file& file, std::uint64_t end, std::int64_t
         std::uint64_t offset = next_offset_;
         if (file.extents[at].position >= end) {
             next_offset_ = file.extents[at++].end;
-            budget -= volume_look_cost;
+            budget -= volume_visit_cost;
             continue;
         }
         // Neighbours in the file become one extent.

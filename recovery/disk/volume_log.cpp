@@ -173,8 +173,8 @@ void volume_log::begin_sync() {
         if (alive.expired()) return;
         syncing_.reset();
         finish_sync(outcome, goal);
-        std::function<void()> tell = on_synced_; // it may destroy this log
-        tell();
+        std::function<void()> callback = on_synced_; // it may destroy this log
+        callback();
     };
     if (synced_ == written_) return files_.sync_directory_later(finish);
     syncing_->sync_later(

@@ -126,7 +126,7 @@ private:
     open_segment newest_;       // the newest file; `end` is unused
     std::uint64_t directory_changes_ = 0;
     std::uint64_t directory_synced_ = 0;
-    std::shared_ptr<file> syncing_; // set while a sync is under way
+    std::shared_ptr<file> syncing_; // set while a sync is in progress
 
     std::deque<open_segment> readers_; // a few; the one that was opened last comes last
     std::vector<open_segment> dropped_;

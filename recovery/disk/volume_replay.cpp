@@ -149,7 +149,7 @@ private:
     // A record that was durable stays: the common area held the operation then, and has lost it since.
     result<void> judge_dependency(dot lacking) {
         bool first = !marks_ahead_;
-        if (auto looked = look_ahead(); !looked) return looked;
+        if (auto was_read = read_ahead(); !was_read) return was_read;
         std::string why =
             "a record depends on " + to_string(lacking) + ", which the common area lacks";
         if (*marks_ahead_ <= out_.end) {
@@ -165,7 +165,7 @@ private:
     result<void> cut_if_torn(const std::string& why) {
         if (at_.segment != numbers_.back())
             return damaged(why + "; a later segment proves that it was durable");
-        if (auto looked = look_ahead(); !looked) return looked;
+        if (auto was_read = read_ahead(); !was_read) return was_read;
         if (*marks_ahead_ > out_.end) {
             return damaged(why + "; the volume was durable up to position " +
                            std::to_string(*marks_ahead_) + ", and this is position " +
@@ -176,7 +176,7 @@ private:
     }
 
     // Finds the highest durable mark from here to the end of the volume, once.
-    result<void> look_ahead() {
+    result<void> read_ahead() {
         if (marks_ahead_) return {};
         std::uint64_t highest = highest_volume_mark(out_.end, at_, content_);
         for (std::uint64_t number : numbers_) {

@@ -14,7 +14,7 @@ constexpr std::string_view votes_name = "votes.weft";
 constexpr std::string_view votes_magic = "weft-vt\n";
 constexpr std::uint32_t votes_version = 1;
 constexpr std::uint64_t slot_bytes = 32U << 10U;
-constexpr std::uint64_t slots = 4; // two ballots, each twice
+constexpr std::uint64_t slots = 4; // two hard states, each twice
 static_assert(limits::raft_entry_bytes_max + 1024 < slot_bytes);
 
 struct numbered_hard_state {

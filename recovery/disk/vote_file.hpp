@@ -6,10 +6,10 @@
 
 namespace weft {
 
-// The ballot of a voter in `votes.weft`; docs/internals/formats.md, "Votes". The file has room for two
-// ballots, each stored twice, and a new ballot overwrites the older one. So the file never grows, works on a
-// full disk, and costs one sync a ballot. A power cut may tear only the ballot being written, which nobody
-// was told of. A byte that rots later spoils only one of two copies.
+// The hard state of a voter in `votes.weft`; see docs/internals/formats.md, "Votes". The file has room for
+// two hard states, each stored twice, and a new one overwrites the older one. So the file never grows, works
+// on a full disk, and costs one sync for each write. A power cut may tear only the state being written, which
+// no peer has seen. A byte that rots later spoils only one of two copies.
 struct kept_votes {
     std::unique_ptr<vote_store> store;
     hard_state on_disk; // with a fresh voter id if there is none, or it is not this directory's own

@@ -19,14 +19,14 @@ constexpr std::uint64_t place_runs = 64;
 
 } // namespace
 
-wal::wal(disk& files, loop& run, event_sink& events, wal_options options)
-    : files_(files), run_(run), events_(events), options_(std::move(options)) {
+wal::wal(disk& files, loop& event_loop, event_sink& events, wal_options options)
+    : files_(files), loop_(event_loop), events_(events), options_(std::move(options)) {
     WEFT_CHECK(options_.cluster.size() <= cluster_bytes_max);
 }
 
-result<std::unique_ptr<wal>> open_wal(disk& files, loop& run, event_sink& events,
+result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop, event_sink& events,
                                       wal_options options, const run_sink& on_run) {
-    std::unique_ptr<wal> log(new wal(files, run, events, std::move(options)));
+    std::unique_ptr<wal> log(new wal(files, event_loop, events, std::move(options)));
     if (auto recovered = log->recover(on_run); !recovered) return fail(recovered.error());
     return log;
 }
@@ -423,7 +423,7 @@ void wal::start_sync() {
     sync_.position = position();
     sync_.directory = directory_changes_;
     if (broken_ || closed_ || sync_.position == durable_position_) {
-        run_.post([this, alive = std::weak_ptr(alive_)] {
+        loop_.post([this, alive = std::weak_ptr(alive_)] {
             if (!alive.expired()) finish_sync(broken_ ? fail(*broken_) : result<void>{});
         });
         return;

@@ -86,7 +86,7 @@ public:
     // until they are gone. False if there are none.
     [[nodiscard]] result<bool> make_room(log_index before);
 
-    // Whether no sync and no removal is under way.
+    // Whether no sync and no removal is in progress.
     [[nodiscard]] bool is_idle() const { return !sync_.running && !dropping_; }
     // For an idle log whose segments were all replaced by one durable segment without records, which has
     // that header: afresh_files.cpp.
@@ -108,7 +108,7 @@ public:
     result<void> close_clean() override;
 
 private:
-    friend result<std::unique_ptr<wal>> open_wal(disk& files, loop& run, event_sink& events,
+    friend result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop, event_sink& events,
                                                  wal_options options, const run_sink& on_run);
 
     struct place { // where in its segment a run starts
@@ -135,7 +135,7 @@ private:
         run_hash hash{};
     };
 
-    wal(disk& files, loop& run, event_sink& events, wal_options options);
+    wal(disk& files, loop& event_loop, event_sink& events, wal_options options);
 
     result<void> recover(const run_sink& on_run);
     result<std::optional<damage>> replay(std::size_t ordinal, const shared_bytes& content,
@@ -170,7 +170,7 @@ private:
     [[nodiscard]] std::string path(std::string_view name) const;
 
     disk& files_;
-    loop& run_;
+    loop& loop_;
     event_sink& events_;
     wal_options options_;
     log_report report_;
@@ -206,7 +206,8 @@ private:
 
     std::size_t reader_of_ = 0; // the segment that reader_ has open
     std::unique_ptr<file> reader_;
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); // guards answers under way
+    std::shared_ptr<bool> alive_ =
+        std::make_shared<bool>(true); // the lifetime token for pending callbacks
 };
 
 // Reads the whole log of `files` and gives each run to `on_run`. Changes nothing on the disk.
@@ -214,7 +215,8 @@ private:
 //   log_damaged    what had been durable is unreadable; names file, offset, what is wrong, remedy
 //   wrong_cluster  the log belongs to another cluster
 //   incompatible   a newer version wrote it
-[[nodiscard]] result<std::unique_ptr<wal>> open_wal(disk& files, loop& run, event_sink& events,
-                                                    wal_options options, const run_sink& on_run);
+[[nodiscard]] result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop,
+                                                    event_sink& events, wal_options options,
+                                                    const run_sink& on_run);
 
 } // namespace weft

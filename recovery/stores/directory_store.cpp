@@ -36,7 +36,7 @@ std::optional<shared_rights> rights_in(const std::string& directory) {
 // What is made in a folder without S_ISGID has the group of the process. It is no error if that stays so: the
 // process may not be in the other group.
 void share(int made, const shared_rights& how, mode_t mode) {
-    [[maybe_unused]] int given = ::fchown(made, static_cast<uid_t>(-1), how.group);
+    [[maybe_unused]] int ignored = ::fchown(made, static_cast<uid_t>(-1), how.group);
     [[maybe_unused]] int opened = ::fchmod(made, mode);
 }
 

@@ -43,8 +43,8 @@ public:
     result<void> remove(std::string_view name) override { return inner_->remove(name); }
     std::optional<std::uint64_t> clock_ms() const override { return inner_->clock_ms(); }
     std::string place() const override { return inner_->place(); }
-    void tell_waits(std::function<void(const std::string& why)> whom) override {
-        inner_->tell_waits(std::move(whom));
+    void tell_waits(std::function<void(const std::string& why)> callback) override {
+        inner_->set_wait_callback(std::move(callback));
     }
 
 private:

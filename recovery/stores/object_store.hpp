@@ -8,15 +8,21 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace weft {
 
+// One entry of a store's listing.
 struct stored_object {
+    // The name within the store.
     std::string name;
+    // The size of the content.
     std::uint64_t size_bytes = 0;
-    bool in_parcel = false; // see object_store::shows_parcels
+    // Whether the object is packed inside a parcel. See object_store::shows_parcels.
+    bool in_parcel = false;
 
+    // Compares all fields.
     bool operator==(const stored_object&) const = default;
 };
 
@@ -28,33 +34,44 @@ struct stored_object {
 //   threads  every call waits for its answer; one thread at a time
 class object_store {
 public:
+    // Closes the store. Its objects stay.
     virtual ~object_store() = default;
 
     // Writes an object, whole and durable. Returns false and writes nothing if the name exists. After an
     // error the object may or may not exist.
     [[nodiscard]] virtual result<bool> put(std::string_view name, byte_view content) = 0;
-    // Up to `size` bytes from `offset`; fewer only at the end. not_found if there is no such object.
+    // Reads up to `size` bytes from `offset`; fewer only at the end. not_found if there is no such object.
     // forbidden if it is in deep storage, and must be brought back first.
     [[nodiscard]] virtual result<bytes> get(std::string_view name, std::uint64_t offset,
                                             std::uint64_t size) = 0;
-    // The objects whose names begin with `prefix` and sort after `after`, in byte order.
+    // Lists the objects whose names begin with `prefix` and sort after `after`, in byte order.
     [[nodiscard]] virtual result<std::vector<stored_object>> list(std::string_view prefix,
                                                                   std::string_view after = {}) = 0;
-    // Succeeds also if the object does not exist.
+    // Removes an object. Succeeds also if the object does not exist.
     [[nodiscard]] virtual result<void> remove(std::string_view name) = 0;
-    // Its URL, for messages; without secrets.
+    // The store's URL without secrets, for messages.
     [[nodiscard]] virtual std::string place() const = 0;
-    // When a call waits before another try, it first calls `whom` with the reason, in its own thread.
-    virtual void tell_waits(std::function<void(const std::string& why)> whom) { (void)whom; }
+    // Sets a callback that gets the reason whenever a call is about to wait before a retry. It runs in the
+    // thread of that call.
+    void set_wait_callback(std::function<void(const std::string& why)> callback) {
+        tell_waits(std::move(callback));
+    }
+    // The function behind set_wait_callback, which a store overrides if it retries. It keeps its released
+    // name.
+    virtual void tell_waits(std::function<void(const std::string& why)> callback) {
+        (void)callback;
+    }
     // The time by the store's own clock, in Unix milliseconds. Nothing if it has none, or was not asked yet.
     [[nodiscard]] virtual std::optional<std::uint64_t> clock_ms() const { return std::nullopt; }
     // True only for weft's own views of a store, which also list and read the objects inside parcels.
     [[nodiscard]] virtual bool shows_parcels() const { return false; }
 };
 
+// Fails with invalid_argument if `name` breaks the rule for names that object_store states, or is longer than
+// 512 bytes.
 [[nodiscard]] result<void> check_object_name(std::string_view name);
 
-// The store in a directory, which is made by the first `put`. Objects are files of the same names.
+// Opens the store in a directory. The first `put` creates the directory. Objects are files of the same names.
 [[nodiscard]] std::unique_ptr<object_store> open_directory_store(std::string directory);
 
 } // namespace weft

@@ -29,7 +29,7 @@ using tls_stream = net::ssl::stream<beast::tcp_stream>;
 using steady = std::chrono::steady_clock;
 using answer_parser = http::response_parser<http::vector_body<std::byte>>;
 
-// Services close connections that were idle for some seconds, and routers forget them without a word.
+// Services close connections that were idle for some seconds, and routers forget them silently.
 constexpr std::chrono::seconds idle_max{10};
 
 class http_connection final : public s3_connection {

@@ -24,16 +24,17 @@ struct xml_document {
     [[nodiscard]] std::string_view text_of(std::string_view name) const;
 };
 
-// Skips what it does not need: attributes, comments, declarations.
+// Reads XML in UTF-8. Skips attributes, comments and processing instructions. An unknown entity stays as it
+// is written.
 //
-//   bad_message   no XML, or cut off before the end of the outermost element
+//   bad_message   the XML is not well formed, is cut off, has a DTD, or is nested more than 32 deep
 [[nodiscard]] result<xml_document> read_xml(std::string_view text);
 
 // One answer to ListObjectsV2.
 struct s3_page {
     std::vector<stored_object> objects; // with their whole keys
     bool more = false;
-    std::string token; // asks for the next page; some services give none
+    std::string continuation_token; // requests the next page; some services give none
 };
 
 //   bad_message   another document

@@ -40,13 +40,13 @@ public:
     //   unreachable   no answer, in any try
     [[nodiscard]] result<s3_reply> ask(const s3_request& request, const expected& expect);
 
-    // What a refusal means to people: where, why, and the remedy.
+    // Turns a refusal into an error that says where, why, and the remedy.
     [[nodiscard]] tl::unexpected<error> refusal(const s3_request& request,
                                                 const s3_reply& reply) const;
 
-    // Called before each pause, with what went wrong.
-    void tell_waits(std::function<void(const std::string& why)> whom) {
-        on_wait_ = std::move(whom);
+    // Sets the callback that gets the reason before each pause.
+    void set_wait_callback(std::function<void(const std::string& why)> callback) {
+        on_wait_ = std::move(callback);
     }
 
     // The time in the last answer, in Unix milliseconds; nothing if there was none.

@@ -14,8 +14,8 @@ constexpr std::string_view s3_scheme = "s3://";
 // In the URL of an endpoint: there the bucket belongs, and not into the path.
 constexpr std::string_view bucket_in_host = "://{bucket}.";
 
-std::string first_of(const std::string& given, std::initializer_list<const char*> variables) {
-    return given.empty() ? from_environment(variables) : given;
+std::string first_of(const std::string& option, std::initializer_list<const char*> variables) {
+    return option.empty() ? from_environment(variables) : option;
 }
 
 bool is_bucket_name(std::string_view name) {

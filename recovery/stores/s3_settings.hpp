@@ -15,7 +15,7 @@ struct s3_settings {
     std::string host;      // as the header `host` has it
     std::string root_path; // before each key: "/bucket"; empty if the host's name has the bucket
     std::string region;
-    bool region_is_guessed = false;       // nobody named one, so the service may
+    bool region_is_guessed = false;       // no region was configured, so the service may name one
     bool endpoint_is_guessed = false;     // it is Amazon's in that region
     bool may_name_bucket_in_host = false; // if the service takes no bucket in the path
     std::string credentials_file = {};
@@ -24,7 +24,7 @@ struct s3_settings {
     unsigned tries = 7;
     std::uint32_t pause_ms_min = 100;
     std::uint32_t pause_ms_max = 5'000;
-    std::uint32_t quiet_ms_max = 30'000; // then a request on which nothing moves is given up
+    std::uint32_t quiet_ms_max = 30'000; // a request without progress for this long fails
     std::uint64_t answer_bytes_max = 64U
                                      << 20U; // more of an object is asked for in several requests
 };

@@ -8,7 +8,7 @@
 
 namespace weft {
 
-// What a program proves itself with to an S3 service. It belongs in no error, log or command line.
+// The credentials for an S3 service. They must never appear in an error, a log or a command line.
 struct s3_credentials {
     std::string key_id;
     std::string secret;

@@ -84,10 +84,11 @@ public:
             if (!reply->done) return service_->refusal(request, *reply);
             auto page = read_s3_page(reply->document);
             if (!page) return fail(page.error());
-            // Where a service gives no token, the last key says where to go on. One that knows only the first
-            // version of lists takes it as `marker`.
-            std::string field = page->token.empty() ? "start-after" : "continuation-token";
-            std::string next = page->token;
+            // Where a service gives no continuation token, the last key says where to go on. One that knows
+            // only the first version of lists takes it as `marker`.
+            std::string field =
+                page->continuation_token.empty() ? "start-after" : "continuation-token";
+            std::string next = page->continuation_token;
             if (next.empty() && !page->objects.empty()) next = page->objects.back().name;
             more = page->more;
             if (more && (next.empty() || next == request.query[field])) {
@@ -96,7 +97,7 @@ public:
                                 " gives the same page of its list again and again");
             }
             request.query[field] = next;
-            if (page->token.empty()) request.query["marker"] = next;
+            if (page->continuation_token.empty()) request.query["marker"] = next;
             for (stored_object& one : page->objects) {
                 if (!one.name.starts_with(root)) continue;
                 one.name.erase(0, root.size());
@@ -121,8 +122,8 @@ public:
     }
 
     std::optional<std::uint64_t> clock_ms() const override { return service_->clock_ms(); }
-    void tell_waits(std::function<void(const std::string& why)> whom) override {
-        service_->tell_waits(std::move(whom));
+    void tell_waits(std::function<void(const std::string& why)> callback) override {
+        service_->set_wait_callback(std::move(callback));
     }
     std::string place() const override {
         const s3_settings& settings = service_->settings();

@@ -7,9 +7,9 @@
 
 namespace weft {
 
-// The store at a URL: a directory, or "s3://bucket/prefix". Connects to nothing yet.
+// Opens the store at a URL: a directory, or "s3://bucket/prefix". Does not connect yet.
 //
-//   invalid_argument   no such kind of URL, or an option that does not fit
+//   invalid_argument   the kind of URL is unknown, or an option does not apply to it
 [[nodiscard]] result<std::unique_ptr<object_store>> open_store(const std::string& url,
                                                                const store_options& how = {});
 

@@ -6,6 +6,7 @@ crdt_tests = files(
   'dot_vector_test.cpp',
   'flag_test.cpp',
   'history_test.cpp',
+  'json_scanner_test.cpp',
   'laws_test.cpp',
   'map_test.cpp',
   'object_test.cpp',

@@ -64,8 +64,8 @@ BOOST_AUTO_TEST_CASE(values_have_one_order_as_values_heads_and_bytes) {
     };
     for (std::size_t i = 0; i < equal_ones.size(); ++i) {
         for (std::size_t k = 0; k < equal_ones.size(); ++k) {
-            for (const value& given : equal_ones[i]) {
-                value a = comparable(given);
+            for (const value& input : equal_ones[i]) {
+                value a = comparable(input);
                 value b = comparable(equal_ones[k][0]);
                 BOOST_TEST_INFO_SCOPE(to_string(a) << " and " << to_string(b));
                 BOOST_TEST((compare_as_sql(a, b) == (i <=> k)));

@@ -47,7 +47,7 @@ struct board {
     std::mutex lock;
     live_list<chore> list;
     chores drawn;
-    std::string told;
+    std::string reported;
     std::function<void(const chores&)> on_drawing = [](const chores&) {};
     scoped_subscription hold;
 
@@ -58,18 +58,18 @@ struct board {
     void take(const live_change& one) {
         std::lock_guard guard(lock);
         list.apply(one);
-        told +=
+        reported +=
             std::string(to_string(one.what)) + " " + one.key + " " + std::to_string(one.at) + "; ";
         if (one.is_last) on_drawing(drawn = list);
     }
-    // What it was told, once it has drawn that.
+    // The reported differences, once it has drawn that.
     std::string until(const chores& wanted) {
         wait_until([&] {
             std::lock_guard guard(lock);
             return drawn == wanted;
         });
         std::lock_guard guard(lock);
-        return std::exchange(told, {});
+        return std::exchange(reported, {});
     }
 };
 
@@ -154,19 +154,19 @@ BOOST_AUTO_TEST_CASE(each_kind_of_difference_is_told) {
     for (int i = 1; i <= 3; ++i) BOOST_REQUIRE(all.put("c:" + std::to_string(i), {"ann", i}));
     auto mine = all.live(where(&chore::owner) == "ann", order_by(&chore::due), first(2));
     board shown(mine);
-    auto told = [&] { return shown.until(mine.items().value()); };
-    BOOST_TEST(told() == "inserted c:1 0; inserted c:2 1; ");
+    auto reported = [&] { return shown.until(mine.items().value()); };
+    BOOST_TEST(reported() == "inserted c:1 0; inserted c:2 1; ");
     BOOST_REQUIRE(r->map("c:2").put("due", 0));
-    BOOST_TEST(told() == "moved c:2 0; ");
+    BOOST_TEST(reported() == "moved c:2 0; ");
     BOOST_REQUIRE(r->map("c:3").put("points", 1)); // not shown
     BOOST_TEST(!r->transact([](transaction& t) {
         (void)t.map("c:2").lww_register("points").increment();
         t.abort("no");
     }));
     BOOST_REQUIRE(r->map("c:1").put("points", 1));
-    BOOST_TEST(told() == "changed c:1 1; ");
+    BOOST_TEST(reported() == "changed c:1 1; ");
     BOOST_REQUIRE(all.remove("c:2"));
-    BOOST_TEST(told() == "removed c:2 0; inserted c:3 1; ");
+    BOOST_TEST(reported() == "removed c:2 0; inserted c:3 1; ");
     BOOST_REQUIRE(r->map("c:1").expire_after(std::chrono::milliseconds(30)));
     BOOST_TEST(shown.until({{"c:3", {"ann", 3, 1}}}) == "removed c:1 0; ");
 }

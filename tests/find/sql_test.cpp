@@ -543,15 +543,15 @@ BOOST_AUTO_TEST_CASE(a_watch_tells_each_other_answer) {
     place here;
     auto r = here.open("a");
     std::mutex lock;
-    text_rows told;
+    text_rows reported;
     auto take = [&](const result<sql_answer>& now) {
         std::lock_guard hold(lock);
-        told.push_back(in_one_line(now));
+        reported.push_back(in_one_line(now));
     };
     auto comes = [&](const std::string& last) {
         wait_until([&] {
             std::lock_guard hold(lock);
-            return !told.empty() && told.back().starts_with(last);
+            return !reported.empty() && reported.back().starts_with(last);
         });
     };
     {
@@ -564,12 +564,12 @@ BOOST_AUTO_TEST_CASE(a_watch_tells_each_other_answer) {
         BOOST_REQUIRE(r->map("t:2").put("a", 2));
         comes("2");
     }
-    BOOST_TEST(told == (text_rows{"0", "1", "2"}), boost::test_tools::per_element());
+    BOOST_TEST(reported == (text_rows{"0", "1", "2"}), boost::test_tools::per_element());
     {
         sql_watch time = sql_watch::open(*r, "select 'at ' || unixepoch()", {}, take).value();
         wait_until([&] {
             std::lock_guard hold(lock);
-            return told.size() > 4;
+            return reported.size() > 4;
         });
     }
     sql_watch wrong = sql_watch::open(*r, "selec", {}, take).value();

@@ -30,8 +30,8 @@ void skip_answer(std::string_view& answers) {
 
 } // namespace
 
-// Bytes of a client of the Redis door. The first byte says in what pieces they arrive; if it is 0, the client
-// comes from another machine.
+// Bytes of a client of the Redis server. The first byte says in what pieces they arrive; if it is 0, the
+// client comes from another machine.
 void redis(byte_view data) {
     std::string_view text = as_text(data);
     if (text.empty()) return;

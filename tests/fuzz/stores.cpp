@@ -46,7 +46,15 @@ private:
 
 std::string in_entities(std::string_view text) {
     std::string out;
-    for (char c : text) out += c == '&' ? "&amp;" : c == '<' ? "&#x3c;" : std::string(1, c);
+    for (char c : text) {
+        switch (c) {
+            case '&': out += "&amp;"; break;
+            case '<': out += "&#x3c;"; break;
+            case '>': out += "&gt;"; break;   // XML forbids "]]>" in text
+            case '\r': out += "&#13;"; break; // XML reads a bare one as a line feed
+            default: out += c;
+        }
+    }
     return out;
 }
 

@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(lists_are_read_from_any_sound_xml) {
     auto page = read_s3_page(*document);
     BOOST_REQUIRE(page.has_value());
     BOOST_TEST(page->more);
-    BOOST_TEST(page->token == "a&b==");
+    BOOST_TEST(page->continuation_token == "a&b==");
     BOOST_TEST(
         (page->objects == std::vector<stored_object>{{"a<b&unknown;", 12}, {"c&amp;d", ~0ULL}}));
 }
@@ -83,6 +83,24 @@ BOOST_AUTO_TEST_CASE(what_is_cut_off_or_no_list_is_refused) {
     auto html = read_s3_page(read_xml("<html><body>Log in</body></html>").value());
     BOOST_REQUIRE(!html.has_value());
     BOOST_TEST((html.error().code == errc::bad_message));
+}
+
+BOOST_AUTO_TEST_CASE(a_dtd_and_its_entities_are_refused) {
+    for (const char* dtd : {"<!DOCTYPE a>", "<!DOCTYPE a SYSTEM 'a.dtd'>", "<!ENTITY e 'x'>",
+                            "<!DOCTYPE a [<!ENTITY e 'x'>]>"})
+        BOOST_TEST(!read_xml(std::string(dtd) + "<a><b>&e;</b></a>").has_value());
+}
+
+BOOST_AUTO_TEST_CASE(xml_is_nested_at_most_32_deep) {
+    std::string text = "<a/>";
+    for (int depth = 1; depth <= 33; ++depth) {
+        BOOST_TEST(read_xml(text).has_value() == (depth <= 32));
+        text.insert(0, "<a>").append("</a>");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(white_space_before_the_xml_declaration_is_ignored) {
+    BOOST_TEST(read_xml(" \n <?xml version='1.0'?> <a><b>c</b></a>\n").value().text_of("b") == "c");
 }
 
 BOOST_AUTO_TEST_CASE(credentials_come_from_a_profile) {

@@ -30,7 +30,7 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 using net::ip::tcp;
 using s3_call = http::request<http::string_body>;
-using s3_told = http::response<http::string_body>;
+using s3_response = http::response<http::string_body>;
 
 std::string hashed(const std::string& text) {
     std::array<unsigned char, 32> out{};
@@ -80,16 +80,16 @@ std::string all_escaped(const std::string& text) {
     return out;
 }
 
-s3_told told_with(unsigned status, const std::string& body = {}) {
-    s3_told out{http::int_to_status(status), 11};
+s3_response respond_with(unsigned status, const std::string& body = {}) {
+    s3_response out{http::int_to_status(status), 11};
     out.body() = body;
     return out;
 }
 
-s3_told refuse(unsigned status, const std::string& code, const std::string& more = {}) {
-    return told_with(status, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>" + code +
-                                 "</Code>" + more + "<Message>The test says &quot;" + code +
-                                 "&quot;</Message></Error>");
+s3_response refuse(unsigned status, const std::string& code, const std::string& more = {}) {
+    return respond_with(status, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>" + code +
+                                    "</Code>" + more + "<Message>The test says &quot;" + code +
+                                    "&quot;</Message></Error>");
 }
 
 // What a request asks for, taken apart.
@@ -197,13 +197,13 @@ public:
             stream.read_some(net::buffer(&ignored, 1), failure); // until the other side gives up
             return false;
         }
-        s3_told out = is(s3_fault::internal_error)  ? refuse(500, "InternalError")
-                      : is(s3_fault::slow_down)     ? refuse(503, "SlowDown")
-                      : is(s3_fault::refused)       ? refuse(403, "AccessDenied")
-                      : is(s3_fault::hidden_error)  ? refuse(200, "InternalError")
-                      : is(s3_fault::empty_answer)  ? told_with(200)
-                      : is(s3_fault::expired_token) ? refuse(400, "ExpiredToken")
-                                                    : handle(request, what);
+        s3_response out = is(s3_fault::internal_error)  ? refuse(500, "InternalError")
+                          : is(s3_fault::slow_down)     ? refuse(503, "SlowDown")
+                          : is(s3_fault::refused)       ? refuse(403, "AccessDenied")
+                          : is(s3_fault::hidden_error)  ? refuse(200, "InternalError")
+                          : is(s3_fault::empty_answer)  ? respond_with(200)
+                          : is(s3_fault::expired_token) ? refuse(400, "ExpiredToken")
+                                                        : handle(request, what);
         if (is(s3_fault::lost_answer)) return false;
         std::array<char, 64> date{};
         std::time_t now = time_here();
@@ -248,7 +248,7 @@ public:
     std::time_t time_here() const { return std::time(nullptr) + how_.clock_ahead_s; }
 
     // The refusal of a request that is not signed as the rules of Amazon's documentation say.
-    std::optional<s3_told> check_signature(const s3_call& request, const asked& what) const {
+    std::optional<s3_response> check_signature(const s3_call& request, const asked& what) const {
         std::map<std::string, std::string> headers;
         for (const auto& field : request) {
             std::string name = field.name_string();
@@ -257,9 +257,10 @@ public:
             headers[name] = field.value();
         }
         std::map<std::string, std::string> stated;
-        std::string given = headers["authorization"];
-        for (const std::string& one :
-             parts_of(given.substr(std::min(given.find(' ') + 1, given.size())), ','))
+        std::string authorization = headers["authorization"];
+        for (const std::string& one : parts_of(
+                 authorization.substr(std::min(authorization.find(' ') + 1, authorization.size())),
+                 ','))
             stated[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
         auto scope = parts_of(stated["Credential"], '/');
         if (scope.size() != 5) return refuse(403, "AccessDenied");
@@ -304,7 +305,7 @@ public:
         return {};
     }
 
-    s3_told handle(const s3_call& request, const asked& what) {
+    s3_response handle(const s3_call& request, const asked& what) {
         std::string line = std::string(request.method_string()) + " " + what.key;
         for (const auto& [name, value] : what.query) line += " " + name;
         requests_.push_back(line);
@@ -321,22 +322,23 @@ public:
                           "Object requests with Object Lock parameters</Message>");
         switch (request.method()) {
             case http::verb::get: return what.key.empty() ? list(what) : get(request, what.key);
-            case http::verb::head: return told_with(objects_.contains(what.key) ? 200 : 404);
+            case http::verb::head: return respond_with(objects_.contains(what.key) ? 200 : 404);
             case http::verb::put:
                 return what.has("uploadId") ? put_part(request, what) : put(request, what.key);
             case http::verb::post:
                 return what.has("uploads") ? begin(what.key) : complete(request, what);
             case http::verb::delete_:
                 if (what.has("uploadId"))
-                    return told_with(uploads_.erase(what.of("uploadId")) != 0 ? 204 : 404);
+                    return respond_with(uploads_.erase(what.of("uploadId")) != 0 ? 204 : 404);
                 objects_.erase(what.key);
-                return told_with(204);
+                return respond_with(204);
             default: return refuse(405, "MethodNotAllowed");
         }
     }
 
     // The refusal of a condition that does not hold, or is not known.
-    std::optional<s3_told> check_condition(const s3_call& request, const std::string& key) const {
+    std::optional<s3_response> check_condition(const s3_call& request,
+                                               const std::string& key) const {
         if (request[http::field::if_none_match].empty()) return {};
         if (how_.conditions == s3_conditions::ignored) return {};
         if (how_.conditions == s3_conditions::refused) return refuse(501, "NotImplemented");
@@ -344,27 +346,27 @@ public:
         return {};
     }
 
-    s3_told put(const s3_call& request, const std::string& key) {
+    s3_response put(const s3_call& request, const std::string& key) {
         if (auto refused = check_condition(request, key)) return *refused;
         objects_[key] = request.body();
-        return told_with(200);
+        return respond_with(200);
     }
 
-    s3_told get(const s3_call& request, const std::string& key) {
+    s3_response get(const s3_call& request, const std::string& key) {
         auto found = objects_.find(key);
         if (found == objects_.end()) return refuse(404, "NoSuchKey");
         if (archived_.contains(key))
             return refuse(403, "InvalidObjectState", "<StorageClass>GLACIER</StorageClass>");
         std::string range(request[http::field::range]);
-        if (range.empty()) return told_with(200, found->second);
+        if (range.empty()) return respond_with(200, found->second);
         std::size_t dash = range.find('-');
         std::size_t first = std::stoull(range.substr(range.find('=') + 1, dash));
         std::size_t last = std::stoull(range.substr(dash + 1));
         if (first >= found->second.size()) return refuse(416, "InvalidRange");
-        return told_with(206, found->second.substr(first, last - first + 1));
+        return respond_with(206, found->second.substr(first, last - first + 1));
     }
 
-    s3_told list(const asked& what) const {
+    s3_response list(const asked& what) const {
         std::string out = "<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">";
         bool escaping = what.of("encoding-type") == "url";
         if (escaping) out += "<EncodingType>url</EncodingType>";
@@ -385,29 +387,29 @@ public:
         out += std::string("<IsTruncated>") + (more ? "true" : "false") + "</IsTruncated>";
         if (more && !how_.lists_as_version_1)
             out += "<NextContinuationToken>" + last + "</NextContinuationToken>";
-        return told_with(200, out + "</ListBucketResult>");
+        return respond_with(200, out + "</ListBucketResult>");
     }
 
-    s3_told begin(const std::string& key) {
+    s3_response begin(const std::string& key) {
         std::string id = "upload+" + std::to_string(++begun_) + "/&";
         uploads_[id].key = key;
-        return told_with(200, "<InitiateMultipartUploadResult><UploadId>upload+" +
-                                  std::to_string(begun_) +
-                                  "/&amp;</UploadId></InitiateMultipartUploadResult>");
+        return respond_with(200, "<InitiateMultipartUploadResult><UploadId>upload+" +
+                                     std::to_string(begun_) +
+                                     "/&amp;</UploadId></InitiateMultipartUploadResult>");
     }
 
-    s3_told put_part(const s3_call& request, const asked& what) {
+    s3_response put_part(const s3_call& request, const asked& what) {
         auto found = uploads_.find(what.of("uploadId"));
         if (found == uploads_.end() || found->second.key != what.key)
             return refuse(404, "NoSuchUpload");
         int number = std::stoi(what.of("partNumber"));
         found->second.parts[number] = request.body();
-        s3_told out = told_with(200);
+        s3_response out = respond_with(200);
         out.set(http::field::etag, "\"part" + std::to_string(number) + "\"");
         return out;
     }
 
-    s3_told complete(const s3_call& request, const asked& what) {
+    s3_response complete(const s3_call& request, const asked& what) {
         auto found = uploads_.find(what.of("uploadId"));
         if (found == uploads_.end() || found->second.key != what.key)
             return refuse(404, "NoSuchUpload");
@@ -423,7 +425,7 @@ public:
             return refuse(400, "InvalidPart");
         objects_[what.key] = whole;
         uploads_.erase(found);
-        return told_with(
+        return respond_with(
             200, "<CompleteMultipartUploadResult><Key>k</Key></CompleteMultipartUploadResult>");
     }
 

@@ -289,7 +289,7 @@ BOOST_AUTO_TEST_CASE(what_a_call_waits_for_is_told) {
     s3_bucket bucket;
     auto store = bucket.open();
     std::string reason;
-    store->tell_waits([&](const std::string& why) { reason = why; });
+    store->set_wait_callback([&](const std::string& why) { reason = why; });
     bucket.server.fail_next("GET", {s3_fault::slow_down});
     BOOST_TEST(store->list("").value().empty());
     BOOST_TEST(says(reason, "SlowDown"));

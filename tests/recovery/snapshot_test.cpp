@@ -223,14 +223,14 @@ BOOST_AUTO_TEST_CASE(a_snapshot_under_way_tells_how_far_it_is) {
                                  REQUIRE_GOOD(outcome);
                                  written = *outcome;
                              });
-    std::vector<std::uint64_t> told{0};
+    std::vector<std::uint64_t> reported{0};
     while (world.loop.run_one()) {
         std::uint64_t now = world.store->under_way_bytes();
-        if (now > told.back()) told.push_back(now);
+        if (now > reported.back()) reported.push_back(now);
     }
     BOOST_REQUIRE(written);
-    BOOST_TEST(told.size() > 3U);
-    BOOST_TEST(told.back() == written->size_bytes);
+    BOOST_TEST(reported.size() > 3U);
+    BOOST_TEST(reported.back() == written->size_bytes);
     BOOST_TEST(world.store->under_way_bytes() == 0U);
 }
 

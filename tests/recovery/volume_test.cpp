@@ -318,8 +318,8 @@ BOOST_AUTO_TEST_CASE(doubts_outlast_restarts_and_cleaning) {
 BOOST_AUTO_TEST_CASE(on_a_full_disk_writes_wait_in_memory_and_can_be_read) {
     volume_world world;
     world.open().value();
-    std::vector<bool> told;
-    world.store->tell({{}, [&](bool full) { told.push_back(full); }, {}});
+    std::vector<bool> reported;
+    world.store->tell({{}, [&](bool full) { reported.push_back(full); }, {}});
     world.directory.limit_to(100);
     world.append("a", "f", std::string(500, 'x'));
     bool durable = false;
@@ -333,7 +333,7 @@ BOOST_AUTO_TEST_CASE(on_a_full_disk_writes_wait_in_memory_and_can_be_read) {
     world.directory.limit_to(0);
     world.loop.run();
     BOOST_TEST(durable);
-    BOOST_TEST((told == std::vector{true, false}));
+    BOOST_TEST((reported == std::vector{true, false}));
     world.restart();
     BOOST_TEST((world.contents() == all));
 }
@@ -370,8 +370,8 @@ BOOST_AUTO_TEST_CASE(a_torn_volume_opens_on_a_full_disk_and_keeps_its_doubt) {
 BOOST_AUTO_TEST_CASE(after_a_failed_sync_every_write_and_sync_fails) {
     volume_world world;
     world.open().value();
-    int told = 0;
-    world.store->tell({{}, {}, [&](const error&) { ++told; }});
+    int reported = 0;
+    world.store->tell({{}, {}, [&](const error&) { ++reported; }});
     world.append("a", "f", "x");
     world.directory.fail(sim_fault{.code = errc::disk_full, .of = sim_operations::syncs});
     BOOST_TEST((world.sync().error().code == errc::io_failed));
@@ -379,7 +379,7 @@ BOOST_AUTO_TEST_CASE(after_a_failed_sync_every_write_and_sync_fails) {
     BOOST_TEST(!world.store->directory("a")->create("g"));
     BOOST_TEST(!world.store->sync_now());
     BOOST_TEST(!world.store->close());
-    BOOST_TEST(told == 1);
+    BOOST_TEST(reported == 1);
 }
 
 BOOST_AUTO_TEST_CASE(damage_to_any_byte_before_the_end_mark_is_refused_and_changes_nothing) {

@@ -1,5 +1,5 @@
 #include "clock/duration_text.hpp"
-#include "node/command_words.hpp"
+#include "node/command_options.hpp"
 #include "node/http/api.hpp"
 #include "node/size_text.hpp"
 
@@ -9,7 +9,7 @@
 #include <cmath>
 #include <sstream>
 
-// Words that several commands share.
+// Options that several commands share.
 namespace weft {
 namespace {
 
@@ -48,9 +48,9 @@ CLI::Validator whole_or_fraction() {
 } // namespace
 
 CLI::App& new_command(CLI::App& of, const std::string& name, const std::string& does,
-                      std::function<void()> when_given) {
+                      std::function<void()> on_parsed) {
     CLI::App& made = *of.add_subcommand(name, does);
-    made.callback(std::move(when_given));
+    made.callback(std::move(on_parsed));
     return made;
 }
 
@@ -87,16 +87,16 @@ void field_option(CLI::App& to, std::vector<std::string>& fields) {
         ->allow_extra_args(false);
 }
 
-void amount_and_bound(CLI::App& incr, incr_command& given) {
-    incr.add_option("N", given.by, "how much; 1 by default. A register takes fractions, too")
+void amount_and_bound(CLI::App& incr, incr_command& args) {
+    incr.add_option("N", args.by, "how much; 1 by default. A register takes fractions, too")
         ->type_name("NUMBER")
         ->transform(whole_or_fraction());
     auto* least =
-        incr.add_option("--at-least", given.at_least,
+        incr.add_option("--at-least", args.at_least,
                         "a bounded counter, made if it is not there, that never goes below BOUND")
             ->type_name("BOUND")
             ->transform(whole(INT64_MIN, INT64_MAX));
-    incr.add_option("--at-most", given.at_most, "the same, but never above BOUND")
+    incr.add_option("--at-most", args.at_most, "the same, but never above BOUND")
         ->type_name("BOUND")
         ->transform(whole(INT64_MIN, INT64_MAX))
         ->excludes(least);

@@ -1,4 +1,4 @@
-#include "node/process_facts.hpp"
+#include "node/process_info.hpp"
 
 #include <array>
 #include <fstream>

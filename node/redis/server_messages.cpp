@@ -1,16 +1,16 @@
-#include "node/redis/door_messages.hpp"
+#include "node/redis/server_messages.hpp"
 
 #include "base/codec.hpp"
 #include "base/limits.hpp"
+#include "node/redis/arguments.hpp"
 #include "node/redis/bounds.hpp"
-#include "node/redis/words.hpp"
 
 namespace weft {
 namespace {
 
 // An escape makes three bytes of one.
 constexpr std::size_t note_bytes_max = limits::published_bytes_max / 3 - 64;
-constexpr std::chrono::seconds door_silence_max{3 * redis_bounds::token_check_s + 1};
+constexpr std::chrono::seconds server_silence_max{3 * redis_bounds::access_token_check_s + 1};
 
 enum note_kind : std::uint8_t { part_note = 1, changed_note, all_note, repeat_note, question_note };
 
@@ -72,7 +72,7 @@ std::optional<message_parts::message> message_parts::take(const std::string& mem
     return follows && whole.good() && whole.at_end() ? std::optional(std::move(out)) : std::nullopt;
 }
 
-std::vector<std::string> subscriber_counts::tell(const counts& changed, bool are_all) {
+std::vector<std::string> subscriber_counts::announce(const counts& changed, bool are_all) {
     std::vector<std::string> out;
     byte_writer note = begin_note(are_all ? all_note : changed_note, ++number_);
     for (const auto& [channel, count] : changed) {
@@ -105,10 +105,10 @@ subscriber_counts::answer subscriber_counts::take(const std::string& member, std
     if (kind == question_note) {
         std::string_view asked = read_sized(in);
         if (asked.empty()) others_.erase(member); // it has started
-        return asked.empty() || asked == own_name ? answer::tell_all : answer::none;
+        return asked.empty() || asked == own_name ? answer::announce_all : answer::none;
     }
     if (kind != changed_note && kind != all_note && kind != repeat_note) return answer::none;
-    door& from = others_[member];
+    peer_server& from = others_[member];
     from.heard = now;
     if (kind == repeat_note) return number == from.number ? answer::none : answer::ask_it;
     if (kind == all_note) from.channels.clear();
@@ -124,7 +124,7 @@ subscriber_counts::answer subscriber_counts::take(const std::string& member, std
 
 void subscriber_counts::forget_silent(clock::time_point now) {
     std::erase_if(others_,
-                  [&](const auto& one) { return now - one.second.heard > door_silence_max; });
+                  [&](const auto& one) { return now - one.second.heard > server_silence_max; });
 }
 
 std::size_t subscriber_counts::of(std::string_view channel) const {

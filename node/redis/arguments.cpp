@@ -1,4 +1,4 @@
-#include "node/redis/words.hpp"
+#include "node/redis/arguments.hpp"
 
 #include "base/one_line.hpp"
 #include "base/reserved_key.hpp"
@@ -32,10 +32,10 @@ void append_escaped(std::string& to, std::string_view raw) {
 }
 
 template <class Real>
-std::optional<Real> real_by(std::string_view word, Real (*parse)(const char*, char**)) {
+std::optional<Real> real_by(std::string_view arg, Real (*parse)(const char*, char**)) {
     constexpr std::size_t digits_max = 5'000;
-    if (word.empty() || word.size() > digits_max || word[0] <= ' ') return std::nullopt;
-    std::string text(word);
+    if (arg.empty() || arg.size() > digits_max || arg[0] <= ' ') return std::nullopt;
+    std::string text(arg);
     char* end = nullptr;
     errno = 0;
     Real out = parse(text.c_str(), &end);
@@ -124,33 +124,31 @@ std::string_view bytes_of(const value& content, std::string& store) {
     return store.assign(digits.begin(), written.ptr);
 }
 
-std::optional<std::int64_t> integer_in(std::string_view word) {
-    std::size_t first = word.starts_with('-') ? 1 : 0;
-    if (word.size() == first || word[first] < '0' || word[first] > '9') return std::nullopt;
-    if (word[first] == '0' && word.size() > 1) return std::nullopt;
+std::optional<std::int64_t> integer_in(std::string_view arg) {
+    std::size_t first = arg.starts_with('-') ? 1 : 0;
+    if (arg.size() == first || arg[first] < '0' || arg[first] > '9') return std::nullopt;
+    if (arg[first] == '0' && arg.size() > 1) return std::nullopt;
     std::int64_t out = 0;
-    auto read = std::from_chars(word.data(), word.data() + word.size(), out);
-    if (read.ec != std::errc() || read.ptr != word.data() + word.size()) return std::nullopt;
+    auto read = std::from_chars(arg.data(), arg.data() + arg.size(), out);
+    if (read.ec != std::errc() || read.ptr != arg.data() + arg.size()) return std::nullopt;
     return out;
 }
 
-std::optional<long double> long_real_in(std::string_view word) {
-    return real_by(word, std::strtold);
+std::optional<long double> long_real_in(std::string_view arg) { return real_by(arg, std::strtold); }
+
+std::optional<double> real_in(std::string_view arg) {
+    if (auto whole = integer_in(arg)) return static_cast<double>(*whole);
+    return real_by(arg, std::strtod);
 }
 
-std::optional<double> real_in(std::string_view word) {
-    if (auto whole = integer_in(word)) return static_cast<double>(*whole);
-    return real_by(word, std::strtod);
-}
-
-std::optional<int> database_in(std::string_view word) {
-    auto number = integer_in(word);
+std::optional<int> database_in(std::string_view arg) {
+    auto number = integer_in(arg);
     if (!number || *number < 0 || *number >= redis_bounds::databases) return std::nullopt;
     return static_cast<int>(*number);
 }
 
-bool is_word(std::string_view word, std::string_view lower) {
-    return std::ranges::equal(word, lower, [](char a, char b) { return small_letter(a) == b; });
+bool is_keyword(std::string_view arg, std::string_view lower) {
+    return std::ranges::equal(arg, lower, [](char a, char b) { return small_letter(a) == b; });
 }
 
 // After a mismatch the newest star takes one more byte.

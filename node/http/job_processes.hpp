@@ -6,28 +6,29 @@
 
 namespace weft {
 
-// The processes of 'weft primary run --job' that are connected with this node, by the ids that they drew. Any
+// The processes of 'weft primary run --job' that are connected with this node, by their random ids. Any
 // thread.
-class job_runs {
+class job_processes {
 public:
-    void connected(const std::string& run) {
+    void connected(const std::string& process_id) {
         std::lock_guard hold(lock_);
         std::erase_if(all_, [](const auto& one) {
             return one.second.links == 0 && one.second.left_at + std::chrono::hours(24) < now();
         });
-        ++all_[run].links;
+        ++all_[process_id].links;
     }
-    void disconnected(const std::string& run) {
+    void disconnected(const std::string& process_id) {
         std::lock_guard hold(lock_);
-        entry& one = all_[run];
+        entry& one = all_[process_id];
         --one.links;
         one.left_at = now();
     }
     // Whether the program of that process may still be running. After its process has disconnected, it has
     // the time `stop` to end.
-    [[nodiscard]] bool may_run(const std::string& run, std::chrono::milliseconds stop) const {
+    [[nodiscard]] bool may_run(const std::string& process_id,
+                               std::chrono::milliseconds stop) const {
         std::lock_guard hold(lock_);
-        auto found = all_.find(run);
+        auto found = all_.find(process_id);
         if (found == all_.end()) return false;
         return found->second.links > 0 || now() < found->second.left_at + stop;
     }

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-// What Linux tells of processes in /proc.
+// Information about processes, read from /proc.
 namespace weft {
 
 // The path of this program's file, also after a newer release replaced it; "weft" where Linux does not say.

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-// The words of Redis, which are any bytes, as weft's names, values and numbers; and back.
+// Converts Redis arguments, which are any bytes, to weft's names, values and numbers, and back.
 namespace weft {
 
 // Names in weft are UTF-8. Each byte that is not valid UTF-8 becomes U+007F and two hexadecimal digits; so
@@ -24,21 +24,21 @@ namespace weft {
 [[nodiscard]] std::string_view bytes_of(const value& content, std::string& store);
 
 // Takes integers only as Redis writes them: no '+', no spaces, no zeros in front.
-[[nodiscard]] std::optional<std::int64_t> integer_in(std::string_view word);
+[[nodiscard]] std::optional<std::int64_t> integer_in(std::string_view arg);
 // These two also take "inf", but never NaN.
-[[nodiscard]] std::optional<long double> long_real_in(std::string_view word);
-[[nodiscard]] std::optional<double> real_in(std::string_view word);
+[[nodiscard]] std::optional<long double> long_real_in(std::string_view arg);
+[[nodiscard]] std::optional<double> real_in(std::string_view arg);
 
-// The number of a database; nothing if the word is no such number.
-[[nodiscard]] std::optional<int> database_in(std::string_view word);
+// The number of a database; nothing if the argument is no such number.
+[[nodiscard]] std::optional<int> database_in(std::string_view arg);
 
-// Compares without regard to capitals. `lower` must be in small letters.
-[[nodiscard]] bool is_word(std::string_view word, std::string_view lower);
+// Compares case-insensitively. `lower` must be in lower case.
+[[nodiscard]] bool is_keyword(std::string_view arg, std::string_view lower);
 
 // Patterns of KEYS and PSUBSCRIBE: * ? [a-c] [^a], and \ in front of a sign.
 //   cost    the product of both lengths, at worst
 [[nodiscard]] bool matches_pattern(std::string_view pattern, std::string_view text);
-// What the escaped names of all matches begin with.
+// The prefix that the escaped names of all matches share.
 [[nodiscard]] std::string_view beginning_of_pattern(std::string_view pattern);
 
 } // namespace weft

@@ -1,4 +1,4 @@
-#include "node/token_text.hpp"
+#include "node/access_token_text.hpp"
 
 #include "base/bytes.hpp"
 
@@ -15,26 +15,27 @@ constexpr std::size_t digits = 64;
 
 } // namespace
 
-std::string new_token(std::string_view pin) {
+std::string new_access_token(std::string_view pin) {
     std::array<unsigned char, digits / 2> random{};
     RAND_bytes(random.data(), random.size());
     std::string out = std::string(mark) + to_hex(std::as_bytes(std::span(random)));
     return pin.empty() ? out : out + "_" + std::string(pin);
 }
 
-// A token is random and cannot be guessed, so one round of SHA-256 is enough.
-std::string hash_of_token(std::string_view token) {
-    if (!token.starts_with(mark) || token.size() < mark.size() + digits) return {};
-    std::string_view secret = token.substr(mark.size(), digits);
+// An access token is random and cannot be guessed, so one round of SHA-256 is enough.
+std::string hash_of_access_token(std::string_view bearer_token) {
+    if (!bearer_token.starts_with(mark) || bearer_token.size() < mark.size() + digits) return {};
+    std::string_view secret = bearer_token.substr(mark.size(), digits);
     std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
     SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(), hash.data());
     return to_hex(std::as_bytes(std::span(hash)));
 }
 
-std::string pin_in_token(std::string_view token) {
+std::string pin_in_access_token(std::string_view bearer_token) {
     std::size_t end = mark.size() + digits;
-    return token.size() > end && token[end] == '_' ? std::string(token.substr(end + 1))
-                                                   : std::string();
+    return bearer_token.size() > end && bearer_token[end] == '_'
+               ? std::string(bearer_token.substr(end + 1))
+               : std::string();
 }
 
 } // namespace weft

@@ -14,23 +14,23 @@ class Option;
 class Validator;
 } // namespace CLI
 
-// The words of the command line, by what they are about.
+// Declares the commands and their options to CLI11, grouped by topic.
 namespace weft {
 
 // Called once the command line was read. Its argument is a function that makes the chosen command.
 using chosen_command = std::function<void(std::function<command()>)>;
 
-// Adds a command below `of`, which calls `when_given` once its words were read.
+// Adds a command below `of`, which calls `on_parsed` once its arguments are parsed.
 CLI::App& new_command(CLI::App& of, const std::string& name, const std::string& does,
-                      std::function<void()> when_given);
+                      std::function<void()> on_parsed);
 // The same for a command whose options fill a `Command`. Both returned objects live as long as `of`.
 template <class Command>
 std::pair<CLI::App&, Command&> new_command(CLI::App& of, const chosen_command& chosen,
                                            const std::string& name, const std::string& does) {
-    auto given = std::make_shared<Command>();
-    CLI::App& made = new_command(of, name, does,
-                                 [chosen, given] { chosen([given] { return command(*given); }); });
-    return {made, *given};
+    auto args = std::make_shared<Command>();
+    CLI::App& made =
+        new_command(of, name, does, [chosen, args] { chosen([args] { return command(*args); }); });
+    return {made, *args};
 }
 
 // A subcommand inherits the examples of its parent. This keeps only those that show the subcommand itself.
@@ -53,12 +53,12 @@ void describe_reset(CLI::App& app, const chosen_command& chosen);
 void describe_finding(CLI::App& app, const chosen_command& chosen);
 void describe_watching(CLI::App& app, const chosen_command& chosen);
 
-// The options of 'serve' that say where it archives.
-void archive_words(CLI::App& serve, archive_options& into);
+// The options of 'serve' for the archive.
+void add_archive_options(CLI::App& serve, archive_options& into);
 // The options of 'serve' for elections, --http-name, --probe and --redis.
-void primary_words(CLI::App& serve, serve_command& into);
-// The options that say how a store of objects is reached.
-void store_words(CLI::App& to, store_options& store);
+void add_primary_options(CLI::App& serve, serve_command& into);
+// The options for reaching an object store.
+void add_store_options(CLI::App& to, store_options& store);
 
 // --dir, for commands that work on the directory itself.
 void dir_option(CLI::App& to, std::string& dir);
@@ -72,12 +72,12 @@ void node_and_area(CLI::App& to, std::string& dir, std::string& area);
 void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern);
 void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area);
 // --hold of 'serve'.
-void hold_words(CLI::App& serve, std::vector<std::string>& into);
+void add_hold_option(CLI::App& serve, std::vector<std::string>& into);
 // The keys that a command is about, as an argument or by --prefix.
 void prefix_option(CLI::App& to, std::string& into);
 // The options of 'serve' for TLS, and for what it logs.
-void tls_words(CLI::App& serve, tls_files& into);
-void log_words(CLI::App& serve, log_settings& into);
+void add_tls_options(CLI::App& serve, tls_files& into);
+void add_log_options(CLI::App& serve, log_settings& into);
 // --type.
 void type_option(CLI::App& to, std::string& type);
 // For commands that write to one object: KEY, --type, --document, --dir, --area, --ack and --timeout.
@@ -95,7 +95,7 @@ void position_options(CLI::App& to, std::optional<std::uint64_t>& at, std::uint6
 // --expire.
 void expire_option(CLI::App& to, std::int64_t& life_ms);
 // N, --at-least and --at-most of 'incr'.
-void amount_and_bound(CLI::App& incr, incr_command& given);
+void amount_and_bound(CLI::App& incr, incr_command& args);
 // --type of 'import'.
 void type_of_records(CLI::App& lines, std::string& type);
 // --ack and --timeout of a write.

@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-// What the command line says about archives and backups.
+// The arguments of the commands about archives and backups.
 namespace weft {
 
 struct backup_command {
     std::string dir;
     std::string url;
-    std::string area; // only that one
+    std::string area; // back up only this area
     backup_options options;
     bool new_archive = false; // replaces an archive that is gone for good
     bool json = false;
@@ -41,7 +41,7 @@ struct restore_command {
 };
 
 struct revert_command {
-    bool yes = false; // no summary, and nobody is asked
+    bool yes = false; // print no summary, and ask for no confirmation
     std::string dir;
     std::string area;
     revert_request what;

@@ -1,4 +1,4 @@
-#include "node/redis/look_ahead.hpp"
+#include "node/redis/prefetch.hpp"
 
 #include "crdt/member_name.hpp"
 
@@ -21,7 +21,7 @@ public:
         all_.push_back({&in, in.approach(key), std::move(key)});
         all_.back().seen.fetch();
     }
-    // Tells `found` each search's number, with the entry that probably has its key.
+    // Calls `found` with each search's number, with the entry that probably has its key.
     template <class Found>
     void finish(Found found) {
         for (search& one : all_) one.entry = one.in->sight(one.seen, one.key);
@@ -45,28 +45,28 @@ private:
 } // namespace
 
 // A name that has to be escaped is not found here, which costs only time.
-void look_ahead(const map_store& root,
-                std::span<const std::span<const std::string_view>> commands) {
+void prefetch_commands(const map_store& root,
+                       std::span<const std::span<const std::string_view>> commands) {
     searches<map_store::children_type, child_ref> keys;
     searches<map_store::children_type, child_ref> fields;
     searches<add_wins_store<value>::map_type, value> elements;
-    std::vector<std::string> members; // never moved: `fields` looks at them
-    for (auto words : commands) keys.add(root.children(), {words[words.size() > 1 ? 1 : 0], {}});
+    std::vector<std::string> members; // never moved: `fields` points to them
+    for (auto args : commands) keys.add(root.children(), {args[args.size() > 1 ? 1 : 0], {}});
     keys.finish([&](std::size_t number, const map_store::children_type::entry& there) {
-        std::span<const std::string_view> words = commands[number];
+        std::span<const std::string_view> args = commands[number];
         if (const summed_register* sums = there.value.summed()) {
             __builtin_prefetch(&sums->rows());
             __builtin_prefetch(&sums->shown());
         }
-        if (words.size() < 3) return;
+        if (args.size() < 3) return;
         if (const auto* set = std::get_if<add_wins_store<value>>(&there.value.data()))
-            return elements.add(set->entries(), value::lent(value_kind::text, as_bytes(words[2])));
+            return elements.add(set->entries(), value::lent(value_kind::text, as_bytes(args[2])));
         const auto* map = std::get_if<map_store>(&there.value.data());
         if (map == nullptr) return;
         if (there.key.type().kind != type_kind::sorted_set)
-            return fields.add(map->children(), {words[2], {}});
+            return fields.add(map->children(), {args[2], {}});
         members.reserve(commands.size());
-        fields.add(map->children(), {members.emplace_back(member_name(words.back())), {}});
+        fields.add(map->children(), {members.emplace_back(member_name(args.back())), {}});
     });
     auto nothing = [](std::size_t, const auto&) {};
     fields.finish(nothing);
