@@ -1,7 +1,7 @@
 #include "find/collection.hpp"
 
 #include "find/matches.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/api/touch_feed.hpp"
 
 #include <exception>
 #include <mutex>
@@ -41,7 +41,9 @@ public:
         frozen_state objects;
     };
 
-    state(weak_replica of, object_query asked) : of_(std::move(of)), found_(std::move(asked)) {}
+    state(weak_replica of, object_query asked)
+        : of_(std::move(of)), found_(std::move(asked)),
+          touched_(found_.asked().prefix, fields_read_by(found_.asked())) {}
 
     [[nodiscard]] const weak_replica& of() const { return of_; }
     [[nodiscard]] const std::string& prefix() const { return found_.asked().prefix; }
@@ -50,8 +52,7 @@ public:
     [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) {
         auto open = of_.lock();
         if (!open) return fail(open.error());
-        driver& engine = (*open)->engine();
-        if (engine.inside() || driver::entered_area() != nullptr) {
+        if (touch_feed::is_inside_call(**open)) {
             return fail(errc::nested_transaction,
                         "a live result holds whole changes only: read it outside of the "
                         "transaction, or use `find` inside");
@@ -59,19 +60,14 @@ public:
         std::lock_guard hold(mutex_);
         // Freezing the state slows writers down, so the touched keys are checked first. Mostly none of them
         // matters.
-        auto taken = engine.with_open_core([&](core& c) { return take_keys(c); });
+        auto taken = touched_.take(**open);
         if (!taken) return fail(taken.error());
         note_touched(*taken);
         if (!reads_all_ && keys_to_read_.empty() && known == found_.shown().get())
             return std::nullopt;
 
         std::optional<frozen_state> objects;
-        taken = engine.with_open_core([&](core& c) -> result<touched_keys> {
-            auto frozen = (*open)->freeze();
-            if (!frozen) return fail(frozen.error());
-            objects.emplace(*frozen);
-            return take_keys(c);
-        });
+        taken = touched_.take(**open, &objects);
         if (!objects) return fail(taken.error());
         note_touched(*taken);
         read(*objects);
@@ -79,14 +75,6 @@ public:
     }
 
 private:
-    [[nodiscard]] result<touched_keys> take_keys(core& locked) {
-        if (!touched_) {
-            auto made = locked.basics.subscribers.collect(prefix(), fields_read_by(found_.asked()));
-            if (!made) return fail(made.error());
-            touched_ = std::move(*made);
-        }
-        return std::exchange(*touched_, {});
-    }
     void note_touched(const touched_keys& keys) {
         reads_all_ = reads_all_ || keys.is_all();
         if (reads_all_) return;
@@ -111,7 +99,7 @@ private:
     const weak_replica of_;
     std::mutex mutex_; // guards the members below; taken before the replica's lock
     matches found_;
-    std::shared_ptr<touched_keys> touched_;
+    touch_feed touched_;
     std::vector<std::string> keys_to_read_;
     bool reads_all_ = true;
 };
@@ -130,33 +118,33 @@ result<void> live_objects::for_each(const object_visitor& visit) const {
     return {};
 }
 
-result<scoped_subscription> live_objects::on_change(live_callback whom) const {
+result<scoped_subscription> live_objects::on_change(live_callback callback) const {
     auto open = state_->of().lock();
     if (!open) return fail(open.error());
     // If the area's state has not arrived yet, the callback gets the result when it arrives.
     if (auto now = state_->now(); !now && now.error().code != errc::not_here_yet)
         return fail(now.error());
-    auto told = std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());
-    auto tell = [kept = state_, told, whom = std::move(whom)] {
+    auto delivered =
+        std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());
+    auto deliver = [kept = state_, delivered, callback = std::move(callback)] {
         auto still = kept->of().lock();
-        auto now = kept->now(told->get());
+        auto now = kept->now(delivered->get());
         if (!still || !now || !*now) return;
-        auto before = std::exchange(*told, (*now)->rows);
-        std::exception_ptr thrown; // the other differences are told all the same
-        for (live_change& one : differences(*before, **told)) {
-            if (call_gate::has_ended_this_call() || (*still)->engine().calls().events_ended())
-                break;
+        auto before = std::exchange(*delivered, (*now)->rows);
+        std::exception_ptr thrown; // the other differences are delivered all the same
+        for (live_change& one : differences(*before, **delivered)) {
+            if (touch_feed::has_subscription_ended(**still)) break;
             if (one.what != live_change::kind::removed)
                 one.object = (*now)->objects.find_map(one.key);
             try {
-                whom(one);
+                callback(one);
             } catch (...) {
                 thrown = std::current_exception();
             }
         }
         if (thrown) std::rethrow_exception(thrown);
     };
-    return (*open)->on_touch(state_->prefix(), std::move(tell));
+    return (*open)->on_touch(state_->prefix(), std::move(deliver));
 }
 
 } // namespace weft

@@ -1,6 +1,6 @@
 #include "health/health.hpp"
 
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -9,38 +9,38 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t health_look_ms = 1'000;
+constexpr std::int64_t health_poll_ms = 1'000;
 constexpr std::chrono::milliseconds
     status_patience(200);                // how long callers wait for a fresh status
-constexpr std::int64_t stuck_ms = 5'000; // then a loop that does not turn counts as stuck
+constexpr std::int64_t stuck_ms = 5'000; // then a loop that runs no task counts as stuck
 
 } // namespace
 
 // What the loop notes for other threads.
 struct health::notes {
-    std::atomic<std::int64_t> turned_ns = 0;
-    std::atomic<bool> asked = false; // the loop is to look again, and has not yet
+    std::atomic<std::int64_t> polled_ns = 0;
+    std::atomic<bool> asked = false; // the loop is to poll again, and has not yet
     std::mutex lock;
     std::condition_variable fresh;
     replica_status last;
     instant noted; // when `last` was read
 };
 
-// Runs on the loop, and notes that the loop turns and what the status is. The replica owns it until it
+// Runs on the loop, and notes that the loop runs and what the status is. The replica owns it until it
 // closes.
 struct health::watch : std::enable_shared_from_this<watch> {
-    watch(driver& on, replica& who, std::shared_ptr<notes> to)
+    watch(engine_port& on, replica& who, std::shared_ptr<notes> to)
         : engine(on), of(who), into(std::move(to)) {}
 
     void begin() {
         alarm = engine.run().make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->look();
+            if (auto self = weak.lock()) self->poll();
         });
-        look();
+        poll();
     }
-    void look() {
+    void poll() {
         instant began = engine.now();
-        into->turned_ns = began.ns;
+        into->polled_ns = began.ns;
         into->asked = false;
         auto status = of.status();
         if (!status) return; // it closes
@@ -50,42 +50,43 @@ struct health::watch : std::enable_shared_from_this<watch> {
             into->noted = began;
         }
         into->fresh.notify_all();
-        alarm->set(engine.now().after_ms(health_look_ms));
+        alarm->set(engine.now().after_ms(health_poll_ms));
     }
 
-    driver& engine;
+    engine_port& engine;
     replica& of;
     std::shared_ptr<notes> into;
     std::unique_ptr<timer> alarm;
 };
 
 health::health(replica& of) : of_(of), notes_(std::make_shared<notes>()) {
-    notes_->turned_ns = of.engine().now().ns;
-    auto fresh = std::make_shared<watch>(of.engine(), of, notes_);
+    notes_->polled_ns = engine_port::of(of).now().ns;
+    auto fresh = std::make_shared<watch>(engine_port::of(of), of, notes_);
     watch_ = fresh;
-    of.engine().run().post([fresh, engine = of.engine().weak_from_this()]() mutable {
-        auto here = engine.lock();
-        if (!here || here->closed()) return;
-        here->keep(fresh);
-        fresh->begin();
-    });
+    engine_port::of(of).run().post(
+        [fresh, engine = std::weak_ptr(engine_port::of(of).shared())]() mutable {
+            auto here = engine.lock();
+            if (!here || here->closed()) return;
+            here->keep(fresh);
+            fresh->begin();
+        });
 }
 
 health::~health() {
-    if (auto still = watch_.lock()) of_.engine().let_go(still.get());
+    if (auto still = watch_.lock()) engine_port::of(of_).let_go(still.get());
 }
 
-void health::look_again() const {
+void health::poll_again() const {
     if (notes_->asked.exchange(true)) return;
-    of_.engine().run().post([watch = watch_] {
+    engine_port::of(of_).run().post([watch = watch_] {
         auto still = watch.lock();
-        if (still && still->alarm) still->look();
+        if (still && still->alarm) still->poll();
     });
 }
 
 result<void> health::alive() const {
-    if (of_.engine().closed()) return fail(of_.engine().why_closed());
-    std::int64_t still_ms = (of_.engine().now().ns - notes_->turned_ns) / 1'000'000;
+    if (engine_port::of(of_).closed()) return fail(engine_port::of(of_).why_closed());
+    std::int64_t still_ms = (engine_port::of(of_).now().ns - notes_->polled_ns) / 1'000'000;
     if (still_ms < stuck_ms) return {};
     return fail(errc::timed_out,
                 "the loop has not turned for " + std::to_string(still_ms / 1'000) + " s");
@@ -95,14 +96,14 @@ health_facts health::facts() const {
     health_facts out;
     {
         std::unique_lock hold(notes_->lock);
-        instant asked = of_.engine().now();
-        look_again();
+        instant asked = engine_port::of(of_).now();
+        poll_again();
         notes_->fresh.wait_for(hold, status_patience, [&] { return notes_->noted >= asked; });
         out.status = notes_->last;
     }
     out.primary = of_.primary();
     std::error_code unknown;
-    auto space = std::filesystem::space(of_.engine().environment().files.place(), unknown);
+    auto space = std::filesystem::space(engine_port::of(of_).environment().files.place(), unknown);
     if (!unknown) {
         out.disk_free_bytes = space.available;
         out.disk_bytes = space.capacity;

@@ -13,7 +13,7 @@ namespace weft {
 
 // The health of a running replica. It answers three questions:
 //
-//   alive            does the loop turn, and is the log usable? If not, only a restart helps
+//   alive            does the loop run, and is the log usable? If not, only a restart helps
 //   report().ready   may clients be sent to it?
 //   report           what is wrong, and why?
 //
@@ -21,16 +21,21 @@ namespace weft {
 // Destroy this object before the replica.
 class health {
 public:
+    // Begins to watch the replica.
     explicit health(replica& of);
+    // Stops watching.
     ~health();
     health(const health&) = delete;
     health& operator=(const health&) = delete;
 
-    // timed_out if the loop does not turn; if the replica is closed, the reason for that.
+    // timed_out if the loop is stuck; if the replica is closed, the reason for that.
     [[nodiscard]] result<void> alive() const;
+    // All findings: those about the replica, and those of the application's checks.
     [[nodiscard]] health_report report() const;
-    [[nodiscard]] std::string metrics() const; // in Prometheus' text format
+    // The replica's metrics, in Prometheus' text format.
+    [[nodiscard]] std::string metrics() const;
 
+    // Adds a check of the application. It replaces a check of the same name.
     void add(own_check what) { own_.add(std::move(what)); }
     // From now on the replica is not ready, for the reason `why`. It goes on working.
     void drain(std::string why);
@@ -40,7 +45,7 @@ private:
     struct watch;
     [[nodiscard]] health_facts facts() const;
     [[nodiscard]] health_report report_of(const health_facts& now) const;
-    void look_again() const;
+    void poll_again() const;
 
     replica& of_;
     std::shared_ptr<notes> notes_;

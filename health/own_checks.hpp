@@ -25,12 +25,16 @@ struct own_check {
 // Runs the checks of the application, and remembers how each one ended. From any thread.
 class own_checks {
 public:
+    // Begins without checks.
     own_checks();
-    ~own_checks(); // waits for checks that are running
+    // Waits for checks that are running.
+    ~own_checks();
     own_checks(const own_checks&) = delete;
     own_checks& operator=(const own_checks&) = delete;
 
-    void add(own_check what); // replaces a check of the same name
+    // Adds a check, and begins to run it. It replaces a check of the same name.
+    void add(own_check what);
+    // The latest outcome of each check.
     [[nodiscard]] std::vector<health_finding> findings() const;
 
 private:

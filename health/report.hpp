@@ -10,8 +10,10 @@
 
 namespace weft {
 
+// How bad a finding is.
 enum class health_level : std::uint8_t { pass, warn, fail };
-[[nodiscard]] std::string_view to_string(health_level level); // pass, warn, fail
+// "pass", "warn" or "fail".
+[[nodiscard]] std::string_view to_string(health_level level);
 
 // The outcome of one check.
 struct health_finding {
@@ -26,6 +28,7 @@ struct health_finding {
     std::string group = {};         // the group of an application's check
 };
 
+// The outcomes of all checks of a node.
 struct health_report {
     std::vector<health_finding> findings; // in a fixed order
     // The worst level. Trouble of other nodes counts as a warning at most.

@@ -2,7 +2,7 @@
 
 #include "node/unused_memory.hpp"
 #include "recovery/working_memory.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/api/replica_probe.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -29,11 +29,9 @@ memory_watch::memory_watch(replica& node, std::function<void(const std::function
 // The caller does not wait: a loop that hangs must not keep it from anything else.
 void memory_watch::ask_for_state_bytes() const {
     if (answer_->awaited.exchange(true)) return;
-    node_.engine().run().post([node = node_.engine().weak_from_this(), to = answer_] {
-        auto open = node.lock();
-        if (open && !open->closed()) {
-            to->state_bytes = open->with_core([](core& c) { return c.data.history.state_bytes(); });
-        }
+    replica_probe probe(node_);
+    probe.post([probe, to = answer_] {
+        if (probe.is_open()) to->state_bytes = probe.state_bytes();
         to->awaited = false;
     });
 }
@@ -51,7 +49,7 @@ void memory_watch::give_back() const {
     auto step = [round = round_] { give_back_unused(round); };
     step();
     server_(step);
-    node_.engine().run().post(step);
+    replica_probe(node_).post(step);
 }
 
 std::chrono::milliseconds memory_watch::look() {

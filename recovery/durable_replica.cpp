@@ -11,7 +11,8 @@
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/working_memory.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/api/replica_probe.hpp"
+#include "replica/runtime/engine_port.hpp"
 #include "transport/asio_loop.hpp"
 #include "transport/inproc.hpp"
 #include "transport/tcp.hpp"
@@ -36,16 +37,15 @@ class freed_memory {
 public:
     // On the loop, like all that follows.
     freed_memory(loop& run, time_source& time, replica& of)
-        : run_(run), time_(time), replica_(of), next_(run.make_timer([this] { look(); })) {
-        look();
+        : run_(run), time_(time), probe_(of), next_(run.make_timer([this] { poll(); })) {
+        poll();
     }
 
 private:
-    void look() {
+    void poll() {
         constexpr std::uint64_t much = std::uint64_t{32} << 20U;
         if (application_has_freed_memory()) return;
-        std::uint64_t state =
-            replica_.engine().with_core([](core& c) { return c.data.history.state_bytes(); });
+        std::uint64_t state = probe_.state_bytes();
         std::uint64_t resident = resident_bytes();
         std::uint64_t overhead =
             resident - std::min(state, resident); // includes the application's memory
@@ -64,9 +64,9 @@ private:
 
     loop& run_;
     time_source& time_;
-    replica& replica_;
+    replica_probe probe_;
     std::unique_ptr<timer> next_;
-    bool gave_back_ = false;           // at the last look
+    bool gave_back_ = false;           // at the last check
     std::uint64_t last_overhead_ = 0;  // memory beside the state
     std::uint64_t usual_overhead_ = 0; // the same after some was given back
 };
@@ -76,14 +76,14 @@ class memory_left {
 public:
     // On the loop, like all that follows.
     memory_left(loop& run, time_source& time, std::shared_ptr<memory_budget> budget)
-        : time_(time), budget_(std::move(budget)), next_(run.make_timer([this] { look(); })) {
-        look();
+        : time_(time), budget_(std::move(budget)), next_(run.make_timer([this] { poll(); })) {
+        poll();
     }
 
 private:
     // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
     // allocator keeps what a state gave back, so the states may grow to their peak again.
-    void look() {
+    void poll() {
         constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
         std::uint64_t used = budget_->used_bytes();
         peak_bytes_ = std::max(peak_bytes_, used);
@@ -193,7 +193,7 @@ void durable_replica::end::operator()(parts* owned) const {
     if (owned->home.left()) return;
     if (owned->run.in_loop_thread() || owned->run.in_application_call()) {
         owned->events.end_application();
-        if (owned->opened) owned->opened->engine().calls().end_events();
+        if (owned->opened) engine_port::of(*owned->opened).end_events();
         std::thread([owned] { delete owned; }).detach();
     } else {
         delete owned;
@@ -265,7 +265,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.opened = std::move(*opened);
     p.on_loop([&p] {
         p.freed.emplace(p.run, p.time, *p.opened);
-        p.left.emplace(p.run, p.time, p.opened->engine().options().memory);
+        p.left.emplace(p.run, p.time, engine_port::of(*p.opened).options().memory);
         return true;
     });
     return durable_replica(std::move(made));

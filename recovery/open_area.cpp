@@ -1,7 +1,7 @@
 #include "recovery/open_area.hpp"
 
 #include "recovery/archive/area_archiver.hpp"
-#include "recovery/archive/member_areas.hpp"
+#include "recovery/archive/full_members.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/volume.hpp"
 #include "replica/areas/area_set.hpp"
@@ -83,8 +83,9 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
     auto engine = open_engine(std::move(home), std::move(options),
                               {std::move(how.ties), how.expects_state, how.copied, how.cut});
     if (!engine) return engine;
-    resume_revert(*engine);
-    if (member.archive.areas) member.archive.areas->add(*engine);
+    std::shared_ptr<engine_port> port = (*engine)->port().shared();
+    resume_revert(port);
+    if (member.archive.areas) member.archive.areas->add(port);
     return engine;
 }
 

@@ -11,7 +11,7 @@ namespace weft {
 class area_set;
 class driver;
 
-// What an engine is told beside its options.
+// What an engine gets beside its options.
 struct engine_place {
     std::unique_ptr<area_ties> ties = std::make_unique<area_ties>();
     // Of another area than the common one, as in area_opening.

@@ -18,6 +18,7 @@
 #include "recovery/slow_strategies.hpp"
 #include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -306,11 +307,11 @@ public:
         auto finish = [this, done = std::move(done)](const result<void>& stored) {
             done(stored ? begin_log() : stored);
         };
-        under_way_ = store_identity_later(files_, run_, who_, finish);
+        in_progress_ = store_identity_later(files_, run_, who_, finish);
     }
 
     result<void> store(const replica_identity& next) override {
-        under_way_.reset();
+        in_progress_.reset();
         take(next);
         auto stored = store_identity(files_, who_);
         return stored ? begin_log() : stored;
@@ -341,7 +342,7 @@ private:
     wal& log_;
     identity who_; // the newest that was to be stored
     bool of_area_;
-    std::shared_ptr<void> under_way_;
+    std::shared_ptr<void> in_progress_;
 };
 
 } // namespace
@@ -442,12 +443,12 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     return engine;
 }
 
-result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& given) {
+result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& requested) {
     env& environment = home.doors;
-    if (auto good = check_options(given); !good) return fail(good.error());
-    replica_options options = given;
+    if (auto good = check_options(requested); !good) return fail(good.error());
+    replica_options options = requested;
     options.memory = std::make_shared<memory_budget>(options.memory_bytes_max);
-    options.conflict_rules = watched(given.conflict_rules, environment);
+    options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);
     if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
@@ -461,13 +462,13 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
         return fail(started.error());
     }
     write_again_later(engine->environment(), engine->options(), engine);
-    watch_contacts(engine);
-    resume_revert(engine);
+    std::shared_ptr<engine_port> port = engine->port().shared();
+    watch_contacts(port);
+    resume_revert(port);
     if (!options.archive.url.empty()) {
-        if (auto archiving = archive_continuously(engine); !archiving)
-            return fail(archiving.error());
+        if (auto archiving = archive_continuously(port); !archiving) return fail(archiving.error());
     }
-    back_up_regularly(engine);
+    back_up_regularly(port);
     return std::make_unique<replica>(std::move(engine));
 }
 

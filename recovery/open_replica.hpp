@@ -11,7 +11,7 @@
 
 namespace weft {
 
-// What an application or a simulator supplies to open a replica on doors of its own.
+// What an application or a simulator supplies to open a replica in an environment of its own.
 struct replica_home {
     env doors; // `doors.files` is the replica's directory
     transport_registry& transports;
@@ -30,22 +30,27 @@ struct replica_home {
 [[nodiscard]] result<std::unique_ptr<replica>> open_replica(replica_home home,
                                                             const replica_options& options);
 
-// A replica with real doors of its own: a loop in its own thread, a directory, and TCP, Unix and in-process
-// links. Replicas in one process reach each other at `inproc:NAME`. Use it like a pointer to the replica.
+// A replica with a real environment of its own: a loop in its own thread, a directory, and TCP, Unix and
+// in-process links. Replicas in one process reach each other at `inproc:NAME`. Use it like a pointer to the
+// replica.
 //
 // The replica runs only in the process that opened it, so open replicas after a fork() or daemon(3). In a
 // forked child its files and sockets are closed, and every call answers `closed`. Destroying it there does
 // not affect the parent.
 class durable_replica {
 public:
+    // Takes over the replica. The other object may then only be destroyed or assigned to.
     durable_replica(durable_replica&&) noexcept;
+    // Closes this object's replica, and takes over the other one.
     durable_replica& operator=(durable_replica&&) noexcept;
-    ~durable_replica(); // closes
+    // Closes the replica.
+    ~durable_replica();
 
     // The replica lives as long as this object. `auto& r = **weft::open_replica(...)` is closed already, and
     // Clang warns there. Keep what open_replica gives:
     //   auto opened = weft::open_replica(...); weft::replica& r = **opened;
     [[nodiscard]] replica& operator*() const WEFT_BORROWED { return get(); }
+    // The replica, for calls.
     [[nodiscard]] replica* operator->() const WEFT_BORROWED { return &get(); }
 
 private:
@@ -60,9 +65,10 @@ private:
     std::unique_ptr<parts, end> parts_;
 };
 
-// Opens a replica with real doors in `directory`, which is made if it is missing. `on_event` gets events
-// about links, peers and warnings, and is called like other callbacks. Without it, warnings go to standard
-// error. If the disk fails, the process is aborted, because its answers could not be trusted any more.
+// Opens a replica with a real environment in `directory`, which is made if it is missing. `on_event` gets
+// events about links, peers and warnings, and is called like other callbacks. Without it, warnings go to
+// standard error. If the disk fails, the process is aborted, because its answers could not be trusted any
+// more.
 //
 //   auto r = weft::open_replica("/var/lib/app", {.name = "berlin", .peers = {"tcp://oslo:7411"}});
 //   if (!r) return complain(r.error());

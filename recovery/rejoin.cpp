@@ -13,6 +13,7 @@
 #include "replica/api/object_content.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/vector_codec.hpp"
 
@@ -27,7 +28,7 @@ constexpr std::string_view rejoin_prefix = "rejoin-";
 // The identity file is put aside last, which shows that all other files are. It gets this name once all was
 // written again.
 constexpr std::string_view done_file = "identity.done";
-constexpr std::int64_t ready_look_ms = 200;    // whether the replica has the state of the cluster
+constexpr std::int64_t ready_poll_ms = 200;    // whether the replica has the state of the cluster
 constexpr std::int64_t areas_wait_ms = 60'000; // then another member may be asked
 constexpr std::size_t old_log_read_bytes = 256U << 10U;
 
@@ -90,7 +91,7 @@ public:
             fork_points ends;
             for (replica_id id : ids_) ends[id] = {has.at(id), has.at(id) + 1};
             sorter_.emplace(std::move(ends), std::move(has), log_->floor());
-            look_for_gap(engine);
+            check_for_gap(engine);
         }
         auto runs = log_->read(next_, old_log_read_bytes);
         if (!runs) return fail(runs.error());
@@ -103,7 +104,7 @@ public:
 
 private:
     // The old log may have dropped runs that a snapshot covers, though no other member ever got them.
-    void look_for_gap(driver& engine) {
+    void check_for_gap(driver& engine) {
         std::uint64_t missing = engine.with_core([this](core& c) {
             std::uint64_t out = 0;
             for (const auto& e : log_->floor().above(c.applied()))
@@ -201,7 +202,7 @@ private:
         bool ready = area_
                          ? !engine.ties().awaits
                          : engine.with_core([](core& c) { return c.links.membership.is_listed(); });
-        if (!ready || !engine.wait_for_room()) return later(ready_look_ms);
+        if (!ready || !engine.wait_for_room()) return later(ready_poll_ms);
         if (auto done = log_->write_piece(engine); !done) return give_up(done.error());
         if (log_->at_end()) end_log();
         later(0);
@@ -249,15 +250,15 @@ private:
         (void)all.open(areas_.begin()->first); // a member without any area waits for none
         // The areas learn of a link a little later than the common one.
         auto giver = giver_of(member);
-        if (std::exchange(giver_, giver) != giver || !giver) return later(ready_look_ms);
+        if (std::exchange(giver_, giver) != giver || !giver) return later(ready_poll_ms);
         all.when_peer(giver->second, peer_wait::until_it_gave_all,
                       member.now().after_ms(areas_wait_ms),
-                      [weak = weak_from_this()](const result<void>& given) {
+                      [weak = weak_from_this()](const result<void>& synced) {
                           auto self = weak.lock();
                           auto still = self ? self->member_.lock() : nullptr;
                           if (!still || still->closed()) return;
-                          self->giver_gave_all_ = given.has_value();
-                          self->later(ready_look_ms);
+                          self->giver_gave_all_ = synced.has_value();
+                          self->later(ready_poll_ms);
                       });
     }
 

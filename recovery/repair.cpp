@@ -358,10 +358,10 @@ result<repair_report> repair_history(env environment, const replica_options& opt
         report.needed = true;
         stopped = there.error().detail;
     }
-    std::size_t said = report.found.size();
+    std::size_t reported = report.found.size();
     salvage work(environment, options, report);
     if (auto read = work.read(known); !read) return fail(read.error());
-    if (report.found.size() == said) // every file is whole, but not all of them are there
+    if (report.found.size() == reported) // every file is whole, but not all of them are there
         report.found.push_back(stopped.substr(0, stopped.find(damage_remedy)));
     if (dry_run) return report;
     if (bad_identity) {

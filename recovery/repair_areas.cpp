@@ -55,7 +55,7 @@ result<void> write_salvaged(disk& into, const salvaged_files& files) {
     return {};
 }
 
-result<void> look_at_areas(env environment, const replica_options& options, repair_report& report) {
+result<void> check_areas(env environment, const replica_options& options, repair_report& report) {
     auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
     for (const auto& [area, files] : *all) {
@@ -133,7 +133,7 @@ result<void> repair_areas(env environment, const replica_options& options, bool 
         report.end_known = false;
         report.found.push_back(why.substr(0, why.find(damage_remedy)));
     }
-    if (dry_run) return look_at_areas(environment, options, report);
+    if (dry_run) return check_areas(environment, options, report);
     return whole ? repair_in_volume(environment, options, report)
                  : renew_volume(environment, options, report);
 }

@@ -37,8 +37,8 @@ result<std::unique_ptr<core>> load_one(env& environment, log_index at,
 
 // Reads only the headers of older snapshots; the running replica verifies the rest bit by bit. A snapshot of
 // another cluster is no disk fault, so it stops the start.
-result<void> look_at_older(env& environment, std::span<const snapshot_info> older,
-                           const replica_options& options, starting_state& out) {
+result<void> check_older(env& environment, std::span<const snapshot_info> older,
+                         const replica_options& options, starting_state& out) {
     for (const snapshot_info& one : older) {
         auto header = read_snapshot_header(environment.files, one.at, options.cluster);
         if (header) continue;
@@ -81,8 +81,8 @@ result<starting_state> load_newest(env& environment, std::span<const snapshot_in
         if (loaded) {
             out.state = std::move(*loaded);
             out.at = kept[i].at;
-            if (auto told = look_at_older(environment, kept.first(i), options, out); !told)
-                return fail(told.error());
+            if (auto checked = check_older(environment, kept.first(i), options, out); !checked)
+                return fail(checked.error());
             return out;
         }
         if (loaded.error().code != errc::log_damaged) return fail(loaded.error());

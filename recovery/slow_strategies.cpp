@@ -1,11 +1,11 @@
 #include "recovery/slow_strategies.hpp"
 
 #include "base/limits.hpp"
+#include "base/thread_safety.hpp"
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 namespace weft {
@@ -23,7 +23,7 @@ public:
         instant ended = time_.now();
         std::int64_t took_ms = ended.ms_since(began);
         if (took_ms < limits::strategy_ms_slow) return;
-        std::lock_guard hold(mutex_);
+        mutex_lock hold(mutex_);
         auto [place, fresh] = reported_at_.try_emplace(name, ended);
         if (!fresh && ended.ms_since(place->second) < limits::strategy_slow_said_ms) return;
         place->second = ended;
@@ -37,11 +37,11 @@ private:
     time_source& time_;
     loop& run_;
     event_sink& events_;
-    std::mutex mutex_; // reads come from any thread
-    std::map<std::string, instant> reported_at_;
+    checked_mutex mutex_; // reads come from any thread
+    std::map<std::string, instant> reported_at_ WEFT_GUARDED_BY(mutex_);
 };
 
-// Calls it under the watch, which is told also if it throws.
+// Calls it under the watch, which is notified also if it throws.
 template <class Function>
 auto timed(watch& by, const std::string& name, const std::function<std::string()>& of,
            const Function& asked) {

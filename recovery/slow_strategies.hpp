@@ -9,8 +9,8 @@ namespace weft {
 // reported as `conflict.slow_strategy`, also if it throws. Each name is reported at most once in
 // limits::strategy_slow_said_ms.
 //
-//   threads  any; what is to be said is posted to the loop
-//   doors    outlive what it gives, and its copies
+//   threads  any; reports are posted to the loop
+//   lifetime the environment outlives the result, and its copies
 [[nodiscard]] rules watched(const rules& all, env& environment);
 
 } // namespace weft

@@ -196,7 +196,7 @@ std::vector<std::string> sim_directory::names() const {
     return out;
 }
 
-// The syncs that are under way, ordered by the time at which they end. They are dropped with the disk.
+// The syncs that are in progress, ordered by the time at which they end. They are dropped with the disk.
 struct sim_disk::pending_syncs {
     struct one {
         std::function<result<void>()> finish;

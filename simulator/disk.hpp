@@ -32,6 +32,7 @@ struct sim_fault {
 // The directory has the same for its names.
 class sim_directory {
 public:
+    // An empty directory. `place` names it in messages.
     explicit sim_directory(directory_facts facts, std::string place = "sim")
         : facts_(std::move(facts)), place_(std::move(place)) {}
 
@@ -46,12 +47,16 @@ public:
     // copy only the contents of files, `overwrite` each.
     [[nodiscard]] std::unique_ptr<sim_directory> copy(directory_facts facts) const;
 
-    void fail(std::optional<sim_fault> fault); // nullopt heals it; counting starts again
-    [[nodiscard]] std::uint64_t operations() const { return operations_; } // since `fail`
-    [[nodiscard]] std::uint64_t waits() const { return waits_; } // calls of the blocking syncs
+    // Sets the fault, or removes it with nullopt. The count of operations starts again.
+    void fail(std::optional<sim_fault> fault);
+    // How many operations were counted since `fail`.
+    [[nodiscard]] std::uint64_t operations() const { return operations_; }
+    // How often a blocking sync was called.
+    [[nodiscard]] std::uint64_t waits() const { return waits_; }
 
     // From now on the disk has this size for all files together.
     void limit_to(std::uint64_t size) { size_ = size; }
+    // The size of the disk, and how much of it is free.
     [[nodiscard]] disk_space space() const;
 
     // Called from inside each operation that changes what a power cut would leave, after the change.
@@ -59,20 +64,26 @@ public:
 
     // For tests that damage files. These calls bypass faults, syncs and counts. The file must exist.
     [[nodiscard]] const bytes& contents(const std::string& name) const;
-    void overwrite(const std::string& name, bytes contents); // durable at once; creates
-    void alter(const std::string& name, bytes contents);     // the same, but keeps the file's facts
+    // Replaces or creates a file, durably and at once.
+    void overwrite(const std::string& name, bytes contents);
+    // As `overwrite`, but the file keeps its identity.
+    void alter(const std::string& name, bytes contents);
+    // Removes a file, durably and at once.
     void erase(const std::string& name);
     // Puts everything back as it was in `backup`, durably, and with the identity of each file. The facts of
     // the directory itself stay.
     void restore_in_place(const sim_directory& backup);
     // From now on syncs of files do nothing, and report success.
     void lie_about_syncs() { ignores_syncs_ = true; }
+    // The names of all files.
     [[nodiscard]] std::vector<std::string> names() const;
+    // The identity of the directory.
     [[nodiscard]] const directory_facts& facts() const { return facts_; }
     // Contents of removed files, for checkers that need what a replica has dropped. Numbered files form
     // series. A file is kept here if it was the first of its series when it was removed, and the series had
     // others.
     [[nodiscard]] const std::map<std::string, bytes>& removed() const { return removed_; }
+    // Empties `removed`.
     void forget_removed() { removed_.clear(); }
 
 private:
@@ -141,24 +152,36 @@ private:
 };
 
 // One process's view of a `sim_directory`. After a crash or kill of the directory it answers
-// `closed`, and syncs still under way are never answered.
+// `closed`, and syncs still in progress are never answered.
 class sim_disk final : public disk {
 public:
     // `sync_ms` gives the duration of each sync_later. `on`, `run` and `time` must outlive the disk.
     sim_disk(sim_directory& on, loop& run, time_source& time,
              std::function<std::int64_t()> sync_ms);
+    // Ends this process's view. The directory stays.
     ~sim_disk() override;
 
+    // As disk::lock.
     result<std::unique_ptr<directory_lock>> lock() override;
+    // As disk::facts.
     result<directory_facts> facts() override;
+    // As disk::list.
     result<std::vector<std::string>> list() override;
+    // As disk::create.
     result<std::unique_ptr<file>> create(std::string_view name) override;
+    // As disk::open.
     result<std::unique_ptr<file>> open(std::string_view name) override;
+    // As disk::rename.
     result<void> rename(std::string_view from, std::string_view to) override;
+    // As disk::remove.
     result<void> remove(std::string_view name) override;
+    // As disk::sync_directory.
     result<void> sync_directory() override;
+    // As disk::sync_directory_later.
     void sync_directory_later(std::function<void(result<void>)> done) override;
+    // As disk::space.
     disk_space space() override { return on_.space(); }
+    // As disk::place.
     std::string place() const override { return on_.place_; }
 
 private:

@@ -5,7 +5,8 @@
 #include "recovery/disk/wal.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/stores/store_url.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/api/replica_probe.hpp"
+#include "replica/runtime/engine_port.hpp"
 #include "replica/state/change_codec.hpp"
 #include "simulator/store.hpp"
 
@@ -91,11 +92,11 @@ result<void> host::start() {
     auto status = r.status();
     if (!status) return fail(status.error());
     runs_at_start_ = status->log_first + status->log_runs;
-    auto told = r.subscribe_prefix("", [this](const change_event& change) {
+    auto subscribed = r.subscribe_prefix("", [this](const change_event& change) {
         if (change.first.counter > 0) // an event without a dot reports keys after a state transfer
             seen_.push_back({change.first, change.stamp, change.local});
     });
-    if (!told) return fail(told.error());
+    if (!subscribed) return fail(subscribed.error());
     return {};
 }
 
@@ -124,7 +125,7 @@ void host::kill(bool power_lost) {
     } else {
         directory_->kill();
     }
-    process_->opened->engine().abandon();
+    replica_probe(*process_->opened).crash();
     process_.reset();
 }
 
@@ -154,9 +155,7 @@ void host::set_disk_fault(std::optional<sim_fault> fault) {
     disk_fault_ = fault.has_value();
 }
 
-version_vector host::applied() const {
-    return (*this)->engine().with_core([](core& c) { return c.applied(); });
-}
+version_vector host::applied() const { return engine_port::of(**this).position().applied; }
 
 version_vector host::durable() const {
     auto status = (*this)->status();
@@ -164,12 +163,11 @@ version_vector host::durable() const {
 }
 
 state_digest host::digest() const {
-    return (*this)->engine().with_core([](core& c) { return c.state().digest(); });
+    return engine_port::of(**this).with_state(
+        [](locked_state& locked) { return locked.objects().digest(); });
 }
 
-void host::check_invariants() const {
-    (*this)->engine().with_core([](core& c) { c.data.history.check_invariants(); });
-}
+void host::check_invariants() const { engine_port::of(**this).check_invariants(); }
 
 result<host::kept_runs> host::read_log() {
     // On a copy, so that a live directory is left alone.

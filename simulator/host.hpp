@@ -17,8 +17,11 @@ namespace weft::sim {
 // A running hash of all that happens, so that two runs of one seed can be compared.
 class trace {
 public:
+    // Adds a number to the hash.
     void add(std::uint64_t number);
+    // Adds bytes to the hash.
     void add(byte_view data);
+    // The hash of all that was added.
     [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
 private:
@@ -42,50 +45,75 @@ struct seen_change {
 };
 
 // One machine with a disk, on which a replica runs, dies and starts again. The replica is production code;
-// only its doors are simulated. Everything outside the process outlives it: the directory, and the error of
-// the clock.
+// only its environment is simulated. Everything outside the process outlives it: the directory, and the error
+// of the clock.
 class host {
 public:
     // `machine` is the name in the network. The member may have another name.
     host(surroundings& around, std::string machine, replica_options options);
+    // Kills the process as a power cut does, if one is up.
     ~host();
     host(const host&) = delete;
     host& operator=(const host&) = delete;
 
+    // Starts a process, which opens the replica.
     result<void> start();
-    result<void> stop();                                // a clean stop
-    result<repair_report> repair(bool dry_run = false); // while nothing runs
-    void kill(bool power_lost);                         // not from inside a task of this host
+    // Closes the replica cleanly, and ends the process.
+    result<void> stop();
+    // Repairs the directory. No process may be up.
+    result<repair_report> repair(bool dry_run = false);
+    // Kills the process. With `power_lost`, unsynced writes may be lost. Not from inside a task of this host.
+    void kill(bool power_lost);
 
+    // The process gets no processor until `resume`.
     void pause();
+    // Ends a pause.
     void resume();
+    // Whether a process is up.
     [[nodiscard]] bool up() const { return process_ != nullptr; }
+    // Whether the process is paused.
     [[nodiscard]] bool paused() const;
+    // Whether a process is up, is not paused, and has a disk that works.
     [[nodiscard]] bool active() const { return up() && !paused() && !failed_; }
 
+    // The replica. A process must be up.
     [[nodiscard]] replica& operator*() const;
+    // The replica, for calls. A process must be up.
     [[nodiscard]] replica* operator->() const { return &**this; }
 
+    // The machine's name in the network.
     [[nodiscard]] const std::string& name() const { return machine_; }
-    [[nodiscard]] replica_options& options() { return options_; } // for the next start
+    // The options for the next start.
+    [[nodiscard]] replica_options& options() { return options_; }
+    // The options for the next start.
     [[nodiscard]] const replica_options& options() const { return options_; }
     // Sets how the replica reaches an archive, from the next start on.
     void set_archive(archive_environment environment) { archive_ = std::move(environment); }
+    // The machine's disk.
     [[nodiscard]] sim_directory& directory() { return *directory_; }
     // Puts another disk into the machine. No process may be up.
     void replace_directory(std::unique_ptr<sim_directory> other);
+    // Sets by how much the machine's wall clock is off.
     void set_skew_ms(std::int64_t skew_ms);
-    void set_drift_ppm(std::int64_t drift_ppm) { drift_ppm_ = drift_ppm; } // from the next start
+    // Sets how many microseconds the wall clock gains in a second, from the next start on.
+    void set_drift_ppm(std::int64_t drift_ppm) { drift_ppm_ = drift_ppm; }
+    // Sets the fault of the disk, or removes it with nullopt.
     void set_disk_fault(std::optional<sim_fault> fault);
+    // Whether a fault of the disk is set.
     [[nodiscard]] bool disk_fault() const { return disk_fault_; }
-    void set_sync_ms(std::int64_t least, std::int64_t most) { // the duration of each sync_later
+    // Sets the range from which the duration of each sync_later is drawn.
+    void set_sync_ms(std::int64_t least, std::int64_t most) {
         sync_ms_min_ = least;
         sync_ms_max_ = most;
     }
 
+    // The operations that the replica has applied.
     [[nodiscard]] version_vector applied() const;
-    [[nodiscard]] version_vector durable() const; // according to the replica's own status
+    // The operations that are durable, according to the replica's own status.
+    [[nodiscard]] version_vector durable() const;
+    // The digest of the replica's state.
     [[nodiscard]] state_digest digest() const;
+    // Aborts the program if the replica's history is inconsistent.
     void check_invariants() const;
     // What read_log gives: all runs of the log in order, including those that the replica has dropped.
     // read_log also works while no process is up, and changes nothing.
@@ -93,17 +121,20 @@ public:
         std::uint64_t first = 0; // index of the first of them
         std::vector<bytes> all;
     };
+    // Reads all runs of the log: see kept_runs.
     [[nodiscard]] result<kept_runs> read_log();
 
     // The events of all processes that ran on this host, in order.
     [[nodiscard]] const std::vector<log_event>& events() const { return events_; }
+    // How many of `events` have that name.
     [[nodiscard]] std::size_t count(std::string_view what) const;
     std::function<void(const log_event&)> on_event; // called for each, inside the host's tasks
-    [[nodiscard]] bool failed() const { return failed_; } // its disk failed: it must be killed
+    // Whether the disk has failed. Then the process must be killed.
+    [[nodiscard]] bool failed() const { return failed_; }
 
-    // These two are about the process that is up: how many runs the log had at its start, and the changes
-    // that its subscribers were told of.
+    // How many runs the log had when the present process started.
     [[nodiscard]] std::uint64_t runs_at_start() const { return runs_at_start_; }
+    // The changes that the subscribers of the present process were notified of.
     [[nodiscard]] const std::vector<seen_change>& seen() const { return seen_; }
 
 private:
@@ -127,6 +158,7 @@ private:
     bool disk_fault_ = false;
 };
 
+// The identity for a new directory with that inode number.
 [[nodiscard]] directory_facts fresh_facts(std::uint64_t inode);
 
 } // namespace weft::sim

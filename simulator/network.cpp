@@ -43,9 +43,9 @@ public:
         latency_us_ = net_.random_.between(o.latency_us_min, o.latency_us_max);
         bytes_per_ms_ = net_.random_.between(o.bytes_per_ms_min, o.bytes_per_ms_max);
         if (!net_.traits_of) return;
-        sim_network::link_traits given = net_.traits_of(host_, peer_host_);
-        latency_us_ = given.latency_us;
-        bytes_per_ms_ = given.bytes_per_ms;
+        sim_network::link_traits traits = net_.traits_of(host_, peer_host_);
+        latency_us_ = traits.latency_us;
+        bytes_per_ms_ = traits.bytes_per_ms;
     }
 
     static void pair(const std::shared_ptr<sim_end>& a, const std::shared_ptr<sim_end>& b) {
@@ -113,7 +113,7 @@ public:
         hung_up_ = true;
     }
 
-    // The connection breaks: nothing that is under way arrives any more.
+    // The connection breaks: nothing that is in progress arrives any more.
     void cut() {
         ++cuts_;
         drop_queue();
@@ -124,7 +124,7 @@ public:
         });
     }
 
-    // This side takes the connection for dead. The other side gets the frames that were under way, late.
+    // This side takes the connection for dead. The other side gets the frames that were in progress, late.
     void close_late(std::int64_t late_ms) {
         if (lost_ || late_) return;
         late_.emplace();

@@ -45,7 +45,9 @@ enum class sim_partition : std::uint8_t {
 //   dial       takes a round trip. There is no answer through a partition, or from a host without power
 class sim_network {
 public:
+    // A network without hosts. `all` must outlive it.
     sim_network(sim_timeline& all, random_generator random, sim_network_options options);
+    // Drops the frames that would arrive late.
     ~sim_network();
     sim_network(const sim_network&) = delete;
     sim_network& operator=(const sim_network&) = delete;
@@ -55,24 +57,29 @@ public:
 
     // `partition` and `heal` each act on one direction.
     void partition(const std::string& from, const std::string& to, sim_partition how);
+    // Ends the partition in that direction.
     void heal(const std::string& from, const std::string& to);
+    // Ends all partitions.
     void heal_all();
-    // Ends every link between the two; what is under way is lost, and both sides are told.
+    // Ends every link between the two; what is in progress is lost, and both sides are notified.
     void cut(const std::string& a, const std::string& b);
-    // Ends every link between the two. `a` is told at once, and may dial again. Frames that `a` had under way
-    // reach `b` only after `late_ms`; then `b` is told, too. Frames that `b` sends meanwhile are lost.
+    // Ends every link between the two. `a` is notified at once, and may dial again. Frames that `a` had in
+    // progress reach `b` only after `late_ms`; then `b` is notified, too. Frames that `b` sends meanwhile are
+    // lost.
     void close_late(const std::string& a, const std::string& b, std::int64_t late_ms);
     // Makes the present links half-open: from now on no frame of `from` reaches `to`, and neither side is
-    // told.
+    // notified.
     void silence(const std::string& from, const std::string& to);
     // Limits the bandwidth of every link in one direction; 0 ends that.
     void slow(const std::string& from, const std::string& to, std::int64_t bytes_per_ms);
     // From now on each message arrives once.
     void end_duplicates() { options_.duplicates = 0; }
-    // The host's process was killed. If `power_lost`, its peers are not told that their links ended.
+    // The host's process was killed. If `power_lost`, its peers are not notified that their links ended.
     void host_gone(const std::string& host, bool power_lost);
+    // The host has power again, after `host_gone`.
     void host_back(const std::string& host);
 
+    // The latency and the bandwidth of a link.
     struct link_traits {
         std::int64_t latency_us = 0;
         std::int64_t bytes_per_ms = 0;
@@ -81,7 +88,8 @@ public:
     std::function<link_traits(const std::string& from, const std::string& to)> traits_of;
     // Called for every frame when the receiver gets it.
     std::function<void(const std::string& from, const std::string& to, byte_view body)> on_frame;
-    [[nodiscard]] std::size_t links() const; // how many are open
+    // How many links are open.
+    [[nodiscard]] std::size_t links() const;
 
 private:
     friend class sim_end;

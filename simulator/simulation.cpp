@@ -1,7 +1,7 @@
 #include "simulator/simulation.hpp"
 
 #include "base/check.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -61,8 +61,7 @@ bool simulation::equal() const {
     const host* first = nullptr;
     for (const auto& one : hosts_) {
         if (!one->up()) continue;
-        bool settled =
-            (*one)->engine().with_core([](core& c) { return c.data.history.own().is_sealed(); });
+        bool settled = !engine_port::of(**one).position().has_unsealed;
         if (!settled) return false;
         if (first == nullptr) first = one.get();
         if (one->applied() != first->applied() || one->digest() != first->digest()) return false;

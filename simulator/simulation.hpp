@@ -10,8 +10,10 @@
 
 namespace weft::sim {
 
+// The machines of a simulation.
 using hosts = std::vector<std::unique_ptr<host>>;
 
+// The seed and the network of a simulation.
 struct simulation_options {
     std::uint64_t seed = 1;
     sim_network_options network = {};
@@ -32,6 +34,7 @@ struct simulation_options {
 //   world.run_until([&] { return *b->counter("n").read() == 1; });
 class simulation {
 public:
+    // A simulation without machines.
     explicit simulation(simulation_options options);
     simulation(const simulation&) = delete;
     simulation& operator=(const simulation&) = delete;
@@ -39,16 +42,25 @@ public:
     // Adds a machine with the name of the replica. The replica is not started yet. If `listens`, others can
     // dial it at `sim:NAME`.
     host& add(replica_options options, bool listens = true);
+    // The machine of that name, which must exist.
     [[nodiscard]] host& at(std::string_view name) const;
+    // All machines, in the order in which they were added.
     [[nodiscard]] const hosts& all() const { return hosts_; }
 
+    // The network, for partitions and other faults.
     [[nodiscard]] sim_network& network() { return network_; }
+    // The virtual time and its events.
     [[nodiscard]] sim_timeline& timeline() { return timeline_; }
+    // The virtual time.
     [[nodiscard]] const sim_timeline& timeline() const { return timeline_; }
+    // The generator that the seed started.
     [[nodiscard]] random_generator& random() { return random_; }
-    [[nodiscard]] surroundings& around() { return around_; } // to make a host without `add`
+    // What a host needs that is made without `add`.
+    [[nodiscard]] surroundings& around() { return around_; }
+    // The virtual time, in milliseconds.
     [[nodiscard]] std::int64_t now_ms() const { return timeline_.now().ms_since({}); }
 
+    // Lets so much virtual time pass.
     void run_ms(std::int64_t ms);
     // Runs until `reached` is true; it is asked every 10 ms. False if that takes more than `ms_max`.
     bool run_until(const std::function<bool()>& reached, std::int64_t ms_max = 60'000);
@@ -59,6 +71,7 @@ public:
     // log.
     [[nodiscard]] bool equal() const;
 
+    // A hash of all that has happened. One seed always gives the same hash.
     [[nodiscard]] std::uint64_t trace_hash() const { return trace_.hash(); }
 
 private:

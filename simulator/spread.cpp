@@ -1,6 +1,7 @@
 #include "simulator/spread.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/primary_copy.hpp"
 #include "replica/runtime/driver.hpp"
 #include "simulator/simulation.hpp"
@@ -102,11 +103,11 @@ private:
         // Some links are needed only while members join. So the links are checked twice, with a pause in
         // which those are given up.
         bool linked = false;
-        for (int look = 0; look < 2; ++look) {
+        for (int attempt = 0; attempt < 2; ++attempt) {
             linked_ = 0;
             linked =
                 world_.run_until([&] { return all_linked(made) && world_.equal(); }, patience_ms);
-            if (look == 0) world_.run_ms(settling_ms);
+            if (attempt == 0) world_.run_ms(settling_ms);
         }
         if (!linked) return fail(errc::timed_out, "the members did not link as planned");
         return origin;

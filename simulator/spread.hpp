@@ -37,8 +37,11 @@ struct spread {
     std::optional<double> recovered_ms = {};
 };
 
+// The most members that simulate_spread takes.
 inline constexpr std::size_t spread_members_max = 1'000;
 
+// Simulates how one change spreads through the members of a scenario.
+//
 //   errors  invalid_argument: the members cannot be linked so, or an unknown name. over_limit: too many
 //           members. timed_out: the change did not come to all within a minute of virtual time
 [[nodiscard]] result<spread> simulate_spread(const spread_scenario& what);

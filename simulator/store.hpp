@@ -21,6 +21,7 @@ namespace weft::sim {
 // A store of objects outside of all simulated machines. Tests make it fail, slow or unreachable.
 class store_contents {
 public:
+    // An empty store. Its faults and delays are drawn from `seed`.
     store_contents(sim_timeline& all, std::uint64_t seed) : all_(all), random_(seed) {}
 
     std::map<std::string, bytes> objects;
@@ -29,13 +30,14 @@ public:
     bool unreachable = false; // all calls fail, and change nothing
     std::int64_t slow_ms = 5; // the longest wait before a job, and before its answer
     // For so long after a put, only the writer sees the object. Meanwhile another writer may put the same
-    // name, and is also told that it was the first. The later put stays.
+    // name, and is also notified that it was the first. The later put stays.
     std::int64_t unseen_ms = 0;
 
     std::uint64_t changes = 0; // how many calls wanted to change something
     // Once `changes` has reached this number, all calls fail, as if the caller had died there.
     std::uint64_t ends_at = UINT64_MAX;
 
+    // Opens the store for one user. This object must outlive the result.
     [[nodiscard]] std::unique_ptr<object_store> open();
     // How the replicas of hosts reach this store (host::set_archive).
     [[nodiscard]] archive_environment environment();

@@ -7,7 +7,7 @@ namespace weft {
 namespace {
 
 constexpr std::uint64_t wall_ms_at_start = 1'767'225'600'000; // the first of January 2026
-constexpr std::int64_t turn_ns = 1'000;
+constexpr std::int64_t task_ns = 1'000;
 
 } // namespace
 
@@ -115,7 +115,7 @@ private:
 };
 
 sim_loop::~sim_loop() {
-    if (scheduled_) all_.cancel(turn_at_);
+    if (scheduled_) all_.cancel(next_task_at_);
 }
 
 void sim_loop::post(std::function<void()> task) {
@@ -135,16 +135,16 @@ void sim_loop::resume() {
 void sim_loop::schedule() {
     if (scheduled_ || paused_ || tasks_.empty()) return;
     scheduled_ = true;
-    turn_at_ = all_.at({all_.now().ns + turn_ns}, [this] { turn(); });
+    next_task_at_ = all_.at({all_.now().ns + task_ns}, [this] { run_one(); });
 }
 
-void sim_loop::turn() {
+void sim_loop::run_one() {
     bool more = !paused_ && !tasks_.empty();
     while (more) { // tasks that are posted meanwhile need no event of their own
         auto task = std::move(tasks_.front());
         tasks_.pop_front();
         task();
-        more = !paused_ && !tasks_.empty() && all_.pass_to({all_.now().ns + turn_ns});
+        more = !paused_ && !tasks_.empty() && all_.pass_to({all_.now().ns + task_ns});
     }
     scheduled_ = false;
     schedule();

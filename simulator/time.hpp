@@ -15,17 +15,22 @@ namespace weft {
 // which they were asked for. Nothing here waits: the time jumps to the next event.
 class sim_timeline {
 public:
-    struct place { // names one event
+    // Names one event, for `cancel`.
+    struct place {
         std::uint64_t number = 0;
         std::size_t slot = 0;
     };
 
+    // The virtual time.
     [[nodiscard]] instant now() const { return now_; }
     // `task` runs at `when`, or now if that has passed.
     place at(instant when, std::function<void()> task);
-    void cancel(place which); // does nothing if it ran already
+    // Cancels an event. Does nothing if it ran already.
+    void cancel(place which);
 
-    bool run_one(); // false if nothing will ever happen
+    // Runs the next event. False if there is none.
+    bool run_one();
+    // Runs all events until `when`, and moves the time there.
     void run_until(instant when);
     // Lets the running event continue at `when`. If no other event is due until then, time moves on, and the
     // result is true. Otherwise the result is false, and the caller must schedule a new event with `at`.
@@ -62,9 +67,12 @@ public:
              std::int64_t drift_ppm = 0)
         : all_(all), boot_ns_(boot_ns), skew_ms_(skew_ms), drift_ppm_(drift_ppm) {}
 
+    // The monotonic clock.
     instant now() override { return {all_.now().ns + boot_ns_}; }
+    // The wall clock, in Unix milliseconds.
     std::uint64_t wall_ms() override;
-    void set_skew_ms(std::int64_t skew_ms) { skew_ms_ = skew_ms; } // the wall clock jumps
+    // Sets by how much the wall clock is off. It jumps.
+    void set_skew_ms(std::int64_t skew_ms) { skew_ms_ = skew_ms; }
     // The time of the timeline when this clock shows `local`.
     [[nodiscard]] instant on_timeline(instant local) const;
 
@@ -75,9 +83,12 @@ private:
     std::int64_t drift_ppm_;
 };
 
+// A random_source that a seed determines.
 class sim_random final : public random_source {
 public:
+    // Draws from that generator.
     explicit sim_random(random_generator from) : from_(from) {}
+    // The next number.
     std::uint64_t draw() override { return from_.next(); }
 
 private:
@@ -90,27 +101,33 @@ class sim_loop final : public loop {
 public:
     // Both outlive it, and it outlives its timers.
     sim_loop(sim_timeline& all, sim_time& time) : all_(all), time_(time) {}
+    // Drops the tasks that have not run.
     ~sim_loop() override;
 
+    // As loop::post.
     void post(std::function<void()> task) override;
+    // As loop::make_timer.
     std::unique_ptr<timer> make_timer(std::function<void()> task) override;
+    // Always true: a simulation has one thread.
     bool in_loop_thread() const override { return true; }
 
     // Simulates a process that gets no processor. No task runs until `resume`; then all run in order.
     void pause() { paused_ = true; }
+    // Ends a pause.
     void resume();
+    // Whether the loop is paused.
     [[nodiscard]] bool paused() const { return paused_; }
 
 private:
     class one_timer;
     void schedule();
-    void turn();
+    void run_one();
 
     sim_timeline& all_;
     sim_time& time_;
     std::deque<std::function<void()>> tasks_;
     bool scheduled_ = false;
-    sim_timeline::place turn_at_;
+    sim_timeline::place next_task_at_;
     bool paused_ = false;
 };
 

@@ -64,6 +64,18 @@ MORE_MEMBERS = {
     "replica_status": "a report that applications read: its fields are released, and it decides nothing",
 }
 
+# Outside replica/, only these files reach a running core. Jobs use engine_port, and node/ the public API.
+CORE_USERS = {
+    "recovery/open_replica.cpp": "starts the core, and gives it its driver",
+    "recovery/rejoin.cpp": "writes the changes of a removed member again, beside the mender",
+    "simulator/spread.cpp": "writes a list of a thousand members in one change",
+}
+# These include the engine's headers to build a core or a driver, and call none that runs.
+CORE_BUILDERS = ["recovery/open_area.cpp", "recovery/replay.hpp"]
+CORE_HEADERS = ["replica/core.hpp", "replica/parts.hpp", "replica/runtime/driver.hpp"]
+PORT_HEADER = "replica/runtime/engine_port.hpp"
+CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_core)\b|(\.|->)engine\(\)|\bcore ?&")
+
 # Foreign headers and the files that may name them. tests/, bench/ and examples/ may name any.
 FOREIGN = [
     (r"boost/(asio|beast)", ["transport/*.cpp", "transport/name_lookup.hpp", "transport/sockets.hpp",
@@ -267,6 +279,21 @@ def check_doors(tree):
                 tree.report(path, number, f"{match.group(0).strip('( ')} bypasses the environment of base/env.hpp")
 
 
+def check_core_reach(tree: Tree) -> None:
+    for path in tree.named(".cpp", ".hpp"):
+        if folder_of(path) in ("replica", "tests", "bench") or path in CORE_USERS:
+            continue
+        for number, line in enumerate(without_comments_and_strings(tree.text[path]).split("\n"), 1):
+            match = CORE_REACH.search(line)
+            if match:
+                tree.report(path, number, f"{match.group(0).lstrip('.->')} reaches the core: see CORE_USERS")
+        for number, _, name in tree.includes(path):
+            if name in CORE_HEADERS and path not in CORE_BUILDERS:
+                tree.report(path, number, f"{name} is the engine's own: see CORE_USERS")
+            elif name == PORT_HEADER and folder_of(path) in ("node", "examples"):
+                tree.report(path, number, f"{name} is not for applications")
+
+
 def check_linux(tree):
     for path in tree.named(".cpp", ".hpp"):
         if path.split("/")[0] in ("tests", "bench", "examples") or path in LINUX_FILES:
@@ -390,7 +417,7 @@ def check_versions(tree):
 
 
 CHECKS = [check_layers, check_parts, check_members, check_doors, check_linux, check_names, check_size, check_marks,
-          check_dead_files, check_planted, check_versions]
+          check_dead_files, check_planted, check_versions, check_core_reach]
 
 
 def main(arguments):

@@ -49,6 +49,18 @@ class TidyTest(unittest.TestCase):
         planted = {"base/bytes.cpp": '#include "base/bytes.hpp"\n#include "clock/dot.hpp"\n'}
         self.finds("base/bytes.cpp", 2, "base may not include clock/dot.hpp", planted)
 
+    def test_only_named_files_outside_the_engine_reach_the_core(self):
+        def tree(folder, name, text):
+            return {f"{folder}/meson.build": f"files('{name}')\n", f"{folder}/{name}": text}
+
+        for call in ("e.with_core(f);", "e.with_open_core(f);", "e.unlocked_core();", "r->engine();", "core& c;"):
+            self.finds("health/watch.cpp", 1, "reaches the core", tree("health", "watch.cpp", call + "\n"))
+        self.assertEqual(self.check(tree("recovery", "open_replica.cpp", "core& c;\n")), [])
+        for folder, header, rule in [("health", "replica/runtime/driver.hpp", "the engine's own"),
+                                     ("node", "replica/runtime/engine_port.hpp", "not for applications")]:
+            planted = {header: "#pragma once\n", **tree(folder, "watch.cpp", f'#include "{header}"\n')}
+            self.finds(f"{folder}/watch.cpp", 1, rule, planted)
+
     def test_replica_sees_only_what_a_link_is(self):
         planted = {
             "transport/link.hpp": "#pragma once\n",

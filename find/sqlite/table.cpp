@@ -1,6 +1,8 @@
 // The columns of a table, and the best way to its rows.
 #include "find/sqlite/table.hpp"
 
+#include "base/plain_text.hpp"
+
 #include <algorithm>
 #include <sqlite3.h>
 

@@ -12,7 +12,7 @@
 #include "node/wait_notice.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/open_replica.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/api/replica_probe.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -77,8 +77,9 @@ struct played_member {
     void lose() {
         lost = true;
         std::promise<void> gone;
-        at().engine().run().post([&] {
-            at().engine().abandon();
+        replica_probe probe(at());
+        probe.post([&] {
+            probe.crash();
             gone.set_value();
         });
         gone.get_future().wait();

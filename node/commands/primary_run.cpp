@@ -108,9 +108,9 @@ private:
 };
 
 // A job that runs once in the cluster, however many members were asked to run it. The node keeps its state.
-class named_job {
+class cluster_job {
 public:
-    explicit named_job(const primary_run_command& args) : args_(args) {
+    explicit cluster_job(const primary_run_command& args) : args_(args) {
         std::random_device chance;
         id_ = std::to_string((std::uint64_t{chance()} << 32U) | chance());
     }
@@ -257,7 +257,7 @@ int run(const primary_run_command& args) {
         say_error("weft: waits, for this cluster elects no primary before 'weft primary enable'");
     }
     auto allowed = std::make_shared<permission>(std::move(node));
-    std::optional<named_job> job;
+    std::optional<cluster_job> job;
     if (!args.job.empty()) job.emplace(args);
     std::thread([allowed, dir = args.dir,
                  target = job ? job->target() : target_of({"primary", "jobs"})] {
@@ -293,7 +293,7 @@ int run(const primary_run_command& args) {
                       "', which may not have run");
             return data_problem;
         } else {
-            named_job::decision_ decision_;
+            cluster_job::decision_ decision_;
             decision_.begins = may_run;
             if (job) {
                 decision_ = job->next(may_run ? now.fencing_token : 0);

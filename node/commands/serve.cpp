@@ -161,7 +161,7 @@ int run(const serve_command& args) {
     replica& node = **opened;
     health how(node);
     api routes(node);
-    routes.set_health(how);
+    routes.tells(how);
     routes.expects(args.dr);
     for (const configured_check& one : args.checks) how.add(check_of(one));
     runbook_worker runbooks(node, args.dir);

@@ -194,12 +194,12 @@ private:
 
     void print_csv(const json::array& columns, const json::array& rows) const {
         std::uint64_t formulas = 0;
-        auto print_line = [&](const json::array& cells) {
+        auto print_row = [&](const json::array& cells) {
             formulas += static_cast<std::uint64_t>(std::ranges::count_if(cells, is_formula));
             say_content(csv_line(cells, args_.spreadsheet));
         };
-        print_line(columns);
-        for (const json::value& row : rows) print_line(row.as_array());
+        print_row(columns);
+        for (const json::value& row : rows) print_row(row.as_array());
         if (formulas == 0 || args_.spreadsheet) return;
         flush_output();
         say_error("weft: note: a spreadsheet would read " + counted(formulas, "text") +

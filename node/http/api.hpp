@@ -74,7 +74,7 @@ public:
 
     explicit api(replica& node) : node_(node) {}
     // Sets the health that probes are answered from. It must outlive this object.
-    void set_health(health& how) { health_ = &how; }
+    void tells(health& how) { health_ = &how; }
     // Sets what the section [dr] of the configuration says.
     void expects(dr_settings what) { dr_ = std::move(what); }
     // Called by POST /v1/stop.

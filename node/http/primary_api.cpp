@@ -134,12 +134,13 @@ result<job_request> read_job_request(std::string_view body) {
     job_request out;
     std::int32_t status = -1;
     auto read = read_fields(body, {{"name", text("name", out.name)},
-                                   {"run", text("run", out.run)},
-                                   {"token", whole_number("token", out.token)},
+                                   {"run", text("run", out.process_id)},
+                                   {"token", whole_number("token", out.fencing_token)},
                                    {"status", whole_number("status", status)},
                                    {"once", flag("once", out.once)}});
     if (!read) return fail(read.error());
-    if (out.run.size() > limits::name_bytes_max) return fail(wrong_field("run", "a short text"));
+    if (out.process_id.size() > limits::name_bytes_max)
+        return fail(wrong_field("run", "a short text"));
     if (status >= 0) out.status = status;
     return out;
 }
@@ -154,8 +155,8 @@ void api::run_named_job(const http_request& request, const reply_function& reply
     const std::optional<named_job>& job = *found;
     primary_status now = node_.primary();
     std::chrono::milliseconds stop(now.settings.stop_ms);
-    bool own = job && job->run == asked->run;
-    bool mine = own && job->token == asked->token;
+    bool own = job && job->run == asked->process_id;
+    bool mine = own && job->token == asked->fencing_token;
     bool ended = job && job->ended_ms != 0;
     // What an earlier primary began has ended before this one may run anything. Fencing token 0: its process
     // is gone.
@@ -182,13 +183,13 @@ void api::run_named_job(const http_request& request, const reply_function& reply
     } else {
         bool interrupted = job && !ended && !runs;
         bool caught_up = !now.past.empty() && now.past.front().caught_up_ms != 0;
-        if (asked->token == 0 || ended || (runs && !own) || (interrupted && asked->once) ||
-            !now.here || now.token != asked->token || !caught_up)
+        if (asked->fencing_token == 0 || ended || (runs && !own) || (interrupted && asked->once) ||
+            !now.here || now.token != asked->fencing_token || !caught_up)
             return reply(ok(answer));
         next.tries += mine ? 0 : 1;
         next.member = node_.name();
-        next.token = asked->token;
-        next.run = asked->run;
+        next.token = asked->fencing_token;
+        next.run = asked->process_id;
         next.begun_ms = node_.wall_ms();
         answer["begins"] = true;
         answer["again"] = next.tries > 1;

@@ -2,6 +2,7 @@
 #include "clock/hlc.hpp"
 #include "crdt/object.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/api/replica_probe.hpp"
 
 #include <boost/json.hpp>
 
@@ -48,12 +49,10 @@ public:
 
 private:
     struct search;
-    void go_on(const std::shared_ptr<search>& under_way);
-    [[nodiscard]] static hlc look_up(driver& engine, dot operation);
+    void go_on(const std::shared_ptr<search>& pending);
 
-    std::weak_ptr<driver> engine_;
-    std::optional<log_index> counted_; // changes_ counts up to here; both under the replica's lock
-    std::uint64_t changes_ = 0;
+    replica_probe probe_;
+    replica_probe::change_count count_;
     std::map<dot, hlc> known_; // on the loop
 };
 

@@ -138,7 +138,7 @@ void describe_command(redis_reply_writer& out, const redis_command* one) {
     if (one == nullptr) return out.null();
     out.array(10);
     out.bulk(one->name);
-    out.integer(one->args);
+    out.integer(one->arity);
     out.set(one->is(redis_command::reads | redis_command::writes) ? 1 : 0);
     if (one->is(redis_command::reads)) out.status("readonly");
     if (one->is(redis_command::writes)) out.status("write");
@@ -149,7 +149,7 @@ void describe_command(redis_reply_writer& out, const redis_command* one) {
 
 void keys_of_command(redis_call& c) {
     const redis_command* one = find_redis_command(c.args[2]);
-    auto count_of_args = static_cast<int>(c.size() - 2);
+    auto arg_count = static_cast<int>(c.size() - 2);
     if (one == nullptr) refuse("Invalid command specified");
     // These say how many keys follow.
     int counted_at = 0;
@@ -157,16 +157,16 @@ void keys_of_command(redis_call& c) {
         if (one->name.starts_with(name)) counted_at = 1 + one->first_key;
     }
     if (one->first_key == 0 && counted_at == 0) refuse("The command has no key arguments");
-    if (one->args > 0 ? count_of_args != one->args : count_of_args < -one->args)
+    if (one->arity > 0 ? arg_count != one->arity : arg_count < -one->arity)
         refuse("Invalid number of arguments specified for command");
     std::span<const std::string_view> args = c.args.subspan(2);
     std::vector<std::string_view> keys;
-    int last = one->last_key < 0 ? count_of_args + one->last_key : one->last_key;
+    int last = one->last_key < 0 ? arg_count + one->last_key : one->last_key;
     for (int at = one->first_key; at > 0 && at <= last; at += one->key_step)
         keys.push_back(args[static_cast<std::size_t>(at)]);
     if (counted_at > 0) {
         std::int64_t count = integer_in(args[static_cast<std::size_t>(counted_at)]).value_or(0);
-        if (count < 1 || count >= count_of_args - counted_at)
+        if (count < 1 || count >= arg_count - counted_at)
             refuse("Invalid arguments specified for command");
         keys.insert(keys.end(), args.begin() + counted_at + 1,
                     args.begin() + counted_at + 1 + count);

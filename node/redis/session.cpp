@@ -101,8 +101,8 @@ bool redis_session::work() {
 std::string redis_session::refusal_of(const request& one) const {
     if (one.command == nullptr) return unknown_command(one.args);
     const redis_command& what = *one.command;
-    auto count_of_args = static_cast<int>(one.args.size());
-    if (what.args > 0 ? count_of_args != what.args : count_of_args < -what.args)
+    auto arg_count = static_cast<int>(one.args.size());
+    if (what.arity > 0 ? arg_count != what.arity : arg_count < -what.arity)
         return "ERR " + wrong_count_of(what.name);
     if (what.is(flag::before_auth)) return {};
     if (!client.is_admitted()) return "NOAUTH Authentication required.";

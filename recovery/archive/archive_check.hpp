@@ -10,6 +10,8 @@
 
 namespace weft {
 
+class engine_port;
+
 class replica;
 
 // Compares a member with its archive, one area at a time, and mends what differs.
@@ -26,23 +28,23 @@ class replica;
 // Works beside the rounds of the archive, and counts time in their intervals. Loop thread only.
 class archive_check : public std::enable_shared_from_this<archive_check> {
 public:
-    explicit archive_check(const std::shared_ptr<driver>& member);
+    explicit archive_check(const std::shared_ptr<engine_port>& member);
 
     // The empty name is the common area.
-    void look_at(const std::string& area);
+    void request_check(const std::string& area);
     // After each round that succeeded.
-    void tick(driver& member);
+    void tick(engine_port& member);
     // Fills in `missing`, `gaps` and `only_there`.
     void describe(archive_status& out) const;
 
 private:
     struct inquiry { // into one area, until all is well there
         instant due;
-        int looks = 0;
+        int checks = 0;
         std::vector<missing_runs> asked; // of the members
         instant answered;                // by then they have answered
         bool backed_up = false;
-        version_vector awaited; // what the archive had at the last look
+        version_vector awaited; // what the archive had at the last check
         std::optional<instant> lacks_since;
     };
     struct findings {
@@ -52,19 +54,20 @@ private:
     };
     using names = std::vector<std::string>;
 
-    void take_areas(driver& member, const result<names>& archived);
-    void send_request(driver& member);
-    void take_request(driver& member, const result<void>& sent);
-    void go_on(driver& member);
-    void take_survey(driver& member, const result<archive_survey>& found);
-    void judge_holes(driver& member, driver& area, const archive_survey& found);
-    [[nodiscard]] bool begin_fetching(driver& member, driver& area, const archive_survey& found);
-    void back_up(driver& member, driver& area);
+    void take_areas(engine_port& member, const result<names>& archived);
+    void send_request(engine_port& member);
+    void take_request(engine_port& member, const result<void>& sent);
+    void go_on(engine_port& member);
+    void take_survey(engine_port& member, const result<archive_survey>& found);
+    void judge_holes(engine_port& member, engine_port& area, const archive_survey& found);
+    [[nodiscard]] bool begin_fetching(engine_port& member, engine_port& area,
+                                      const archive_survey& found);
+    void back_up(engine_port& member, engine_port& area);
     void fetch();
-    void take_runs(driver& member, const result<std::vector<shared_bytes>>& runs);
-    void end_fetching(driver& member, const std::string& why_not_all);
-    void end_look(driver& member, bool again);
-    [[nodiscard]] driver& area_of(driver& member) const;
+    void take_runs(engine_port& member, const result<std::vector<shared_bytes>>& runs);
+    void end_fetching(engine_port& member, const std::string& why_not_all);
+    void end_check(engine_port& member, bool again);
+    [[nodiscard]] engine_port& area_of(engine_port& member) const;
 
     archive_worker archive_;
     std::int64_t interval_ms_;
@@ -74,10 +77,10 @@ private:
     std::map<std::string, inquiry> open_;      // by area
     std::map<std::string, findings> findings_; // by area; only of those that have some
     std::vector<missing_runs> wanted_;         // for the next request
-    std::set<replica_id> told_removed_; // ids of removed members of which the archive has more
-    instant request_ends_;              // an earlier process may have left one
+    std::set<replica_id> reported_removed_; // ids of removed members of which the archive has more
+    instant request_ends_;                  // an earlier process may have left one
 
-    // Of the look that is under way.
+    // Of the check that is in progress.
     bool busy_ = false;
     std::string area_;
     std::shared_ptr<replica> kept_; // the area, unless it is the common one or stays closed

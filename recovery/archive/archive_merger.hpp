@@ -9,34 +9,36 @@
 
 namespace weft {
 
+class engine_port;
+
 // Decides when a member merges the objects of its archive (merge.hpp), and when it deletes those that became
 // needless. That happens a while later, because somebody may just be listing them. Works beside the rounds of
 // the archive, and counts time in their intervals. Loop thread only.
 class archive_merger : public std::enable_shared_from_this<archive_merger> {
 public:
-    explicit archive_merger(const std::shared_ptr<driver>& member);
+    explicit archive_merger(const std::shared_ptr<engine_port>& member);
 
     // After each round that succeeded. While a member of an older release may read the archive, `merges` is
     // false, and parcels are only unpacked.
-    void tick(driver& member, bool merges);
+    void tick(engine_port& member, bool merges);
 
 private:
     using steps = std::vector<merge_step>;
     using names = std::vector<std::string>;
 
-    void go_on(driver& member);
-    void take_areas(driver& member, const result<names>& all);
-    void take_plan(driver& member, const result<steps>& planned);
-    void take_needless(driver& member, const result<names>& needless);
-    void take_removal(driver& member, const result<void>& removed);
-    void give_up(driver& member, const error& why);
-    [[nodiscard]] instant after(driver& member, std::int64_t intervals) const;
+    void go_on(engine_port& member);
+    void take_areas(engine_port& member, const result<names>& all);
+    void take_plan(engine_port& member, const result<steps>& planned);
+    void take_needless(engine_port& member, const result<names>& needless);
+    void take_removal(engine_port& member, const result<void>& removed);
+    void give_up(engine_port& member, const error& why);
+    [[nodiscard]] instant after(engine_port& member, std::int64_t intervals) const;
 
     archive_worker archive_;
     std::int64_t interval_ms_;
     bool busy_ = false;
     bool failure_reported_ = false;
-    instant next_look_;
+    instant next_poll_;
     instant next_common_;
     instant next_areas_;
     std::deque<std::string>

@@ -415,7 +415,7 @@ result<void> archive_reader::add_causes(version_vector& upto, version_vector clo
         auto next = upto.above(closed).front();
         auto run = runs({next.replica, closed.at(next.replica) + 1});
         if (!run) return fail(run.error());
-        if (!*run) return {}; // whoever wants to go there is told
+        if (!*run) return {}; // whoever wants to go there is notified
         auto decoded = decode_run((**run).view);
         if (!decoded) return fail(errc::log_damaged, decoded.error().detail);
         for (const change_view& change : (*decoded)->changes) {

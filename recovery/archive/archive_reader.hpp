@@ -49,6 +49,7 @@ struct time_range {
     std::uint64_t first_ms = 0;
     std::uint64_t last_ms = 0;
 
+    // Compares all fields.
     bool operator==(const time_range&) const = default;
 };
 
@@ -59,10 +60,11 @@ public:
     // not_found: there is no repository. `store` must outlive the reader.
     [[nodiscard]] static result<archive_reader> open(object_store& store);
 
+    // The cluster that the repository belongs to.
     [[nodiscard]] const repository_about& about() const { return about_; }
-    [[nodiscard]] const std::vector<listed_backup>& backups() const {
-        return backups_;
-    } // oldest first
+    // The readable backups, oldest first.
+    [[nodiscard]] const std::vector<listed_backup>& backups() const { return backups_; }
+    // The runs that the repository has.
     [[nodiscard]] const run_index& runs() const { return runs_; }
     // One error for each backup that cannot be read.
     [[nodiscard]] const std::vector<error>& damaged() const { return damaged_; }
@@ -72,7 +74,7 @@ public:
     // those that are not there.
     [[nodiscard]] std::vector<std::string>
     objects_for(const backup_manifest& manifest, std::vector<std::string>* missing = nullptr) const;
-    // The member behind a replica id; empty if the repository does not tell.
+    // The member behind a replica id; empty if the repository does not record it.
     [[nodiscard]] result<std::string> member_of(replica_id origin);
     // When partial members were linked. Only the common area's repository has that.
     [[nodiscard]] result<std::vector<contact>> contacts();
@@ -93,10 +95,12 @@ public:
                                                                       std::uint64_t wall_ms);
     // The latest moment: runs that continue some state without a gap. A change in it may lack a cause.
     [[nodiscard]] result<moment> latest();
-    [[nodiscard]] version_vector furthest() const; // its vector
+    // The version vector of `latest`.
+    [[nodiscard]] version_vector furthest() const;
     // The moment just before any member had the change with this operation. not_found if the archive lacks
     // it.
     [[nodiscard]] result<moment> before(dot operation);
+    // The moment that a backup restores.
     [[nodiscard]] static moment at_backup(const listed_backup& which);
 
     // The times at which backups and marks were made. Those of doubted clocks are left out.
@@ -104,6 +108,7 @@ public:
     // The join of each member's newest mark up to that time; empty if there are no such marks.
     [[nodiscard]] result<version_vector> marked(std::uint64_t wall_ms);
 
+    // The spans of time that can be restored.
     [[nodiscard]] result<std::vector<time_range>> ranges();
     // The time of each member's newest mark; 0 for a member without marks.
     [[nodiscard]] result<std::map<std::string, std::uint64_t>> members();
@@ -111,11 +116,12 @@ public:
     // 0 if no such time is known.
     [[nodiscard]] result<std::uint64_t> complete_until(const version_vector& upto);
 
-    // The runs that the repository should have, as its marks tell: all behind `after`, up to `upto`.
+    // The runs that the repository should have, according to its marks: all behind `after`, up to `upto`.
     struct expected_runs {
         version_vector after;
         version_vector upto;
     };
+    // The runs that the marks call for.
     [[nodiscard]] result<expected_runs> expected();
 
     // Runs of this repository, for class past.
@@ -123,6 +129,7 @@ public:
     // The backup to start from for `upto`: the closest earlier state from which runs lead there. Null means
     // the empty state. not_found says what is missing.
     [[nodiscard]] result<const listed_backup*> base_for(const version_vector& upto) const;
+    // Reads the state of a full backup: only the `wanted` keys, if that is set. `on_bytes` reports progress.
     [[nodiscard]] result<state_image>
     load_state(const backup_manifest& full, const key_filter& wanted,
                const std::function<void(std::uint64_t)>& on_bytes);

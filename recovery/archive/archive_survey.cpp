@@ -49,10 +49,10 @@ result<archive_survey> survey_archive(object_store& whole, const std::string& ar
         out.runs = [store, archive, next = archive->run_source()](dot at) { return next(at); };
     }
     // No mark tells of the newest runs if their marks were lost with them.
-    version_vector told = out.newest;
-    for (const missing_runs& one : out.holes.missing) told.advance(one.origin, one.end - 1);
-    for (const auto& e : archived.above(told))
-        out.holes.missing.push_back({e.replica, told.at(e.replica) + 1, e.counter + 1});
+    version_vector accounted = out.newest;
+    for (const missing_runs& one : out.holes.missing) accounted.advance(one.origin, one.end - 1);
+    for (const auto& e : archived.above(accounted))
+        out.holes.missing.push_back({e.replica, accounted.at(e.replica) + 1, e.counter + 1});
     for (auto* all : {&out.holes.missing, &out.holes.gaps}) {
         for (missing_runs& one : *all) one.area = area;
     }

@@ -2,7 +2,7 @@
 #include "recovery/archive/archiver.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <memory>
 #include <string>
@@ -14,14 +14,14 @@ namespace weft {
 // stays open. Loop thread only.
 class archive_worker {
 public:
-    archive_worker(const std::shared_ptr<driver>& from, std::string url, store_options how)
+    archive_worker(const std::shared_ptr<engine_port>& from, std::string url, store_options how)
         : engine_(from), url_(std::move(url)), how_(std::move(how)),
           worker_(from->archive().make_worker(from->run())) {}
 
     // Calls `job` with the repository on the worker. Then calls the member function `then` of `whose` with
     // the outcome, on the loop, unless `whose` or the replica is gone.
     template <class Outcome, class Job, class Owner>
-    void run(Job job, Owner& whose, void (Owner::*then)(driver&, const result<Outcome>&)) {
+    void run(Job job, Owner& whose, void (Owner::*then)(engine_port&, const result<Outcome>&)) {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         auto outcome = std::make_shared<result<Outcome>>();
@@ -53,7 +53,7 @@ private:
         std::unique_ptr<repository> there;
     };
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     std::string url_;
     store_options how_;
     std::unique_ptr<worker> worker_;

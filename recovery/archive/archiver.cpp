@@ -6,14 +6,14 @@
 #include "recovery/archive/archive_merger.hpp"
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup.hpp"
-#include "recovery/archive/backup_turn.hpp"
 #include "recovery/archive/contacts.hpp"
+#include "recovery/archive/gap_backup.hpp"
 #include "recovery/archive/known_archives.hpp"
-#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
-#include "replica/areas/area_set.hpp"
+#include "replica/cluster/catalogue.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,22 +22,36 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t idle_mark_ms = 60'000; // between marks while nothing changes
-constexpr std::int64_t round_look_ms = 200;
+constexpr std::int64_t round_poll_ms = 200;
 // Between rounds while the replica closes, and its disk is slow.
 constexpr std::int64_t last_round_ms = 10;
 constexpr std::uint64_t early_round_bytes = 8U << 20U;
 constexpr std::size_t marks_at_once = 10'000;
-constexpr std::int64_t gap_turn_intervals = 3; // for each member before this one to close a gap
-constexpr std::uint64_t roll_call_rounds = 6;  // between two looks at which members archive
+constexpr std::uint64_t roll_call_rounds = 6; // between two looks at which members archive
 // A member that archives writes a mark at least once a minute.
 constexpr std::uint64_t unarchived_ms = 3 * idle_mark_ms;
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t initial_sync_ms =
     10'000; // so long a new member waits for what its peers have
 
+// Decides when the next round is due: at its time, or earlier if the log has grown much.
+class round_schedule {
+public:
+    [[nodiscard]] bool is_due(instant now, std::uint64_t log_bytes) const {
+        return now >= next_ || log_bytes >= log_bytes_at_last_round_ + early_round_bytes;
+    }
+    [[nodiscard]] instant next() const { return next_; }
+    void set_next(instant when) { next_ = when; }
+    void on_round_ended(std::uint64_t log_bytes) { log_bytes_at_last_round_ = log_bytes; }
+
+private:
+    instant next_;
+    std::uint64_t log_bytes_at_last_round_ = 0;
+};
+
 class archiver : public std::enable_shared_from_this<archiver> {
 public:
-    archiver(const std::shared_ptr<driver>& from, const archive_options& options,
+    archiver(const std::shared_ptr<engine_port>& from, const archive_options& options,
              std::unique_ptr<object_store> store)
         : engine_(from), options_(options), worker_(from->archive().make_worker(from->run())),
           repository_(std::make_shared<repository>(std::move(store))),
@@ -46,8 +60,9 @@ public:
           merger_(std::make_shared<archive_merger>(from)), doubt_(*from), started_(from->now()) {
         repository_->write_through(parcels_);
         areas_->begin(started_, parcels_,
-                      [this](const std::string& area) { check_->look_at(area); });
+                      [this](const std::string& area) { check_->request_check(area); });
         archived_.status.place = repository_->store().place();
+        gap_ = std::make_shared<gap_backup>(from, runs_, archived_.status.place);
         areas_->use(known_archive(from->files(), archived_.status.place));
     }
     ~archiver() { areas_->stop(); }
@@ -57,7 +72,7 @@ public:
     void begin() {
         auto engine = engine_.lock();
         timer_ = engine->run().make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->look();
+            if (auto self = weak.lock()) self->tick();
         });
         publish_status();
         engine->before_close([weak = weak_from_this()](std::function<void()> over) {
@@ -75,8 +90,7 @@ private:
             areas->end_waits();
             over();
         };
-        bool unsealed =
-            engine->with_core([](core& c) { return !c.data.history.own().is_sealed(); });
+        bool unsealed = engine->position().has_unsealed;
         bool all_there = opened_ && !round_running_ && !unsealed &&
                          archived_.status.error.empty() && last_mark_ == engine->log().end() &&
                          !areas_->waiting() && marks_until_ms_ == UINT64_MAX;
@@ -102,16 +116,15 @@ private:
     }
 
     // A round is due after the interval, or when much is waiting: the newest runs are still in memory.
-    void look() {
+    void tick() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        bool much = engine->log_bytes() >= log_bytes_at_last_round_ + early_round_bytes;
-        if (much || engine->now() >= next_round_) {
+        if (schedule_.is_due(engine->now(), engine->log_bytes())) {
             // Another member may have begun it at the same time.
             if (!round_running_ && !repository_->settled()) opened_ = false;
             return begin_round();
         }
-        timer_->set(std::min(next_round_, engine->now().after_ms(round_look_ms)));
+        timer_->set(std::min(schedule_.next(), engine->now().after_ms(round_poll_ms)));
     }
 
     void begin_round() {
@@ -122,8 +135,9 @@ private:
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
         auto silent = std::make_shared<std::set<std::string>>(silent_);
         bool calls_roll = ++rounds_ % roll_call_rounds == 0;
-        auto look = [into = repository_, asked, silent,
-                     others = calls_roll ? other_full_members(*engine) : std::vector<std::string>(),
+        auto list = [into = repository_, asked, silent,
+                     others =
+                         calls_roll ? engine->other_full_members() : std::vector<std::string>(),
                      since_ms = std::max(engine->wall_ms(), unarchived_ms) - unarchived_ms] {
             auto same = into->check_there();
             *asked = same ? requested_runs(into->store()) : fail(same.error());
@@ -133,7 +147,7 @@ private:
                 if (into->newest_mark_ms(name, since_ms).value_or(1) == 0) silent->insert(name);
             }
         };
-        worker_->run(look, [weak = weak_from_this(), asked, silent] {
+        worker_->run(list, [weak = weak_from_this(), asked, silent] {
             auto self = weak.lock();
             if (!self) return;
             if (!*asked) {
@@ -164,14 +178,13 @@ private:
         if (!engine || engine->closed()) return;
         areas_->use(repository_->id());
         if (doubt_.lasts(*engine, started_)) {
-            runs_->look_anew();
+            runs_->rescan_archive();
             return end_round({});
         }
         runs_->take_all_of(silent_);
-        runs_->look_before_copying(other_full_members(*engine).size() > silent_.size());
+        runs_->scan_before_copying(engine->other_full_members().size() > silent_.size());
         // Without areas a round makes few objects anyway, and every release reads them.
-        parcels_->gather(engine->ties().all->in_use() && all_read_parcels(*engine),
-                         engine->wall_ms());
+        parcels_->gather(engine->uses_areas() && all_read_parcels(*engine), engine->wall_ms());
         if (!areas_->waiting()) return ship();
         engine->mark([weak = weak_from_this(), &run = engine->run()](const time_mark&) {
             run.post([weak] {
@@ -180,10 +193,7 @@ private:
         });
     }
 
-    static bool all_read_parcels(driver& engine) {
-        return engine.with_core(
-            [](core& c) { return c.basics.formats.unable_to_read(parcels_level).empty(); });
-    }
+    static bool all_read_parcels(engine_port& engine) { return engine.all_read(parcels_level); }
 
     // A mark of the common area promises that the archive has all that the areas had at its time.
     void ship_areas() {
@@ -204,22 +214,22 @@ private:
                 archived_.upto = copied_;
                 publish_status();
             }
-            if (runs_->take_jumped()) check_->look_at("");
+            if (runs_->take_jumped()) check_->request_check("");
             if (!runs_->lacking().empty()) {
-                close_gap();
-            } else if (turn_) {
-                turn_->end();
+                gap_->on_gap();
+            } else {
+                gap_->on_no_gap();
             }
             ship_areas();
         });
     }
 
-    void open(driver& engine) {
+    void open(engine_port& engine) {
         repository_user who = user_of(engine, archived_.status.place);
         // An empty replica waits for its peers' state, which shows whether the archive is its cluster's.
         if (!first_open_at_) first_open_at_ = engine.now();
         if (who.awaits_state && engine.now() < first_open_at_->after_ms(initial_sync_ms))
-            return timer_->set(engine.now().after_ms(round_look_ms));
+            return timer_->set(engine.now().after_ms(round_poll_ms));
         auto kept = engine.marks().read(log_index{}, 1);
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
         auto outcome = std::make_shared<result<std::uint64_t>>();
@@ -252,9 +262,9 @@ private:
         if (batch->marks.empty() && !parcels_->needs_flush()) return confirm(*batch, {});
         batch->member = engine->options().name;
         // A restore need not wait for a member that never archives, while its changes come here.
-        batch->others = other_full_members(*engine);
+        batch->others = engine->other_full_members();
         std::erase_if(batch->others, [&](const std::string& name) {
-            return silent_.contains(name) && is_linked_with(*engine, name);
+            return silent_.contains(name) && engine->is_linked_with(name);
         });
         auto outcome = std::make_shared<result<void>>();
         auto put = [into = repository_, parcels = parcels_, contacts = contacts_, batch, outcome,
@@ -281,7 +291,7 @@ private:
         if (!engine || engine->closed()) return;
         check_->tick(*engine);
         // Of the members that archive, the first one by name merges.
-        std::vector<std::string> others = other_full_members(*engine);
+        std::vector<std::string> others = engine->other_full_members();
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
             return name > engine->options().name || silent_.contains(name);
         });
@@ -290,7 +300,7 @@ private:
     }
 
     // Gives the marks that were not archived yet. Passes over those that were.
-    result<void> read_marks(driver& engine, std::vector<time_mark>& into) {
+    result<void> read_marks(engine_port& engine, std::vector<time_mark>& into) {
         std::uint64_t now_ms = engine.wall_ms();
         std::uint64_t& newest_ms = archived_.status.complete_ms;
         if (newest_ms > now_ms) newest_ms = 0; // of a mark that was made while the clock was ahead
@@ -313,38 +323,39 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (auto why = std::exchange(area_error_, {}); why && outcome) outcome = fail(*why);
-        archive_status& told = archived_.status;
-        bool was_failing = !told.error.empty();
-        told.error = outcome ? "" : to_string(outcome.error());
+        archive_status& status = archived_.status;
+        bool was_failing = !status.error.empty();
+        status.error = outcome ? "" : to_string(outcome.error());
         if (outcome) {
-            told.failing_since_ms = 0;
+            status.failing_since_ms = 0;
             limit_warned_ = false;
-        } else if (told.failing_since_ms == 0) {
-            told.failing_since_ms = engine->wall_ms();
+        } else if (status.failing_since_ms == 0) {
+            status.failing_since_ms = engine->wall_ms();
         }
-        if (!outcome) runs_->look_anew();
+        if (!outcome) runs_->rescan_archive();
         if (!outcome && outcome.error().code == errc::dot_reused)
             check_->tick(*engine); // it may mend that
         if (was_failing != !outcome) {
             report(*engine, outcome ? severity::info : severity::warning,
                    outcome ? "archive.works_again" : "archive.failed",
-                   told.place + (outcome
-                                     ? ": the archive goes on"
-                                     : ": " + told.error +
-                                           "; writers go on, and the log is kept for the archive"));
+                   status.place +
+                       (outcome ? ": the archive goes on"
+                                : ": " + status.error +
+                                      "; writers go on, and the log is kept for the archive"));
         }
         warn_of_limit(*engine);
-        check_->describe(told);
+        check_->describe(status);
         publish_status();
-        log_bytes_at_last_round_ = engine->log_bytes();
+        schedule_.on_round_ended(engine->log_bytes());
         round_running_ = false;
         if (finished(outcome)) return;
-        next_round_ = engine->now().after_ms(on_finished_ ? last_round_ms : options_.interval_ms);
-        look();
+        schedule_.set_next(
+            engine->now().after_ms(on_finished_ ? last_round_ms : options_.interval_ms));
+        tick();
     }
 
     // Beyond its limit the log is cut, whether the archive has it or not.
-    void warn_of_limit(driver& engine) {
+    void warn_of_limit(engine_port& engine) {
         std::uint64_t most = engine.options().log_bytes_max;
         if (archived_.status.error.empty() || limit_warned_ ||
             engine.log_bytes() < most / 100 * near_limit_percent)
@@ -359,67 +370,15 @@ private:
                    "works again; but moments in the gap cannot be restored");
     }
 
-    // Runs are missing for good, so one member makes a full backup. The first one by name begins at once.
-    // Each later one leaves those before it some rounds of time.
-    void close_gap() {
-        auto engine = engine_.lock();
-        if (closing_gap_) return;
-        auto others = other_full_members(*engine);
-        auto before_us =
-            std::lower_bound(others.begin(), others.end(), engine->options().name) - others.begin();
-        if (!gap_since_) gap_since_ = engine->now();
-        if (engine->now() <
-            gap_since_->after_ms(before_us * gap_turn_intervals * options_.interval_ms))
-            return runs_->look_anew();
-        closing_gap_ = true;
-        if (!turn_) turn_ = std::make_shared<backup_turn>(engine, options_.url, options_.store);
-        if (turn_->is_here()) return back_up();
-        turn_->ask([weak = weak_from_this()](const result<bool>& has_turn) {
-            auto self = weak.lock();
-            if (!self) return;
-            self->closing_gap_ = false;
-            if (has_turn) {
-                self->turn_failure_reported_ = false;
-            } else if (!std::exchange(self->turn_failure_reported_, true)) {
-                self->report_gap(has_turn.error());
-            }
-            self->runs_->look_anew(); // another member may just have closed it
-        });
-    }
-
-    void back_up() {
-        auto engine = engine_.lock();
-        report(*engine, severity::info, "archive.gap",
-               archived_.status.place +
-                   ": it lacks runs that no log has any more, so a full backup is made");
-        begin_backup(engine, options_.url, {.kind = backup_kind::full, .store = options_.store},
-                     [weak = weak_from_this()](const result<backup_status>& made) {
-                         auto self = weak.lock();
-                         if (!self) return;
-                         self->closing_gap_ = false;
-                         self->gap_since_.reset();
-                         self->runs_->look_anew();
-                         if (made) return self->turn_->end();
-                         if (made.error().code == errc::locked) return; // one is being made here
-                         self->turn_->give_up();
-                         self->report_gap(made.error());
-                     });
-    }
-
-    void report_gap(const error& why) {
-        auto engine = engine_.lock();
-        if (engine) report(*engine, severity::warning, "archive.gap_stays", to_string(why));
-    }
-
     void publish_status() {
         auto engine = engine_.lock();
-        if (engine) engine->with_core([this](core& c) { c.data.marks.is_archived(archived_); });
+        if (engine) engine->set_archived(archived_);
     }
-    static void report(driver& engine, severity level, std::string what, std::string text) {
+    static void report(engine_port& engine, severity level, std::string what, std::string text) {
         engine.environment().events.on({level, std::move(what), std::move(text)});
     }
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     archive_options options_;
     std::unique_ptr<worker> worker_;
     std::shared_ptr<repository> repository_;
@@ -438,8 +397,7 @@ private:
     std::optional<error> area_error_;           // of this round
     std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;
-    instant next_round_;
-    std::uint64_t log_bytes_at_last_round_ = 0; // at the end of the last round
+    round_schedule schedule_;
     bool opened_ = false;
     bool round_running_ = false;           // a round
     std::optional<instant> first_open_at_; // when it first tried to open the archive
@@ -448,10 +406,7 @@ private:
     instant last_marks_sent_at_;
     std::vector<missing_runs> last_requests_; // the requests that were there last
     bool limit_warned_ = false;               // of the log's limit
-    bool closing_gap_ = false;
-    std::optional<instant> gap_since_;
-    std::shared_ptr<backup_turn> turn_;  // the turn to make the backup for a gap
-    bool turn_failure_reported_ = false; // asking for that turn failed
+    std::shared_ptr<gap_backup> gap_;
     // While the replica closes: whom to call at the end, and what the archive must have by then.
     std::function<void()> on_finished_;
     std::optional<version_vector> last_vector_;
@@ -459,26 +414,26 @@ private:
 
 } // namespace
 
-repository_user user_of(driver& any_area, const std::string& place) {
-    driver& engine = *any_area.member();
+repository_user user_of(engine_port& any_area, const std::string& place) {
+    engine_port& engine = *any_area.member();
     repository_user out;
     out.expected = known_archive(engine.environment().files, place);
     out.fresh_id = engine.environment().random.draw() | 1U;
     out.now_ms = engine.wall_ms();
     out.cluster = engine.options().cluster;
     out.member = engine.options().name;
-    engine.with_core([&](core& c) {
-        replica_identity self = c.identity();
-        out.self = self.id;
-        out.awaits_state = self.awaits_state;
-        out.cluster_ids = list_ids(c.state());
-        out.known.insert(self.earlier.ids.begin(), self.earlier.ids.end());
-        out.known.insert(self.id);
-        for (const auto& e : c.applied().entries()) out.known.insert(e.replica);
-        for (const peer_status& peer : c.status(engine.now()).peers) out.known.insert(peer.id);
-        out.known.erase(replica_id{}); // of peers that did not say theirs yet
+    replica_identity self = engine.identity();
+    out.self = self.id;
+    out.awaits_state = self.awaits_state;
+    out.known.insert(self.earlier.ids.begin(), self.earlier.ids.end());
+    out.known.insert(self.id);
+    version_vector applied = engine.position().applied;
+    for (const auto& e : applied.entries()) out.known.insert(e.replica);
+    for (replica_id peer : engine.peer_ids()) out.known.insert(peer);
+    engine.with_state([&](locked_state& locked) {
+        out.cluster_ids = list_ids(locked.objects());
         std::array<std::string_view, 2> key{archive_key, restored_field};
-        const object* notes = c.state().find(key, {type_kind::map});
+        const object* notes = locked.objects().find(key, {type_kind::map});
         if (notes == nullptr) return;
         for (const auto& child : notes->as<map_store>().children())
             out.restored_from.emplace(child.key.name());
@@ -486,7 +441,7 @@ repository_user user_of(driver& any_area, const std::string& place) {
     return out;
 }
 
-void keep_place(driver& engine, repository& used) {
+void keep_place(engine_port& engine, repository& used) {
     auto kept = keep_known_archive(engine.member()->files(), used.whole_place(), used.id());
     if (kept) return;
     engine.environment().events.on(
@@ -497,7 +452,7 @@ void keep_place(driver& engine, repository& used) {
 
 archive_environment archive_environment::real() { return {open_store, make_thread_worker}; }
 
-result<void> archive_continuously(const std::shared_ptr<driver>& engine) {
+result<void> archive_continuously(const std::shared_ptr<engine_port>& engine) {
     const archive_options& options = engine->options().archive;
     auto store = engine->archive().open(options.url, options.store);
     if (!store) return fail(store.error());

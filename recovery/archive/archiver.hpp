@@ -10,7 +10,7 @@
 namespace weft {
 
 class area_rounds;
-class driver;
+class engine_port;
 
 // How a replica opens object stores and makes workers for them. Tests and simulators pass their own.
 struct archive_environment {
@@ -21,6 +21,7 @@ struct archive_environment {
     // Connects the areas of a member with its archiver. open_replica sets it if the member archives.
     std::shared_ptr<area_rounds> areas = {};
 
+    // Directories and S3 as stores, and a thread for each worker.
     [[nodiscard]] static archive_environment real();
 };
 // The name that archive_environment had in 0.2.0.
@@ -32,13 +33,13 @@ using archive_doors = archive_environment;
 // (archive_reader). `past` builds the state of that vector. A restore writes that state as a snapshot. A
 // revert writes its difference from the present as new changes.
 //
-// `engine` is the driver of the common area. Each of its rounds also copies the other areas:
+// `engine` is the port of the common area. Each of its rounds also copies the other areas:
 // area_archiver.hpp. What a round copies of a member that has areas is one object (parcel.hpp). Beside the
 // rounds, archive_check mends holes and archive_merger keeps the objects few.
 //
 //   a store that does not answer   writers go on; the log is kept for it like for a member that is away
 //   a gap, because the log was cut or the archive begins late   a full backup closes it
 //   invalid_argument               the URL
-[[nodiscard]] result<void> archive_continuously(const std::shared_ptr<driver>& engine);
+[[nodiscard]] result<void> archive_continuously(const std::shared_ptr<engine_port>& engine);
 
 } // namespace weft

@@ -2,13 +2,13 @@
 
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/known_archives.hpp"
-#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
+#include "replica/runtime/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
@@ -17,8 +17,8 @@ namespace weft {
 namespace {
 
 constexpr std::size_t archive_lanes = 4;
-constexpr std::int64_t durable_look_ms = 10;
-constexpr int durable_looks_max = 100; // then the area waits for the next round
+constexpr std::int64_t durable_poll_ms = 10;
+constexpr int durable_polls_max = 100; // then the area waits for the next round
 
 constexpr std::string_view archived_file = "archived.weft";
 constexpr std::string_view archived_magic = "weft-ad\n";
@@ -64,7 +64,7 @@ bool is_lasting(errc code) {
 // Copies one open area to its repository when a round asks for that.
 class area_archiver : public std::enable_shared_from_this<area_archiver> {
 public:
-    area_archiver(const std::shared_ptr<driver>& from, std::size_t lane)
+    area_archiver(const std::shared_ptr<engine_port>& from, std::size_t lane)
         : engine_(from), run_(from->run()), area_(from->area()), lane_(lane),
           url_(from->options().archive.url), archived_(read_archived_note(from->files(), url_)),
           copied_(archived_), doubt_(*from) {}
@@ -93,16 +93,16 @@ public:
 
     [[nodiscard]] bool is_doubted(instant started) {
         bool lasts = doubt_.lasts(*engine_.lock(), started);
-        if (lasts && runs_) runs_->look_anew();
+        if (lasts && runs_) runs_->rescan_archive();
         return lasts;
     }
 
     [[nodiscard]] bool waiting() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return false;
-        return !asked_.empty() || engine->with_core([this](core& c) {
-            return !c.data.history.own().is_sealed() || !copied_.upto.covers(c.applied());
-        });
+        if (!asked_.empty()) return true;
+        history_position here = engine->position();
+        return here.has_unsealed || !copied_.upto.covers(here.applied);
     }
 
     // The area finishes. It calls `over` when the archive has all of it.
@@ -146,13 +146,13 @@ public:
             runs_ = std::make_shared<run_shipper>(engine, *means_.work, repository_, 0);
             repository_->write_through(parcels);
         }
-        runs_->look_before_copying(others_archive);
+        runs_->scan_before_copying(others_archive);
         if (opened_) return ship();
         on_worker([who = user_of(*engine, repository_->whole_place())](
                       repository& into) { return into.open(who); },
                   [this] {
                       opened_ = true;
-                      runs_->look_anew();
+                      runs_->rescan_archive();
                       ship();
                   });
     }
@@ -172,19 +172,19 @@ private:
     }
 
     void wait_for_disk() {
-        if (++disk_waits_ > durable_looks_max) return finish(false);
+        if (++disk_waits_ > durable_polls_max) return finish(false);
         if (!timer_) {
             timer_ = run_.make_timer([weak = weak_from_this()] {
                 if (auto self = weak.lock()) self->ship();
             });
         }
-        timer_->set(engine_.lock()->now().after_ms(durable_look_ms));
+        timer_->set(engine_.lock()->now().after_ms(durable_poll_ms));
     }
 
     // The area came here as a state, or its log was cut. Members do not take turns as for the common area: if
     // two of them close the same gap, that costs one small backup.
     void close_gap() {
-        runs_->look_anew();
+        runs_->rescan_archive();
         if (std::exchange(backed_up_, version_vector())) return finish(false);
         begin_area_backup(engine_.lock(), means_, {.kind = backup_kind::full},
                           [weak = weak_from_this()](const result<made_backup>& made) {
@@ -242,7 +242,7 @@ private:
             opened_ = false;
             if (failing_since_ms_ == 0 && engine) failing_since_ms_ = engine->wall_ms();
         }
-        if (runs_ && !runs_->lacking().empty()) runs_->look_anew();
+        if (runs_ && !runs_->lacking().empty()) runs_->rescan_archive();
         publish_status();
         if (done_) std::exchange(done_, {})(copied ? copied : fail(in_area(area_, copied.error())));
     }
@@ -252,10 +252,10 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         archived_part now{archived_.upto, {url_, archived_.wall_ms, {}, error_, failing_since_ms_}};
-        engine->with_core([&](core& c) { c.data.marks.is_archived(std::move(now)); });
+        engine->set_archived(std::move(now));
     }
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     loop& run_;
     std::string area_;
     std::size_t lane_;
@@ -282,7 +282,7 @@ private:
     std::optional<version_vector> backed_up_; // to close a gap
 };
 
-void area_rounds::add(const std::shared_ptr<driver>& area) {
+void area_rounds::add(const std::shared_ptr<engine_port>& area) {
     if (areas_.size() >= tidy_at_) {
         std::erase_if(areas_, [](const auto& one) { return one.expired(); });
         tidy_at_ = 2 * areas_.size() + 1;
@@ -326,7 +326,7 @@ void area_rounds::copy_again(const std::vector<missing_runs>& which) {
     asked_.insert(asked_.end(), which.begin(), which.end());
 }
 
-result<void> area_rounds::make_lanes(driver& member) {
+result<void> area_rounds::make_lanes(engine_port& member) {
     const archive_options& options = member.options().archive;
     while (lanes_.size() < archive_lanes) {
         auto store = member.archive().open(options.url, options.store);
@@ -338,12 +338,12 @@ result<void> area_rounds::make_lanes(driver& member) {
     return {};
 }
 
-void area_rounds::open_asked(driver& member) {
+void area_rounds::open_asked(engine_port& member) {
     if (asked_.empty()) return;
-    std::vector<std::string> held = held_areas(member);
+    std::vector<std::string> held = member.held_areas();
     for (const missing_runs& gap : std::exchange(asked_, {})) {
         if (!std::binary_search(held.begin(), held.end(), gap.area)) continue;
-        auto area = open_held_area(member, gap.area);
+        auto area = member.open_area(gap.area);
         if (!area) continue;
         opened_.push_back(std::move(*area));
         for (const auto& weak : areas_) {
@@ -352,9 +352,9 @@ void area_rounds::open_asked(driver& member) {
     }
 }
 
-void area_rounds::run(driver& member, std::function<void(const outcome&)> done) {
+void area_rounds::run(engine_port& member, std::function<void(const outcome&)> done) {
     open_asked(member);
-    outcome_ = {.complete = !has_areas_to_open(member), .failed = {}};
+    outcome_ = {.complete = !member.has_unarchived_areas(), .failed = {}};
     std::vector<std::shared_ptr<area_archiver>> changed;
     for (const auto& weak : areas_) {
         if (auto one = weak.lock(); one && one->waiting()) changed.push_back(std::move(one));
@@ -367,7 +367,7 @@ void area_rounds::run(driver& member, std::function<void(const outcome&)> done) 
         one->mark();
         lanes_[one->lane()].waiting.push_back(one);
     }
-    others_archive_ = !other_full_members(member).empty();
+    others_archive_ = !member.other_full_members().empty();
     done_ = std::move(done);
     busy_ = lanes_.size();
     for (std::size_t i = 0; i < archive_lanes; ++i) go_on(i);

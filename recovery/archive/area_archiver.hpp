@@ -9,6 +9,8 @@
 
 namespace weft {
 
+class engine_port;
+
 class area_archiver;
 class parcel_writer;
 
@@ -18,9 +20,9 @@ class parcel_writer;
 class area_rounds : public std::enable_shared_from_this<area_rounds> {
 public:
     // From now on the area takes part in the rounds, as long as it is open.
-    void add(const std::shared_ptr<driver>& area);
+    void add(const std::shared_ptr<engine_port>& area);
 
-    // All areas write through `parcels`. `check` is told of areas whose repository may have a hole.
+    // All areas write through `parcels`. `check` is called with areas whose repository may have a hole.
     void begin(instant now, std::shared_ptr<parcel_writer> parcels,
                std::function<void(const std::string&)> check) {
         started_ = now;
@@ -41,7 +43,7 @@ public:
         std::optional<error> failed; // the first error
     };
     // One at a time. `done` is called once, unless the member closes before.
-    void run(driver& member, std::function<void(const outcome&)> done);
+    void run(engine_port& member, std::function<void(const outcome&)> done);
     // What the rounds have copied has left the parcel_writer. Only now the areas count it as archived.
     void confirm();
     // The member finishes, and no more round comes. Areas that wait for one may close.
@@ -56,8 +58,8 @@ private:
         std::deque<std::weak_ptr<area_archiver>> waiting;
     };
 
-    [[nodiscard]] result<void> make_lanes(driver& member);
-    void open_asked(driver& member);
+    [[nodiscard]] result<void> make_lanes(engine_port& member);
+    void open_asked(engine_port& member);
     void go_on(std::size_t in_lane);
     void ended(std::size_t in_lane, const result<bool>& copied);
 

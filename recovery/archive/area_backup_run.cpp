@@ -1,9 +1,8 @@
 #include "recovery/archive/area_backup_run.hpp"
 
-#include "recovery/archive/member_areas.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/held_area.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
 
@@ -13,22 +12,12 @@ namespace {
 constexpr std::int64_t area_busy_ms = 200; // until another backup of the area may have ended
 constexpr int backup_ends_max = 8;
 
-// Runs `use` with each core while all are locked. They come in the order in which transactions lock them.
-void with_each_locked(std::span<driver* const> all,
-                      const std::function<void(driver&, core&)>& use) {
-    if (all.empty()) return;
-    all.front()->with_core([&](core& c) {
-        with_each_locked(all.subspan(1), use);
-        use(*all.front(), c);
-    });
-}
-
 } // namespace
 
-area_backup_run::area_backup_run(const std::shared_ptr<driver>& member, backup_means means,
-                                 backup_options options, area_backups earlier, listener whom)
+area_backup_run::area_backup_run(const std::shared_ptr<engine_port>& member, backup_means means,
+                                 backup_options options, area_backups earlier, listener observer)
     : member_(member), means_(std::move(means)), options_(std::move(options)),
-      earlier_(std::move(earlier)), listener_(std::move(whom)), areas_(held_areas(*member)) {
+      earlier_(std::move(earlier)), listener_(std::move(observer)), areas_(member->held_areas()) {
     options_.name.clear(); // an area may have a backup of that name already
 }
 
@@ -73,30 +62,25 @@ std::uint64_t area_backup_run::hash_in_backup(const std::string& area) const {
     return part == made_.end() ? 0 : part->second.hash;
 }
 
-// A closed area cannot change before the next turn of the loop, and the open ones are locked.
-void area_backup_run::take_end(driver& member) {
+// A closed area cannot change before the next task of the loop, and the open ones are locked.
+void area_backup_run::take_end(engine_port& member) {
     ends_ = {{"", {}}};
-    std::vector<driver*> engines{&member};
-    for (const std::string& name : held_areas(member)) {
+    std::vector<engine_port*> engines{&member};
+    for (const std::string& name : member.held_areas()) {
         bool is_left_out = made_.contains(name) && made_[name].name.empty();
-        if (is_left_out || hash_of_closed_area(member, name) == hash_in_backup(name)) continue;
-        auto area = open_held_area(member, name);
-        if (!area || (*area)->engine().closed()) {
-            made_[name] = {{}, 0, (area ? (*area)->engine().why_closed() : area.error()).detail};
+        if (is_left_out || member.hash_of_closed_area(name) == hash_in_backup(name)) continue;
+        auto area = member.open_area(name);
+        if (!area || engine_port::of(**area).closed()) {
+            made_[name] = {
+                {}, 0, (area ? engine_port::of(**area).why_closed() : area.error()).detail};
             continue;
         }
-        engines.push_back(&(*area)->engine());
+        engines.push_back(&engine_port::of(**area));
         ends_[name].area = std::move(*area);
     }
-    bool doubted = member.with_core([](core& c) { return c.data.marks.is_clock_doubted(); });
-    with_each_locked(engines, [&, now_ms = member.wall_ms()](driver& engine, core& c) {
-        history& kept = c.data.history;
-        kept.seal();
-        ends_[engine.area()].moment = {now_ms, doubted, kept.tail().end(), kept.heads(),
-                                       kept.objects().digest()};
-        c.data.durability.ask_for_sync(); // only what is durable is copied
-        c.basics.step.again();
-    });
+    std::vector<time_mark> moments = engine_port::mark_together(engines);
+    for (std::size_t i = 0; i < engines.size(); ++i)
+        ends_[engines[i]->area()].moment = std::move(moments[i]);
     areas_.clear();
     for (auto& [name, end] : ends_) {
         if (end.area && area_hash(end.moment.vector(), end.moment.digest) != hash_in_backup(name)) {
@@ -112,12 +96,12 @@ void area_backup_run::take_end(driver& member) {
 void area_backup_run::close_one() {
     open_end& end = ends_.at(areas_[at_]);
     if (end.area) open_ = std::move(end.area);
-    if (open_->engine().closed()) return leave_out(open_->engine().why_closed());
+    if (engine_port::of(*open_).closed()) return leave_out(engine_port::of(*open_).why_closed());
     auto part = made_.find(areas_[at_]);
     backup_options closing = options_;
     closing.kind = backup_kind::incremental;
     begin_area_backup(
-        open_->engine().shared_from_this(), means_, closing,
+        engine_port::of(*open_).shared(), means_, closing,
         [weak = weak_from_this(), wanted = end.moment.vector()](const result<made_backup>& made) {
             auto self = weak.lock();
             if (!self) return;
@@ -128,18 +112,19 @@ void area_backup_run::close_one() {
         backup_end{part == made_.end() ? "" : part->second.name, end.moment});
 }
 
-void area_backup_run::back_up_one(driver& member) {
-    auto closed = hash_of_closed_area(member, areas_[at_]);
+void area_backup_run::back_up_one(engine_port& member) {
+    auto closed = member.hash_of_closed_area(areas_[at_]);
     if (closed && reuse(*closed)) return area_done();
-    auto area = open_held_area(member, areas_[at_]);
+    auto area = member.open_area(areas_[at_]);
     if (!area) return leave_out(area.error());
     open_ = std::move(*area);
-    driver& engine = open_->engine();
+    engine_port& engine = engine_port::of(*open_);
     if (engine.closed()) return leave_out(engine.why_closed());
-    bool unchanged = engine.with_core(
-        [this](core& c) { return reuse(area_hash(c.data.history.seen(), c.state().digest())); });
+    bool unchanged = engine.with_state([this](locked_state& locked) {
+        return reuse(area_hash(locked.seen(), locked.objects().digest()));
+    });
     if (unchanged) return area_done();
-    begin_area_backup(engine.shared_from_this(), means_, options_,
+    begin_area_backup(engine.shared(), means_, options_,
                       [weak = weak_from_this()](const result<made_backup>& made) {
                           if (auto self = weak.lock()) self->take(made);
                       });

@@ -47,7 +47,7 @@ struct area_backup {
 };
 using area_backups = std::map<std::string, area_backup, std::less<>>; // by area
 
-// In the name of the backup that has what was written in an area after its turn.
+// In the name of the backup that has what was written in an area after it was copied.
 inline constexpr std::string_view closing_part_word = "-closing";
 
 // The object that lists the areas of a backup. It is written before the manifest. Its name has the member and

@@ -2,29 +2,31 @@
 
 #include "clock/time_text.hpp"
 #include "recovery/archive/backup_job.hpp"
-#include "recovery/archive/member_areas.hpp"
+#include "recovery/archive/full_members.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/waited_answer.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 namespace weft {
 namespace {
 
-result<void> check_none_under_way(driver& engine) {
+result<void> check_none_in_progress(engine_port& engine) {
     auto now = engine.backup();
     if (!now || !now->under_way) return {};
     return fail(errc::locked,
                 "a backup to " + now->place + " is under way; 'weft status' shows how far it is");
 }
 
-result<void> check_backup(driver& engine, const backup_options& options, bool replaces_archive) {
+result<void> check_backup(engine_port& engine, const backup_options& options,
+                          bool replaces_archive) {
     if (engine.options().is_partial())
         return fail(only_full_members(engine.options().name, "make backups"));
     if (replaces_archive && !engine.area().empty()) {
         return fail(errc::invalid_argument,
                     "a new archive begins with a backup of everything; leave out the area");
     }
-    if (auto alone = check_none_under_way(engine); !alone) return alone;
+    if (auto alone = check_none_in_progress(engine); !alone) return alone;
     if (options.name.empty()) return {};
     if (auto good = check_backup_name(options.name); !good) return good;
     if (options.name != "latest" && !parse_time(options.name, engine.wall_ms())) return {};
@@ -35,7 +37,7 @@ result<void> check_backup(driver& engine, const backup_options& options, bool re
 
 } // namespace
 
-void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
+void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string& url,
                   const backup_options& options, std::function<void(result<backup_status>)> done,
                   bool replaces_archive) {
     if (auto good = check_backup(*engine, options, replaces_archive); !good)
@@ -52,11 +54,11 @@ void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
                });
 }
 
-void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
+void begin_area_backup(const std::shared_ptr<engine_port>& area, const backup_means& means,
                        const backup_options& options,
                        std::function<void(const result<made_backup>&)> done,
                        std::optional<backup_end> end) {
-    if (auto alone = check_none_under_way(*area); !alone) return done(fail(alone.error()));
+    if (auto alone = check_none_in_progress(*area); !alone) return done(fail(alone.error()));
     run_backup(area, means, options, backup_role::part, std::move(done), std::move(end));
 }
 
@@ -64,14 +66,14 @@ namespace {
 
 void post_backup(replica& node, const std::string& url, const backup_options& options,
                  std::function<void(result<backup_status>)> done, bool replaces_archive) {
-    driver& engine = node.engine();
+    engine_port& engine = engine_port::of(node);
     if (engine.closed()) return done(fail(engine.why_closed()));
     done = engine.outward(std::move(done));
-    engine.run().post([engine = engine.shared_from_this(), url, options, done = std::move(done),
-                       replaces_archive] {
-        if (engine->closed()) return done(fail(engine->why_closed()));
-        begin_backup(engine, url, options, done, replaces_archive);
-    });
+    engine.run().post(
+        [engine = engine.shared(), url, options, done = std::move(done), replaces_archive] {
+            if (engine->closed()) return done(fail(engine->why_closed()));
+            begin_backup(engine, url, options, done, replaces_archive);
+        });
 }
 
 } // namespace
@@ -88,15 +90,16 @@ void replace_archive(replica& node, const std::string& url, const backup_options
 
 result<backup_status> replace_archive(replica& node, const std::string& url,
                                       const backup_options& options) {
-    return waited_answer<backup_status>(node.engine(), [&](auto answer) {
+    return waited_answer<backup_status>(engine_port::of(node), [&](auto answer) {
         replace_archive(node, url, options, std::move(answer));
     });
 }
 
 result<backup_status> back_up(replica& node, const std::string& url,
                               const backup_options& options) {
-    return waited_answer<backup_status>(
-        node.engine(), [&](auto answer) { back_up(node, url, options, std::move(answer)); });
+    return waited_answer<backup_status>(engine_port::of(node), [&](auto answer) {
+        back_up(node, url, options, std::move(answer));
+    });
 }
 
 } // namespace weft

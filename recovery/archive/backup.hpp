@@ -10,8 +10,11 @@
 
 namespace weft {
 
+class engine_port;
+
 class replica;
 
+// The kind, name and compression of a backup, and how its store is reached.
 struct backup_options {
     backup_kind kind = backup_kind::full;
     std::string name = {}; // by default the time and the kind
@@ -33,7 +36,7 @@ struct backup_options {
 //   timed_out          the store did not answer for ten minutes
 //   not_found          the archive that the replica had there is gone: a disk may not be mounted
 //   wrong_cluster      another cluster's archive is there
-//   locked             another backup is under way
+//   locked             another backup is in progress
 //   invalid_argument   the URL, a name that is taken, or this is a partial member
 [[nodiscard]] result<backup_status> back_up(replica& node, const std::string& url,
                                             const backup_options& options = {});
@@ -46,11 +49,12 @@ void back_up(replica& node, const std::string& url, const backup_options& option
 // archive there, or uses one that is there by now. All members then go on with that archive.
 [[nodiscard]] result<backup_status> replace_archive(replica& node, const std::string& url,
                                                     const backup_options& options = {});
+// The same without waiting. `done` is called as for back_up.
 void replace_archive(replica& node, const std::string& url, const backup_options& options,
                      std::function<void(result<backup_status>)> done);
 
 // Begins a backup from inside the library. On the loop.
-void begin_backup(const std::shared_ptr<driver>& engine, const std::string& url,
+void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string& url,
                   const backup_options& options, std::function<void(result<backup_status>)> done,
                   bool replaces_archive = false);
 
@@ -60,6 +64,7 @@ struct backup_means {
     std::shared_ptr<worker> work;
     std::shared_ptr<worker> packing;
 };
+// The outcome of begin_area_backup.
 struct made_backup {
     backup_status status;
     time_mark moment; // the moment that the backup restores
@@ -70,7 +75,7 @@ struct backup_end {
     time_mark moment;
 };
 // A backup of one area that reports no events. `done` is called once, also if the area closes. On the loop.
-void begin_area_backup(const std::shared_ptr<driver>& area, const backup_means& means,
+void begin_area_backup(const std::shared_ptr<engine_port>& area, const backup_means& means,
                        const backup_options& options,
                        std::function<void(const result<made_backup>&)> done,
                        std::optional<backup_end> end = {});

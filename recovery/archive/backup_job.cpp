@@ -3,14 +3,15 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_backup_run.hpp"
 #include "recovery/archive/backup_marker.hpp"
+#include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/expiry.hpp"
-#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/run_shipper.hpp"
+#include "recovery/archive/store_patience.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
-#include <mutex>
 
 namespace weft {
 namespace {
@@ -19,9 +20,7 @@ constexpr std::size_t state_read_bytes = 1U << 20U; // of a snapshot, on the loo
 constexpr std::size_t part_raw_bytes = 8U << 20U;   // of a state, in one object
 constexpr std::size_t parts_on_their_way_max = 2;
 constexpr std::int64_t store_retry_ms = 5'000;
-constexpr std::int64_t give_up_ms = 600'000;
-constexpr std::int64_t look_again_ms = 20;
-constexpr std::int64_t look_after_ms = 1'000; // while a call of the store lasts
+constexpr std::int64_t poll_again_ms = 20;
 
 struct existing_parts { // of states, by name
     std::set<std::string> there;
@@ -60,6 +59,47 @@ struct packed_part {    // of a state, on its way
     std::optional<error> failed;
 };
 
+// Gathers the chunks of a state into parts, and counts the parts that are not stored yet.
+class part_queue {
+public:
+    void add(snapshot_source::stored_chunk chunk) {
+        chunk_bytes_ += static_cast<std::size_t>(chunk.raw_bytes);
+        chunks_.push_back(std::move(chunk));
+    }
+    [[nodiscard]] bool has_chunks() const { return !chunks_.empty(); }
+    [[nodiscard]] bool is_full() const { return chunk_bytes_ >= part_raw_bytes; }
+    [[nodiscard]] std::vector<snapshot_source::stored_chunk> take_chunks() {
+        chunk_bytes_ = 0;
+        return std::exchange(chunks_, {});
+    }
+
+    // The next part, with a packer that was used before if one is free.
+    [[nodiscard]] std::shared_ptr<packed_part> begin_part() {
+        ++in_flight_;
+        auto part = std::make_shared<packed_part>();
+        part->at = begun_++;
+        if (!free_packers_.empty()) {
+            part->packer = std::move(free_packers_.back());
+            free_packers_.pop_back();
+        }
+        return part;
+    }
+    void on_stored(packed_part& part) {
+        --in_flight_;
+        free_packers_.push_back(std::move(part.packer));
+    }
+    [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
+    // The next part is the first of another state.
+    void restart() { begun_ = 0; }
+
+private:
+    std::vector<snapshot_source::stored_chunk> chunks_;
+    std::size_t chunk_bytes_ = 0; // of `chunks_`, uncompressed
+    std::vector<std::unique_ptr<chunk_packer>> free_packers_;
+    std::size_t begun_ = 0;
+    std::size_t in_flight_ = 0;
+};
+
 // Reports each job that begins (1) or ends (-1), whoever runs it. `by` may outlive this worker.
 class counted_worker final : public worker {
 public:
@@ -87,7 +127,7 @@ public:
     using role = backup_role;
     using callback = std::function<void(const result<made_backup>&)>;
 
-    backup_job(const std::shared_ptr<driver>& from, backup_options options, backup_means means,
+    backup_job(const std::shared_ptr<engine_port>& from, backup_options options, backup_means means,
                callback done, role as, std::optional<backup_end> end)
         : engine_(from), run_(from->run()), options_(std::move(options)), role_(as),
           means_(std::move(means)), worker_(std::make_unique<counted_worker>(
@@ -109,21 +149,14 @@ public:
 
     void begin() {
         auto engine = engine_.lock();
-        timer_ = engine->run().make_timer([weak = weak_from_this()] {
-            auto self = weak.lock();
-            if (!self) return;
-            for (const auto& step : std::exchange(self->delayed_steps_, {})) step();
-        });
-        watchdog_ = engine->run().make_timer([weak = weak_from_this()] {
+        delayed_.start(engine->run(), weak_from_this());
+        patience_.start(engine->run(), [weak = weak_from_this()] {
             if (auto self = weak.lock()) self->watch_store();
         });
         if (role_ != role::part) {
             if (!engine->area().empty())
-                stays_open_ = open_held_area(*engine, engine->area()).value_or(nullptr);
-            means_.store->tell_waits([to = trouble_](const std::string& why) {
-                std::lock_guard hold(to->lock);
-                to->why = why;
-            });
+                stays_open_ = engine->open_area(engine->area()).value_or(nullptr);
+            means_.store->tell_waits(patience_.reason_sink());
         }
         publish_status("looking at what is there");
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
@@ -188,14 +221,14 @@ private:
         if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
         runs_->ship([this](const result<void>& shipped) {
             if (!shipped) return retry_or_fail(shipped.error(), [this] { ship(); });
-            first_failure_.reset();
+            patience_.forget_failures();
             if (!status_.error.empty()) {
                 status_.error.clear();
                 publish_status("copying changes");
             }
             // What is not durable yet will be soon.
             if (!runs_->covered().covers(manifest_.moment.vector()))
-                return later(look_again_ms, [this] { ship(); });
+                return later(poll_again_ms, [this] { ship(); });
             name_packs();
         });
     }
@@ -222,7 +255,7 @@ private:
             status_.note = "a full backup was made, and not a " + status_.kind + " one: " + why;
         if (hold_) remove_backup_marker(engine_.lock()->files()); // its state is too old
         release_snapshot();
-        parts_ = 0;
+        parts_.restart();
         has_ended_areas_ = false;
         status_.kind = to_string(options_.kind = backup_kind::full);
         manifest_ = {};
@@ -255,22 +288,18 @@ private:
             auto still = self ? self->engine_.lock() : nullptr;
             if (!still) return;
             self->clock_doubted_ = mark.clock_doubted;
-            still->with_core([weak](core& c) {
-                c.data.snapshots.take([weak](result<snapshot_info> taken) {
-                    auto later = weak.lock();
-                    if (!later) return;
-                    if (!taken) return later->finish(fail(taken.error()));
-                    later->read_state(*taken);
-                });
+            still->take_snapshot([weak](result<snapshot_info> taken) {
+                auto later = weak.lock();
+                if (!later) return;
+                if (!taken) return later->finish(fail(taken.error()));
+                later->read_state(*taken);
             });
         });
     }
 
     void read_state(const snapshot_info& from) {
         auto engine = engine_.lock();
-        auto held = engine->with_core([&](core& c) {
-            return c.data.snapshots.hold(from.at, "the backup to " + status_.place);
-        });
+        auto held = engine->hold_log(from.at, "the backup to " + status_.place);
         if (!held) return finish(fail(held.error()));
         hold_ = *held;
         if (from.size_bytes == 0) return back_up_empty_state(*engine);
@@ -294,7 +323,7 @@ private:
     }
 
     // The common area may be empty while other areas are not.
-    void back_up_empty_state(driver& engine) {
+    void back_up_empty_state(engine_port& engine) {
         if (!has_areas(engine))
             return finish(fail(errc::not_found, "this replica holds nothing yet"));
         manifest_.state.emplace().cluster = engine.options().cluster;
@@ -303,7 +332,7 @@ private:
     }
 
     // The first mark that has all of the state says when that was.
-    time_mark moment_of(const image_header& header, driver& engine) {
+    time_mark moment_of(const image_header& header, engine_port& engine) {
         time_mark out{engine.wall_ms(), clock_doubted_, header.at, {}, header.digest};
         for (const image_origin& o : header.origins)
             out.applied.push_back({o.id, o.counter, o.last});
@@ -317,12 +346,11 @@ private:
         return out;
     }
 
-    // Reads one piece of the snapshot in each turn of the loop.
+    // Reads one piece of the snapshot in each task of the loop.
     void read_some() {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        for (std::size_t read = 0;
-             source_ && read < state_read_bytes && chunk_bytes_ < part_raw_bytes;) {
+        for (std::size_t read = 0; source_ && read < state_read_bytes && !parts_.is_full();) {
             auto chunk = source_->next_stored();
             if (!chunk) return finish(fail(chunk.error()));
             if (!*chunk) {
@@ -330,13 +358,13 @@ private:
                 break;
             }
             read += static_cast<std::size_t>((*chunk)->raw_bytes);
-            chunk_bytes_ += static_cast<std::size_t>((*chunk)->raw_bytes);
+
             status_.done_bytes += (*chunk)->stored.size();
-            chunks_.push_back(std::move(**chunk));
+            parts_.add(std::move(**chunk));
         }
-        if (chunk_bytes_ >= part_raw_bytes || (!source_ && !chunks_.empty())) send_part();
-        if (!source_ && on_their_way_ == 0) return put_manifest();
-        if (!source_ || on_their_way_ >= parts_on_their_way_max)
+        if (parts_.is_full() || (!source_ && parts_.has_chunks())) send_part();
+        if (!source_ && parts_.in_flight() == 0) return put_manifest();
+        if (!source_ || parts_.in_flight() >= parts_on_their_way_max)
             return; // it goes on when one has arrived
         engine->run().post([weak = weak_from_this()] {
             if (auto self = weak.lock()) self->read_some();
@@ -345,15 +373,8 @@ private:
 
     // One worker packs a part while another one writes the part before.
     void send_part() {
-        ++on_their_way_;
-        chunk_bytes_ = 0;
-        auto part = std::make_shared<packed_part>();
-        part->at = parts_++;
-        if (!packers_.empty()) {
-            part->packer = std::move(packers_.back());
-            packers_.pop_back();
-        }
-        auto pack = [part, chunks = std::exchange(chunks_, {}), packed = options_.packed,
+        std::shared_ptr<packed_part> part = parts_.begin_part();
+        auto pack = [part, chunks = parts_.take_chunks(), packed = options_.packed,
                      there = parts_there_] {
             part->packer->clear();
             for (const auto& one : chunks) {
@@ -385,8 +406,7 @@ private:
                 return into.store().put(name_of(part->what), part->packer->content());
             },
             [this, part](bool fresh) {
-                --on_their_way_;
-                packers_.push_back(std::move(part->packer));
+                parts_.on_stored(*part);
                 (fresh ? status_.stored_bytes : status_.reused_bytes) += part->what.stored_bytes;
                 manifest_.parts.resize(std::max(manifest_.parts.size(), part->at + 1));
                 manifest_.parts[part->at] =
@@ -398,8 +418,8 @@ private:
 
     // ---- the areas
 
-    static bool has_areas(driver& engine) {
-        return engine.area().empty() && !held_areas(engine).empty();
+    static bool has_areas(engine_port& engine) {
+        return engine.area().empty() && !engine.held_areas().empty();
     }
 
     void copy_areas() {
@@ -518,8 +538,7 @@ private:
     }
 
     void release_snapshot() {
-        if (auto held = std::exchange(hold_, {}))
-            engine_.lock()->with_core([&](core& c) { c.data.snapshots.release(*held); });
+        if (auto held = std::exchange(hold_, {})) engine_.lock()->release_log(*held);
     }
 
     // ---- how work is done
@@ -535,7 +554,7 @@ private:
                          auto self = weak.lock();
                          if (!self || !self->done_ || self->engine_.expired()) return;
                          if (*outcome) {
-                             self->first_failure_.reset();
+                             self->patience_.forget_failures();
                              self->status_.error.clear();
                              return then(std::move(**outcome));
                          }
@@ -547,40 +566,28 @@ private:
     }
 
     void count_call(int change) {
-        calls_running_ += change;
+
         auto engine = engine_.lock();
-        if (!engine || !done_) return;
-        last_answer_at_ = engine->now();
-        watchdog_->cancel();
-        if (calls_running_ > 0) watchdog_->set(engine->now().after_ms(look_after_ms));
+        if (engine && done_) patience_.count_call(change, engine->now());
     }
 
     // Runs while a call of the store lasts. A call may hang for as long as a remote disk is away.
     void watch_store() {
         auto engine = engine_.lock();
         if (!engine || !done_) return;
-        if (engine->now().ms_since(last_answer_at_) >= give_up_ms) {
-            return finish(fail(errc::timed_out, status_.place + ": no answer for " +
-                                                    std::to_string(give_up_ms / 60'000) +
-                                                    " minutes"));
+        if (patience_.hangs(engine->now())) {
+            return finish(
+                fail(errc::timed_out, status_.place + ": no answer for " +
+                                          std::to_string(store_patience::give_up_ms / 60'000) +
+                                          " minutes"));
         }
-        std::string why;
-        {
-            std::lock_guard hold(trouble_->lock);
-            std::swap(why, trouble_->why);
-        }
-        if (!why.empty()) publish_trouble(why);
-        watchdog_->set(engine->now().after_ms(look_after_ms));
+        if (std::string why = patience_.take_reason(); !why.empty()) publish_trouble(why);
+        patience_.poll_again(engine->now());
     }
 
     void retry_or_fail(const error& why, std::function<void()> what) {
         auto engine = engine_.lock();
-        bool passing = why.code == errc::unreachable || why.code == errc::io_failed ||
-                       why.code == errc::timed_out || why.code == errc::disk_full ||
-                       why.code == errc::link_lost;
-        if (!first_failure_) first_failure_ = engine->now();
-        if (!passing || engine->now().ms_since(*first_failure_) >= give_up_ms)
-            return finish(fail(why));
+        if (!patience_.may_retry(why, engine->now())) return finish(fail(why));
         publish_trouble(to_string(why));
         later(store_retry_ms, std::move(what));
     }
@@ -591,18 +598,16 @@ private:
     }
 
     void later(std::int64_t ms, std::function<void()> what) {
-        auto engine = engine_.lock();
-        delayed_steps_.push_back(std::move(what));
-        timer_->set(engine->now().after_ms(ms));
+        delayed_.add(engine_.lock()->now().after_ms(ms), std::move(what));
     }
 
     void publish_status(std::string doing) {
         status_.name = options_.name;
         status_.doing = std::move(doing);
-        if (auto engine = engine_.lock()) engine->tell_backup(status_);
+        if (auto engine = engine_.lock()) engine->set_backup(status_);
     }
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     loop& run_;
     std::shared_ptr<replica> stays_open_; // the area
     backup_options options_;
@@ -611,17 +616,8 @@ private:
     std::unique_ptr<worker> worker_;
     std::shared_ptr<repository> repository_;
     callback done_;
-    std::unique_ptr<timer> timer_;
-    std::vector<std::function<void()>> delayed_steps_; // when the timer fires
-    std::optional<instant> first_failure_;             // in a row
-    struct trouble {                                   // why the store waits; written by the worker
-        std::mutex lock;
-        std::string why;
-    };
-    std::shared_ptr<trouble> trouble_ = std::make_shared<trouble>();
-    int calls_running_ = 0;  // calls of the store under way
-    instant last_answer_at_; // when a call last began or ended
-    std::unique_ptr<timer> watchdog_;
+    delayed_steps delayed_;
+    store_patience patience_;
     backup_status status_;
     backup_manifest manifest_;
     std::shared_ptr<const existing_parts> parts_there_;
@@ -643,16 +639,12 @@ private:
     std::optional<log_hold> hold_;
     std::unique_ptr<file> snapshot_;
     std::unique_ptr<snapshot_source> source_; // null once all was read
-    std::vector<snapshot_source::stored_chunk> chunks_;
-    std::vector<std::unique_ptr<chunk_packer>> packers_; // that are free
-    std::size_t chunk_bytes_ = 0;
-    std::size_t parts_ = 0;        // parts that were sent
-    std::size_t on_their_way_ = 0; // sent parts that are not stored yet
+    part_queue parts_;
 };
 
 } // namespace
 
-void run_backup(const std::shared_ptr<driver>& engine, const backup_means& means,
+void run_backup(const std::shared_ptr<engine_port>& engine, const backup_means& means,
                 const backup_options& options, backup_role as,
                 std::function<void(const result<made_backup>&)> done,
                 std::optional<backup_end> end) {

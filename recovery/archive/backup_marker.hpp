@@ -7,7 +7,7 @@
 
 namespace weft {
 
-// A note in the replica's directory about a full backup under way, so that the next backup can continue it.
+// A note in the replica's directory about a full backup in progress, so that the next backup can continue it.
 // If the note is missing or out of date, the next backup starts over.
 struct backup_marker {
     static constexpr std::uint64_t use_ms = 3'600'000; // an older backup is not continued

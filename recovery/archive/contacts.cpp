@@ -4,7 +4,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
 
@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view contacts_file = "contacts.weft";
 constexpr std::string_view contacts_magic = "weft-ct\n";
 constexpr std::uint32_t contacts_version = 1;
-constexpr std::int64_t contact_look_ms = 1'000;
+constexpr std::int64_t contact_poll_ms = 1'000;
 constexpr std::int64_t contact_note_ms = 60'000; // while none begins or ends
 constexpr std::ptrdiff_t ended_contacts_max = 4'096;
 
@@ -24,14 +24,14 @@ std::ptrdiff_t ended_among(const std::vector<contact>& all) {
 
 class contact_watch : public std::enable_shared_from_this<contact_watch> {
 public:
-    explicit contact_watch(const std::shared_ptr<driver>& member)
+    explicit contact_watch(const std::shared_ptr<engine_port>& member)
         : member_(member), all_(noted_contacts(member->files())) {}
 
-    void begin(driver& member) {
+    void begin(engine_port& member) {
         timer_ = member.run().make_timer([weak = weak_from_this()] {
-            if (auto self = weak.lock()) self->look();
+            if (auto self = weak.lock()) self->poll();
         });
-        timer_->set(member.now().after_ms(contact_look_ms));
+        timer_->set(member.now().after_ms(contact_poll_ms));
         member.before_close([weak = weak_from_this()](const std::function<void()>& over) {
             if (auto self = weak.lock()) self->end_all();
             over();
@@ -41,28 +41,25 @@ public:
 
 private:
     // Each contact holds the time at which the member was last heard.
-    static std::map<std::string, contact> linked_now(driver& member) {
-        return member.with_core([&](core& c) {
-            std::map<std::string, contact> out;
-            for (const auto& [id, s] : c.links.sessions) {
-                const listed_member* listed = c.links.membership.listed().find(s.name);
-                if (!s.open || !s.caught_up || listed == nullptr || !listed->what.partial) continue;
-                auto silent_ms = static_cast<std::uint64_t>(member.now().ms_since(s.last_heard));
-                auto later_ms = c.basics.clocks.of_members().later_ms(s.name);
-                if (!later_ms) continue; // until its first heartbeat
-                auto behind_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(-*later_ms, 0));
-                std::uint64_t heard_ms = member.wall_ms() - silent_ms;
-                out[s.name] = {s.name, heard_ms, heard_ms,
-                               behind_ms > contact_slack_ms ? behind_ms : 0, true};
-            }
-            return out;
-        });
+    static std::map<std::string, contact> linked_now(engine_port& member) {
+        std::map<std::string, contact> out;
+        for (const peer_session& s : member.sessions()) {
+            if (!s.caught_up || !s.is_partial) continue;
+            auto silent_ms = static_cast<std::uint64_t>(member.now().ms_since(s.last_heard));
+            if (!s.clock_ahead_ms) continue; // until its first heartbeat
+            auto behind_ms =
+                static_cast<std::uint64_t>(std::max<std::int64_t>(-*s.clock_ahead_ms, 0));
+            std::uint64_t heard_ms = member.wall_ms() - silent_ms;
+            out[s.name] = {s.name, heard_ms, heard_ms, behind_ms > contact_slack_ms ? behind_ms : 0,
+                           true};
+        }
+        return out;
     }
 
-    void look() {
+    void poll() {
         auto member = member_.lock();
         if (!member || member->finishing()) return;
-        timer_->set(member->now().after_ms(contact_look_ms));
+        timer_->set(member->now().after_ms(contact_poll_ms));
         std::map<std::string, contact> linked = linked_now(*member);
         bool archives =
             !member->options().archive.url.empty(); // else an idle member writes nothing
@@ -90,7 +87,7 @@ private:
     }
 
     // Without the file stamps are believed, so a failure costs only precision.
-    void note(driver& member) {
+    void note(engine_port& member) {
         if (std::ptrdiff_t left = ended_among(all_); left > ended_contacts_max) {
             std::erase_if(all_, [&](const contact& one) {
                 return !one.lasts && left-- > ended_contacts_max / 2;
@@ -100,7 +97,7 @@ private:
         (void)write_whole(member.files(), contacts_file, encode(all_));
     }
 
-    std::weak_ptr<driver> member_;
+    std::weak_ptr<engine_port> member_;
     std::vector<contact> all_;
     std::unique_ptr<timer> timer_;
     instant next_note_;
@@ -155,7 +152,7 @@ stamp_trust trust_in(std::span<const contact> all, const std::string& member,
     return out;
 }
 
-void watch_contacts(const std::shared_ptr<driver>& member) {
+void watch_contacts(const std::shared_ptr<engine_port>& member) {
     if (member->options().is_partial()) return;
     auto work = std::make_shared<contact_watch>(member);
     work->begin(*member);

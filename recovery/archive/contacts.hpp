@@ -13,7 +13,7 @@
 // clock may have been wrong. So full members note when each was linked, and what its clock said then.
 namespace weft {
 
-class driver;
+class engine_port;
 
 // A time in which a partial member was linked, and had caught up. By the full member's clock.
 struct contact {
@@ -23,9 +23,12 @@ struct contact {
     std::uint64_t behind_ms = 0; // its clock; 0 if that was right or ahead
     bool lasts = false;          // it went on when this was noted
 
+    // Compares all fields.
     bool operator==(const contact&) const = default;
 };
+// The bytes of a list of contacts, for a file or an object.
 [[nodiscard]] bytes encode(const std::vector<contact>& all);
+// Reads what `encode` wrote.
 [[nodiscard]] result<std::vector<contact>> decode_contacts(byte_view content);
 
 // So long a change may be on its way, and so much clocks may differ unnoticed.
@@ -39,14 +42,16 @@ struct stamp_trust {
     bool was_linked = false;         // at that time. Then what it had written came at once
     std::uint64_t last = UINT64_MAX; // no later operation belongs to that time
 };
+// How far the stamps of that member are believed at `wall_ms`, by these contacts.
 [[nodiscard]] stamp_trust trust_in(std::span<const contact> all, const std::string& member,
                                    std::uint64_t wall_ms);
 
 // Notes the contacts of a full member in its directory, for as long as it runs. On the loop.
-void watch_contacts(const std::shared_ptr<driver>& member);
+void watch_contacts(const std::shared_ptr<engine_port>& member);
 // What was noted there, oldest first. A file that is missing or damaged gives none.
 [[nodiscard]] std::vector<contact> noted_contacts(disk& files);
 
+// The prefix of the objects that hold contacts.
 inline constexpr std::string_view contacts_prefix = "contacts/";
 
 // Copies the contacts of one member to its archive. Calls block, as the store's do.

@@ -11,8 +11,10 @@ namespace weft {
 // nothing needs is marked. After `expiry_wait_ms` it is deleted, unless a backup needs it by then. A running
 // backup relies on no marked object.
 inline constexpr std::uint64_t expiry_wait_ms = 3'600'000;
+// The prefix of the objects that mark others as expired.
 inline constexpr std::string_view expired_prefix = "expired/";
 
+// What `expire` or `delete_backup` has marked and deleted.
 struct expiry_report {
     std::vector<std::string> backups; // the names of the deleted backups
     std::uint64_t area_backups = 0;   // how many backups of areas go

@@ -2,11 +2,12 @@
 
 #include "clock/time_text.hpp"
 #include "recovery/archive/contacts.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 namespace weft {
 namespace {
 
-constexpr std::size_t scanned_bytes = 1U << 20U; // of the log, in one turn of the loop
+constexpr std::size_t scanned_bytes = 1U << 20U; // of the log, in one task of the loop
 
 error not_here(const std::string& what) {
     return {errc::not_found, "this replica's own log does not reach back to " + what};
@@ -69,17 +70,16 @@ void local_moment::find(callback done) {
 
 // A member may write in an area before the area's state has come. Its marks and its log of that time lack
 // what others had, and a revert to them would delete that.
-void local_moment::refuse_before_state(driver& engine) {
+void local_moment::refuse_before_state(engine_port& engine) {
     if (parse_vector(wanted_.at)) return;
-    done_ = [done = std::move(done_), area = engine.area(), came = engine.with_core([](core& c) {
-        return c.data.history.floor();
-    })](result<moment> found) {
+    done_ = [done = std::move(done_), area = engine.area(),
+             came = engine.position().floor](result<moment> found) {
         if (!found || found->upto.covers(came)) return done(std::move(found));
         done(fail(errc::not_found, "this member got area '" + area + "' only after that moment"));
     };
 }
 
-void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {
+void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     auto went_back = engine.options().is_partial() ? went_back_to(engine.marks(), wall_ms) : false;
     if (!went_back) return done_(fail(went_back.error()));
     if (*went_back) {
@@ -107,12 +107,10 @@ void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {
     for (contact& one : known) one.until_ms = one.lasts ? UINT64_MAX : one.until_ms;
     std::map<replica_id, stamp_trust> trusts;
     version_vector came_soon = *soon ? (*soon)->vector() : found_.upto;
-    engine.with_core([&](core& c) {
-        for (const auto& [id, origin] : c.data.history.origins()) {
-            stamp_trust& trust = trusts[id] = trust_in(known, origin.who.member, wall_ms);
-            if (trust.was_linked) trust.last = came_soon.at(id);
-        }
-    });
+    for (const auto& [id, writer] : engine.origins()) {
+        stamp_trust& trust = trusts[id] = trust_in(known, writer.name, wall_ms);
+        if (trust.was_linked) trust.last = came_soon.at(id);
+    }
     scan(
         [this, trusts](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (auto added = found_.add_late(header, run, trusts[header.origin]); !added)
@@ -122,7 +120,7 @@ void local_moment::find_time(driver& engine, std::uint64_t wall_ms) {
         false);
 }
 
-void local_moment::find_change(driver& engine, dot operation) {
+void local_moment::find_change(engine_port& engine, dot operation) {
     at_ = engine.log().first();
     found_.upto = engine.log().floor();
     scan(

@@ -1,13 +1,13 @@
 #pragma once
 #include "recovery/archive/rebuild.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <functional>
 #include <memory>
 
 namespace weft {
 
-// Finds out from a running replica's own marks and log what a moment was, a piece of the log in each turn
+// Finds out from a running replica's own marks and log what a moment was, a piece of the log in each task
 // of the loop. Loop thread only.
 //
 //   a time      what this replica had then, and changes of others that are stamped up to then and came here
@@ -16,7 +16,7 @@ namespace weft {
 //   not_found   the marks or the log do not reach back so far, or only an archive knows that moment
 class local_moment : public std::enable_shared_from_this<local_moment> {
 public:
-    local_moment(const std::shared_ptr<driver>& from, wanted_moment wanted)
+    local_moment(const std::shared_ptr<engine_port>& from, wanted_moment wanted)
         : engine_(from), wanted_(std::move(wanted)) {}
 
     using callback = std::function<void(result<moment>)>;
@@ -27,11 +27,11 @@ private:
     // Gives each run of the log from `at_` on to `take`, until that says true or the log ends; then `done_`.
     void scan(std::function<result<bool>(const run_header&, const shared_bytes&)> take,
               bool must_end);
-    void refuse_before_state(driver& engine);
-    void find_time(driver& engine, std::uint64_t wall_ms);
-    void find_change(driver& engine, dot operation);
+    void refuse_before_state(engine_port& engine);
+    void find_time(engine_port& engine, std::uint64_t wall_ms);
+    void find_change(engine_port& engine, dot operation);
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     wanted_moment wanted_;
     callback done_;
     log_index at_{};

@@ -1,5 +1,7 @@
 #include "recovery/archive/local_past.hpp"
 
+#include "replica/runtime/engine_port.hpp"
+
 namespace weft {
 namespace {
 
@@ -16,8 +18,7 @@ void local_past::build(callback done) {
     auto engine = engine_.lock();
     if (!engine) return;
     if (auto chosen = choose_start(*engine); !chosen) return finish(fail(chosen.error()));
-    auto held = engine->with_core(
-        [this](core& c) { return c.data.snapshots.hold(next_, "a state of the past"); });
+    auto held = engine->hold_log(next_, "a state of the past");
     if (!held) return finish(fail(held.error()));
     hold_ = *held;
     read_state();
@@ -25,7 +26,7 @@ void local_past::build(callback done) {
 
 // Starts from the newest snapshot before the moment. Without one, the log must hold the cluster's whole
 // history.
-result<void> local_past::choose_start(driver& engine) {
+result<void> local_past::choose_start(engine_port& engine) {
     const auto& kept = engine.snapshots().kept();
     for (auto one = kept.rbegin(); one != kept.rend(); ++one) {
         std::string name = snapshot_name(one->at);
@@ -44,8 +45,7 @@ result<void> local_past::choose_start(driver& engine) {
         return {};
     }
     next_ = engine.log().first();
-    bool whole = next_ == log_index{} &&
-                 engine.with_core([](core& c) { return c.data.history.floor().empty(); });
+    bool whole = next_ == log_index{} && engine.position().floor.empty();
     return whole ? result<void>{} : fail(too_old("that moment"));
 }
 
@@ -63,7 +63,7 @@ void local_past::on_worker(std::function<result<void>(built&)> job, std::functio
         });
 }
 
-// Reads one piece of the snapshot in each turn of the loop.
+// Reads one piece of the snapshot in each task of the loop.
 void local_past::read_state() {
     std::vector<snapshot_source::stored_chunk> chunks;
     for (std::size_t read = 0; source_ && read < loop_read_bytes;) {
@@ -134,7 +134,7 @@ void local_past::read_log() {
 
 void local_past::finish(result<std::shared_ptr<past>> outcome) {
     auto engine = engine_.lock();
-    if (engine && hold_) engine->with_core([this](core& c) { c.data.snapshots.release(*hold_); });
+    if (engine && hold_) engine->release_log(*hold_);
     hold_.reset();
     source_.reset();
     if (engine && done_) std::exchange(done_, {})(std::move(outcome));

@@ -2,7 +2,7 @@
 #include "recovery/archive/past.hpp"
 #include "recovery/archive/worker.hpp"
 #include "recovery/disk/snapshot.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <functional>
 #include <memory>
@@ -13,7 +13,7 @@ namespace weft {
 // goes on: the loop reads, a worker builds. Loop thread only.
 class local_past : public std::enable_shared_from_this<local_past> {
 public:
-    local_past(const std::shared_ptr<driver>& from, worker& work, version_vector upto,
+    local_past(const std::shared_ptr<engine_port>& from, worker& work, version_vector upto,
                key_filter wanted)
         : engine_(from), worker_(work), upto_(std::move(upto)), wanted_(std::move(wanted)) {}
 
@@ -29,14 +29,14 @@ private:
         std::optional<error> failed;
     };
 
-    result<void> choose_start(driver& engine);
+    result<void> choose_start(engine_port& engine);
     void read_state();
     void read_log();
     void finish(result<std::shared_ptr<past>> outcome);
     // Some work on what is built, then `then`, unless it failed.
     void on_worker(std::function<result<void>(built&)> job, std::function<void()> then);
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     worker& worker_;
     version_vector upto_;
     key_filter wanted_;

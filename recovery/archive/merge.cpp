@@ -120,16 +120,16 @@ object_set joined_objects(object_set all) {
 }
 
 // A reader that knows no parcels must find each object after all that it stands for.
-int turn_to_write(const std::string& name) {
+int write_rank(const std::string& name) {
     if (name.starts_with(marks_prefix)) return 3;
     if (name_in_area(name).starts_with(marks_prefix)) return 2;
     return name.starts_with(area_names_prefix) ? 1 : 0;
 }
 
 result<void> put_one_by_one(object_store& whole, const object_set& all) {
-    std::multimap<int, const object_set::value_type*> in_turn;
-    for (const auto& one : all) in_turn.emplace(turn_to_write(one.first), &one);
-    for (const auto& [turn, one] : in_turn) {
+    std::multimap<int, const object_set::value_type*> by_rank;
+    for (const auto& one : all) by_rank.emplace(write_rank(one.first), &one);
+    for (const auto& [rank, one] : by_rank) {
         if (auto put = whole.put(one->first, one->second); !put) return fail(put.error());
     }
     return {};

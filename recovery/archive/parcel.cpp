@@ -103,14 +103,14 @@ result<void> parcel_writer::put(object_store& into, const std::string& name, byt
         auto put = into.put(name, content);
         return put ? result<void>{} : fail(put.error());
     }
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     if (waiting_.try_emplace(name, content.begin(), content.end()).second)
         waiting_bytes_ += name.size() + content.size();
     return {};
 }
 
 result<void> parcel_writer::flush(object_store& into) {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     if (waiting_.empty()) return {};
     if (auto put = put_parcel(into, waiting_, now_ms_, 0); !put) return fail(put.error());
     waiting_.clear();

@@ -1,9 +1,9 @@
 #pragma once
+#include "base/thread_safety.hpp"
 #include "recovery/stores/object_store.hpp"
 
 #include <atomic>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -62,8 +62,8 @@ private:
     std::atomic<bool> gathers_{false};
     std::atomic<std::uint64_t> now_ms_{0};
     std::atomic<std::size_t> waiting_bytes_{0};
-    std::mutex mutex_; // of `waiting_`; held during a flush, so that parcels keep their order
-    object_set waiting_;
+    checked_mutex mutex_; // of `waiting_`; held during a flush, so that parcels keep their order
+    object_set waiting_ WEFT_GUARDED_BY(mutex_);
 };
 
 } // namespace weft

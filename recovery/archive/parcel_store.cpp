@@ -27,14 +27,14 @@ public:
         auto content = get_known(name, offset, size);
         if (content || content.error().code != errc::not_found || !may_be_in_parcel(name))
             return content;
-        if (auto looked = look_at_parcels(); !looked) return fail(looked.error());
+        if (auto scanned = scan_parcels(); !scanned) return fail(scanned.error());
         return get_known(name, offset, size);
     }
 
     result<std::vector<stored_object>> list(std::string_view prefix,
                                             std::string_view after) override {
         if (!may_be_in_parcel(prefix)) return whole_->list(prefix, after);
-        if (auto looked = look_at_parcels(); !looked) return fail(looked.error());
+        if (auto scanned = scan_parcels(); !scanned) return fail(scanned.error());
         auto out = whole_->list(prefix, after);
         if (!out || indexes_.empty()) return out;
         for (const auto& [parcel, index] : indexes_) {
@@ -53,8 +53,8 @@ public:
     }
     result<void> remove(std::string_view name) override { return whole_->remove(name); }
     std::string place() const override { return whole_->place(); }
-    void tell_waits(std::function<void(const std::string& why)> whom) override {
-        whole_->tell_waits(std::move(whom));
+    void tell_waits(std::function<void(const std::string& why)> callback) override {
+        whole_->tell_waits(std::move(callback));
     }
     std::optional<std::uint64_t> clock_ms() const override { return whole_->clock_ms(); }
     bool shows_parcels() const override { return true; }
@@ -78,14 +78,15 @@ private:
         return whole_->get(name, offset, size);
     }
 
-    result<void> look_at_parcels() {
+    result<void> scan_parcels() {
         constexpr int tries = 5;
-        result<void> looked;
+        result<void> scanned;
         for (int i = 0; i < tries; ++i) {
-            looked = read_indexes();
-            if (looked || looked.error().code != errc::not_found) break; // else one was just merged
+            scanned = read_indexes();
+            if (scanned || scanned.error().code != errc::not_found)
+                break; // else one was just merged
         }
-        return looked;
+        return scanned;
     }
 
     result<void> read_indexes() {

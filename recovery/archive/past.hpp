@@ -30,11 +30,16 @@ public:
     // Applies the changes of one run up to that vector. Their causes must be applied: pass runs in log order.
     [[nodiscard]] result<void> take(const shared_bytes& run, const version_vector& upto);
 
+    // The operations that the state has.
     [[nodiscard]] const version_vector& applied() const { return applied_; }
+    // The digest of the state.
     [[nodiscard]] const state_digest& digest() const { return image_.objects.digest(); }
+    // The state.
     [[nodiscard]] const keyspace& objects() const { return image_.objects; }
-    [[nodiscard]] std::uint64_t changes() const { return changes_; } // that were applied
-    [[nodiscard]] hlc newest() const { return newest_; } // the newest stamp in the state
+    // How many changes were applied.
+    [[nodiscard]] std::uint64_t changes() const { return changes_; }
+    // The newest stamp in the state.
+    [[nodiscard]] hlc newest() const { return newest_; }
 
     // Takes the state, with a header that fits it. This must be the last call.
     [[nodiscard]] state_image take_image();

@@ -17,18 +17,23 @@ struct wanted_moment {
     // Instead: just before the change with this operation, "00c0ffee00c0ffee:42".
     std::string before = {};
 
+    // Whether the newest moment is wanted.
     [[nodiscard]] bool is_latest() const { return before.empty() && at == "latest"; }
 };
 
 // Nothing if the text is no version vector. The braces around the entries may be left out.
 [[nodiscard]] std::optional<version_vector> parse_vector(std::string_view text);
+// Reads the id of an operation, such as "00c0ffee00c0ffee:42". Nothing if the text is none.
 [[nodiscard]] std::optional<dot> parse_dot(std::string_view text);
+// The error for a text that parse_dot refuses.
 [[nodiscard]] error not_a_change(const std::string& text);
 
 // `wall_ms` if it can be restored, or else the first time within its second that can. not_found if nothing
 // was archived then, or no run leads there; the error lists the times that can be restored.
 [[nodiscard]] result<std::uint64_t> listed_time(archive_reader& in, std::uint64_t wall_ms);
 
+// Finds the moment that a user asks for.
+//
 //   not_found   names what is missing       invalid_argument   says how a moment is written
 [[nodiscard]] result<moment> find_moment(archive_reader& in, const wanted_moment& wanted,
                                          std::uint64_t now_ms);
@@ -37,6 +42,7 @@ struct wanted_moment {
 using progress_function =
     std::function<void(std::string_view what, std::uint64_t done, std::uint64_t all)>;
 
+// The state of a moment, and how it was built.
 struct rebuilt_state {
     state_image image;
     std::string from; // the backup that was loaded first; empty if none was

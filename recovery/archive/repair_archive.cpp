@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view requests_prefix = "requests/";
 constexpr std::string_view request_magic = "weft-rq\n";
-constexpr std::int64_t look_every_ms = 1'000;
+constexpr std::int64_t poll_every_ms = 1'000;
 
 // The runs of the common area come first. Release 0.1.0 does not read what follows them.
 bytes encode(std::vector<missing_runs> all) {
@@ -183,7 +183,7 @@ result<archive_repair> repair_archive(object_store& store, time_source& time, ra
     while (!out.left.empty() && time.now().ms_since(begun) < wait_ms) {
         if (progress)
             progress("gaps closed by the members", out.found - out.left.size(), out.found);
-        std::this_thread::sleep_for(std::chrono::milliseconds(look_every_ms));
+        std::this_thread::sleep_for(std::chrono::milliseconds(poll_every_ms));
         std::set<std::string> areas;
         for (const missing_runs& one : out.left) areas.insert(one.area);
         auto still = holes_in_areas(store, areas);

@@ -9,8 +9,6 @@
 
 namespace weft {
 
-class driver;
-
 // How runs come back that a repository lost: who notices puts a request there; members that archive look for
 // requests, and copy what their logs still have.
 
@@ -24,7 +22,7 @@ struct missing_runs { // of one origin, op counters [first, end)
 };
 [[nodiscard]] std::string to_string(const missing_runs& which);
 
-// Runs that marks tell of or a backup names, and that are not there.
+// Runs that marks or backups name, and that are not there.
 struct archive_holes {
     std::vector<missing_runs> missing;
     // These never came there: a member got their result as a state, or had to cut its log. A backup has that

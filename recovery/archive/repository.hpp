@@ -12,6 +12,7 @@
 
 namespace weft {
 
+// A backup in a repository, with its manifest.
 struct listed_backup {
     std::string name;
     backup_manifest what;
@@ -35,14 +36,14 @@ struct repository_user {
     bool begins_anew = false;            // a new repository may replace the expected one
 };
 
-class driver;
+class engine_port;
 class parcel_writer;
 // Describes the member that `any_area` belongs to. `place` is that of the common repository. On the loop.
-[[nodiscard]] repository_user user_of(driver& any_area, const std::string& place);
+[[nodiscard]] repository_user user_of(engine_port& any_area, const std::string& place);
 
-// Notes in the replica's directory which repository it uses. On the loop.
 class repository;
-void keep_place(driver& engine, repository& used);
+// Notes in the replica's directory which repository it uses. On the loop.
+void keep_place(engine_port& engine, repository& used);
 
 // not_found if no repository is in that store.
 [[nodiscard]] result<repository_about> read_about(object_store& store);
@@ -68,7 +69,9 @@ public:
     // Checks that the store still holds the repository that was opened, or its rightful replacement. An
     // operator may replace a repository, and so may another member if two began one at the same time.
     [[nodiscard]] result<void> check_there();
-    [[nodiscard]] std::uint64_t id() const { return id_; } // of the common one
+    // The id of the common area's repository.
+    [[nodiscard]] std::uint64_t id() const { return id_; }
+    // The place of the common area's repository, for messages.
     [[nodiscard]] std::string whole_place() const {
         return (common_ ? *common_ : *this).store_->place();
     }
@@ -78,19 +81,22 @@ public:
 
     // How far the repository has the runs of the origins in `upto`. `from` is where a replica's log begins:
     // what the repository lacks before that is in `lacking`, and no log can bring it. With
-    // `notes_gaps` the repository is told so, and can tell such a gap from runs that it has lost.
+    // `notes_gaps` the repository gets a note of that, and can tell such a gap from runs that it has lost.
     struct coverage {
         version_vector upto;
         version_vector lacking;
         run_index packs = {}; // from `from` on
     };
+    // Lists the packs of these origins: see `coverage`.
     [[nodiscard]] result<coverage> covered(const version_vector& from, const version_vector& upto,
                                            bool notes_gaps = false);
     // Looks again for runs of these origins, behind those that are known to be there.
     [[nodiscard]] result<version_vector> look_again(const version_vector& covered,
                                                     const std::vector<replica_id>& origins);
 
+    // Stores consecutive runs of one origin as a pack.
     [[nodiscard]] result<pack_name> put_runs(std::span<const shared_bytes> runs);
+    // Stores a batch of marks.
     [[nodiscard]] result<void> put_marks(const mark_batch& batch);
     // The time of the member's newest mark; 0 if it has none since `since_ms`.
     [[nodiscard]] result<std::uint64_t> newest_mark_ms(const std::string& member,
@@ -100,9 +106,12 @@ public:
         std::vector<pack_name> names;
         std::uint64_t bytes = 0;
     };
+    // Chooses the packs with the operations behind `after`, up to `upto`. Nothing if there is a gap.
     [[nodiscard]] result<std::optional<chosen_packs>> packs_between(const version_vector& after,
                                                                     const version_vector& upto);
+    // The readable backups, oldest moment first.
     [[nodiscard]] result<std::vector<listed_backup>> backups() { return list_backups(*store_); }
+    // The store of this repository.
     [[nodiscard]] object_store& store() { return *store_; }
 
 private:

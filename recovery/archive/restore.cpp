@@ -97,7 +97,7 @@ result<void> begin_new_cluster(state_image& image, replica_id by, const std::str
         removal.what = action::remove;
         run.add(removal);
     }
-    for (std::string_view field : revert_fields) { // one that was under way there ends there
+    for (std::string_view field : revert_fields) { // one that was in progress there ends there
         std::array<std::string_view, 2> path{archive_key, field};
         if (image.objects.find(path, {type_kind::lww_register}) == nullptr) continue;
         operation removal;

@@ -10,6 +10,7 @@
 
 namespace weft {
 
+// What to restore, and as which cluster or member.
 struct restore_options {
     wanted_moment when = {};
     std::vector<std::string> prefixes = {}; // only keys that begin so; empty: all
@@ -30,6 +31,7 @@ struct restore_options {
     std::function<void(const std::string& why)> waits = {};
 };
 
+// What a restore has written, or would write.
 struct restore_report {
     std::string cluster;
     std::string from; // as in rebuilt_state
@@ -70,7 +72,7 @@ struct restore_report {
                                              const restore_options& options,
                                              const progress_function& progress = {});
 
-// The same on other doors; `doors.files` is the directory.
+// The same in another environment; `doors.files` is the directory.
 [[nodiscard]] result<restore_report> restore(object_store& from, env environment,
                                              const restore_options& options,
                                              const progress_function& progress = {});

@@ -2,11 +2,13 @@
 
 #include "base/reserved_key.hpp"
 #include "recovery/archive/area_moments.hpp"
+#include "recovery/archive/delayed_steps.hpp"
+#include "recovery/archive/key_steps.hpp"
 #include "recovery/archive/local_moment.hpp"
 #include "recovery/archive/local_past.hpp"
-#include "recovery/archive/member_areas.hpp"
 #include "recovery/archive/revert_deeds.hpp"
 #include "recovery/archive/revert_history.hpp"
+#include "recovery/archive/revert_obstacles.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
 #include "recovery/archive/running_revert.hpp"
@@ -14,6 +16,7 @@
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/runtime/engine_port.hpp"
 #include "replica/state/state_release.hpp"
 
 #include <algorithm>
@@ -22,16 +25,23 @@
 namespace weft {
 namespace {
 
-constexpr std::size_t looked_at_once = 1'000; // keys, in one turn of the loop
-constexpr std::size_t steps_at_once = 200;    // in one change
+constexpr std::size_t compared_at_once = 1'000; // keys, in one task of the loop
+constexpr std::size_t steps_at_once = 200;      // in one change
 constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
 constexpr std::int64_t pause_ms = 1;          // between two changes
 constexpr std::int64_t log_room_wait_ms = 10; // before looking for room in the log again
 
+// What earlier reverts have brought back since the moment.
+struct earlier_reverts {
+    revert_history history;
+    version_vector noted;    // `history` has these changes without the log
+    bool is_complete = true; // no change since the moment is missing in `history`
+};
+
 class revert_job : public std::enable_shared_from_this<revert_job> {
 public:
-    revert_job(const std::shared_ptr<driver>& from, revert_request request,
+    revert_job(const std::shared_ptr<engine_port>& from, revert_request request,
                std::function<void(result<revert_report>)> done)
         : engine_(from), request_(std::move(request)),
           worker_(from->archive().make_worker(from->run())), done_(std::move(done)),
@@ -44,7 +54,7 @@ public:
             request_.to = {.at = {}, .before = request_.change};
             request_.all = request_.keys.empty() && request_.prefixes.empty();
         }
-        if (engine->ties().awaits && !engine->area().empty()) {
+        if (engine->area_awaits_state()) {
             return finish(fail(errc::not_here_yet,
                                "the state of area '" + engine->area() + "' is not here yet"));
         }
@@ -73,29 +83,27 @@ public:
 private:
     // Records that this revert begins, so that no other one does. Keeps the present state, to tell later
     // writes apart: those stay.
-    result<void> claim(driver& engine) {
+    result<void> claim(engine_port& engine) {
         const std::string& self = engine.options().name;
-        auto before = engine.with_core([](core& c) { return read_revert_record(c.state()); });
-        bool was_removed = before && engine.member()->with_core([&](core& c) {
-            const auto& members = c.links.membership.listed();
-            return members.exists && members.find(before->member) == nullptr;
-        });
-        return engine.with_core([&](core& c) -> result<void> {
-            begun_ = c.state();
-            record_.begun = c.data.history.seen();
+        auto before = engine.with_state(
+            [](locked_state& locked) { return read_revert_record(locked.objects()); });
+        bool was_removed = before && engine.member()->is_unlisted(before->member);
+        return engine.with_state([&](locked_state& locked) -> result<void> {
+            begun_ = locked.objects();
+            record_.begun = locked.seen();
             record_.deleted = request_.deleted;
             for (const std::string* name : {&request_.change, &request_.to.before}) {
                 auto named = parse_dot(*name);
-                if (!named || !was_given_twice(c.state(), *named)) continue;
+                if (!named || !was_given_twice(locked.objects(), *named)) continue;
                 return fail(errc::dot_reused,
                             "two changes may have had the id " + *name +
                                 ", on the two sides of a fork: name keys and a time instead");
             }
             if (auto since = parse_vector(request_.since)) {
-                if (!c.data.history.seen().covers(*since))
+                if (!locked.seen().covers(*since))
                     return fail(errc::invalid_argument,
                                 "'since' has changes that are not here yet");
-                if (*since != c.data.history.seen()) record_.since = std::move(*since);
+                if (*since != locked.seen()) record_.since = std::move(*since);
             } else if (!request_.since.empty()) {
                 return fail(errc::invalid_argument,
                             "'since' is a version vector, not '" + request_.since + "'");
@@ -104,7 +112,7 @@ private:
             if (!is_alone_) {
                 return fail(errc::locked, "another revert is under way here");
             }
-            auto other = read_revert_record(c.state());
+            auto other = read_revert_record(locked.objects());
             bool is_gone = other && was_removed && other->member == before->member;
             if (other && other->member != self && !is_gone) {
                 return fail(
@@ -117,16 +125,16 @@ private:
             record_.keys = request_.keys;
             record_.prefixes = request_.prefixes;
             record_.all = request_.all;
-            return change(c, engine, [&] { return write_revert_record(c, record_); });
+            return change(locked, [&] { return write_revert_record(locked, record_); });
         });
     }
 
     // Remembers the change, to wait for it at the end.
-    result<void> change(core& c, driver& engine, const std::function<result<void>()>& write) {
-        core::committed made;
-        auto done = c.data.changes.make(engine.wall_ms(), write, &made);
-        if (done) last_change_ = made;
-        return done;
+    result<void> change(locked_state& locked, const std::function<result<void>()>& write) {
+        auto made = locked.change(write);
+        if (!made) return fail(made.error());
+        last_change_ = *made;
+        return {};
     }
 
     // ---- the past
@@ -158,7 +166,7 @@ private:
         past_->build(found);
     }
 
-    result<std::shared_ptr<object_store>> open_archive(driver& engine,
+    result<std::shared_ptr<object_store>> open_archive(engine_port& engine,
                                                        const std::string& why) const {
         const archive_options& own = engine.options().archive;
         if (!request_.archive.empty())
@@ -219,45 +227,46 @@ private:
         if (!record_.deleted && !undoes()) return compare();
         auto engine = engine_.lock();
         version_vector floor = engine->log().floor();
-        engine->with_core([&](core& c) { floor.join(c.data.history.floor()); });
-        noted_ = to_.upto;
-        auto store = noted_.covers(floor) ? nullptr : open_archive(*engine, "").value_or(nullptr);
-        auto found = std::make_shared<std::pair<revert_history, version_vector>>(history_, noted_);
+        floor.join(engine->position().floor);
+        earlier_.noted = to_.upto;
+        auto store =
+            earlier_.noted.covers(floor) ? nullptr : open_archive(*engine, "").value_or(nullptr);
+        auto found = std::make_shared<earlier_reverts>(earlier_);
         auto then = [weak = weak_from_this(), found, floor] {
             auto self = weak.lock();
             if (!self || !self->done_) return;
-            std::tie(self->history_, self->noted_) = std::move(*found);
-            self->knows_history_ = self->noted_.covers(floor);
+            self->earlier_ = std::move(*found);
+            self->earlier_.is_complete = self->earlier_.noted.covers(floor);
             self->read_log(&revert_job::note_history, &revert_job::compare);
         };
         if (!store) return then();
         auto read = [store, found, floor, area = engine->area(), record = record_] {
             auto note = [&](replica_id origin, const change_view& change) {
                 if (record.begun.covers({origin, change.first}))
-                    found->first.note(change, record.undone);
+                    found->history.note(change, record.undone);
             };
-            auto reached = read_changes(*store, area, found->second, floor, note);
-            if (reached) found->second = std::move(*reached);
+            auto reached = read_changes(*store, area, found->noted, floor, note);
+            if (reached) found->noted = std::move(*reached);
         };
         worker_->run(read, then);
     }
-    void note_history(replica_id origin, const change_view& change) {
+    void note_history(const std::string& /*member*/, replica_id origin, const change_view& change) {
         // What this revert wrote before it was interrupted is not of an earlier one.
         dot first{origin, change.first};
-        if (record_.begun.covers(first) && !noted_.covers(first))
-            history_.note(change, record_.undone);
+        if (record_.begun.covers(first) && !earlier_.noted.covers(first))
+            earlier_.history.note(change, record_.undone);
     }
     [[nodiscard]] bool undoes() const { return record_.undone.counter != 0; }
 
     // Two states that stay as they are, so without the lock.
     void compare() {
         auto engine = engine_.lock();
-        rules_ = engine->with_core([](core& c) { return c.conflicts().of_same_rules(); });
+        rules_ = engine->conflict_rules();
         wanted_ = filter();
         compare_some("");
     }
 
-    // All keys of both from `key` on, in their order, some of them in each turn of the loop.
+    // All keys of both from `key` on, in their order, some of them in each task of the loop.
     void compare_some(std::string key) {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
@@ -268,7 +277,7 @@ private:
         auto in_begun = begun.lower_bound(first);
         undo_plan out;
         bool last = false;
-        for (std::size_t i = 0; i < looked_at_once; ++i) {
+        for (std::size_t i = 0; i < compared_at_once; ++i) {
             last = in_then == then.end() && in_begun == begun.end();
             if (last) break;
             bool next_is_then =
@@ -278,18 +287,18 @@ private:
             while (in_then != then.end() && in_then->key.name() == key) ++in_then;
             while (in_begun != begun.end() && in_begun->key.name() == key) ++in_begun;
             if (!wanted_(key)) continue;
-            wanted_key_found_ = true;
+            obstacles_.note_wanted_key();
             out.steps.clear();
             plan_key(key, begun_, out);
             if (!out.steps.empty()) note_key(key);
             bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
                                begun_.moment_of(key) <= started_ms_ &&
                                then_.moment_of(key) > started_ms_;
-            if (has_expired) expired_key_ = key;
+            if (has_expired) obstacles_.note_expired(key);
             if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
             report_.operations += out.steps.size();
         }
-        impossible_.insert(impossible_.end(), out.impossible.begin(), out.impossible.end());
+        obstacles_.note_impossible(out.impossible);
         if (last) return compared();
         soon([this, key = key + '\0'] { compare_some(key); }); // the next key there can be
     }
@@ -307,7 +316,8 @@ private:
     }
     void note_counted(const std::string& key) {
         if (counted_key_.empty()) counted_key_ = key;
-        if (!knows_history_ && (undoes() || is_there(begun_, key))) doubted_key_ = key;
+        if (!earlier_.is_complete && (undoes() || is_there(begun_, key)))
+            obstacles_.note_doubted(key);
     }
     static bool is_there(const keyspace& in, const std::string& key) {
         const auto& children = in.root().children();
@@ -317,8 +327,8 @@ private:
     }
 
     bool is_removed(const std::string& key) { // and not only hidden
-        return engine_.lock()->with_core([&](core& c) {
-            const auto& children = c.state().root().children();
+        return engine_.lock()->with_state([&](locked_state& locked) {
+            const auto& children = locked.objects().root().children();
             auto at = children.lower_bound(child_ref{key, before_all_types});
             while (at != children.end() && at->key.name() == key && !at->value.unhidden().live())
                 ++at;
@@ -328,30 +338,10 @@ private:
 
     void compared() {
         report_.keys = keys_.size();
-        if (!wanted_key_found_) {
-            if (!request_.change.empty())
-                return finish(fail(errc::not_found, "that change wrote no such key"));
-            std::string hint = request_.all ? "" : "--prefix takes all keys that begin so, and ";
-            return finish(
-                fail(errc::not_found, "there is no such key, neither now nor at that moment; " +
-                                          hint + "--area names another area"));
-        }
-        if (!impossible_.empty()) return refuse();
-        if (!expired_key_.empty() && is_removed(expired_key_)) {
-            return finish(
-                fail(errc::not_found,
-                     "nothing was written: '" + expired_key_ +
-                         "' has expired since. --before CHANGE brings it back as it was"));
-        }
-        if (!doubted_key_.empty()) {
-            return finish(
-                fail(errc::not_found,
-                     "nothing was written: neither the log nor an archive has all changes "
-                     "since then, so an earlier revert of '" +
-                         doubted_key_ +
-                         "' might count twice. Revert at a member whose log reaches back, or "
-                         "go back to a moment, without --change and --deleted"));
-        }
+        auto possible =
+            obstacles_.check(request_, [this](const std::string& key) { return is_removed(key); });
+        if (!possible) return finish(fail(possible.error()));
+
         if (request_.dry_run) return find_writers();
         if (keys_.empty()) return clean_up();
         report_.operations = 0;
@@ -360,7 +350,7 @@ private:
     }
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
-        if (undoes() && history_.is_undone(key)) return;
+        if (undoes() && earlier_.history.is_undone(key)) return;
         // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
         bool is_anew = record_.deleted && is_there(begun_, key);
         if (is_anew && then_.moment_of(key) <= started_ms_) return;
@@ -378,28 +368,16 @@ private:
                 return found == nullptr ? nullptr : &found->unhidden();
             };
             const object* begun = find(begun_);
-            bool survived = begun != nullptr && begun->live() && !history_.is_deleted(key, type);
+            bool survived =
+                begun != nullptr && begun->live() && !earlier_.history.is_deleted(key, type);
             if (record_.deleted && survived) continue;
-            if (undoes() && history_.came_back(key, type)) continue;
+            if (undoes() && earlier_.history.came_back(key, type)) continue;
             make_undo_plan({key}, type, {find(then_), begun, find(now)}, begun_at(), rules_, out,
                            record_.deleted);
         }
         bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
         if (!is_anew && (moved || out.steps.size() > first))
             add_way_of_expiry(key, then_, begun_, now, first, out);
-    }
-
-    void refuse() {
-        constexpr std::size_t shown = 10;
-        std::string names;
-        for (std::size_t i = 0; i < impossible_.size() && i < shown; ++i)
-            names += (i == 0 ? "" : ", ") + impossible_[i];
-        if (impossible_.size() > shown)
-            names += " and " + std::to_string(impossible_.size() - shown) + " more";
-        finish(fail(errc::wrong_type,
-                    "nothing was written: bounded counters, and sets and counters that only grow, "
-                    "cannot go back: " +
-                        names + "; revert other keys or prefixes"));
     }
 
     // ---- who changed it since
@@ -416,36 +394,35 @@ private:
     }
 
     // Gives each change behind the moment, as far as the log has it, to `take`, and then goes on with `then`.
-    using take_change_of = void (revert_job::*)(replica_id, const change_view&);
+    using take_change_of = void (revert_job::*)(const std::string& member, replica_id,
+                                                const change_view&);
     using next_step = void (revert_job::*)();
     void read_log(take_change_of take, next_step then) {
-        log_at_ = engine_.lock()->log().seek(to_.upto);
-        read_some(take, then);
+        read_some(engine_.lock()->log().seek(to_.upto), take, then);
     }
-    void read_some(take_change_of take, next_step then) {
+    void read_some(log_index at, take_change_of take, next_step then) {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        if (log_at_ >= engine->log().end()) return (this->*then)();
-        auto runs = engine->log().read(log_at_, log_read_bytes);
+        if (at >= engine->log().end()) return (this->*then)();
+        auto runs = engine->log().read(at, log_read_bytes);
         if (!runs) return finish(fail(runs.error()));
         for (const shared_bytes& run : *runs) {
-            log_at_ = next(log_at_);
+            at = next(at);
             auto header = read_run_header(run.view);
             if (!header || header->end - 1 <= to_.upto.at(header->origin)) continue;
             auto decoded = decode_run(*header, run.view);
             if (!decoded) return finish(fail(decoded.error()));
-            member_ = engine->with_core(
-                [&](core& c) { return c.data.history.member_of(header->origin); });
+            std::string member = engine->member_of(header->origin);
             for (const change_view& change : (*decoded)->changes) {
                 if (change.end - 1 > to_.upto.at(header->origin))
-                    (this->*take)(header->origin, change);
+                    (this->*take)(member, header->origin, change);
             }
         }
-        soon([this, take, then] { read_some(take, then); });
+        soon([this, at, take, then] { read_some(at, take, then); });
     }
 
-    void note_deeds(replica_id origin, const change_view& change) {
-        const std::string& member = member_;
+    void note_deeds(const std::string& member, replica_id origin, const change_view& change) {
+
         deeds_.note(member, origin, change,
                     [this](std::string_view key) { return keys_.find(key) != keys_.end(); });
         for (const operation& op : change.operations) {
@@ -468,16 +445,17 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (!engine->wait_for_room()) return later(log_room_wait_ms, [this] { write_some(); });
-        auto written = engine->with_core(
-            [&](core& c) { return change(c, *engine, [&] { return write_change(c); }); });
+        auto written = engine->with_state([&](locked_state& locked) {
+            return change(locked, [&] { return write_change(locked); });
+        });
         if (!written) return finish(fail(written.error()));
-        if (next_ != keys_.end() || step_at_ < steps_.steps.size())
+        if (next_ != keys_.end() || !steps_.is_done())
             return later(pause_ms, [this] { write_some(); }); // callers come between
         clean_up();
     }
 
-    result<void> write_change(core& c) {
-        auto noted = read_revert_record(c.state());
+    result<void> write_change(locked_state& locked) {
+        auto noted = read_revert_record(locked.objects());
         if (!noted || noted->member != record_.member || noted->begun != record_.begun) {
             return fail(
                 errc::locked,
@@ -487,78 +465,66 @@ private:
         }
         if (record_.to.empty()) {
             record_.to = to_.upto;
-            auto written = write_revert_record(c, record_);
-            if (written && !counted_key_.empty()) written = write_counting_revert(c, counted_key_);
+            auto written = write_revert_record(locked, record_);
+            if (written && !counted_key_.empty())
+                written = write_counting_revert(locked, counted_key_);
             if (!written) return written;
         }
         std::size_t written = 0;
         std::size_t bytes = 0;
         while (written < steps_at_once && bytes < step_bytes_at_once) {
-            if (step_at_ == steps_.steps.size()) {
+            if (steps_.is_done()) {
                 steps_ = {};
-                step_at_ = 0;
+
                 completed_ = record_.done;
                 if (next_ == keys_.end()) break;
                 record_.done = *next_++;
                 ++keys_begun_;
-                plan_key(record_.done, c.state(), steps_);
-                report_.kept += steps_.kept;
-                counts_from_ = counts_last(steps_.steps);
+                undo_plan plan;
+                plan_key(record_.done, locked.objects(), plan);
+                report_.kept += plan.kept;
+                steps_ = key_steps(std::move(plan));
                 continue;
             }
-            // Steps that must not run twice are written in the same change as the note that the key is done.
-            bool counts = step_at_ >= counts_from_;
-            std::size_t end = counts ? steps_.steps.size() : step_at_ + 1;
-            for (; step_at_ < end; ++step_at_, ++written) {
-                if (auto done = apply(c, steps_.steps[step_at_]); !done) return done;
-                bytes += steps_.steps[step_at_].argument.content_bytes();
+            for (const back_step& step : steps_.take()) {
+                if (auto done = apply(locked, step); !done) return done;
+                ++written;
+                bytes += step.argument.content_bytes();
             }
         }
         report_.operations += written;
-        if (step_at_ == steps_.steps.size()) completed_ = record_.done;
+        if (steps_.is_done()) completed_ = record_.done;
         // A key that is begun is done again after an interruption, and none before it.
-        return completed_.empty() ? result<void>{} : write_revert_progress(c, completed_);
+        return completed_.empty() ? result<void>{} : write_revert_progress(locked, completed_);
     }
 
-    // Puts increments, insertions and the moment of expiry behind all else, and says where they begin.
-    static std::size_t counts_last(std::vector<back_step>& steps) {
-        auto first = std::stable_partition(steps.begin(), steps.end(), [](const back_step& s) {
-            bool expires = s.type.kind == type_kind::expiry && s.what == action::write;
-            return !s.adds_up() && !expires;
-        });
-        return static_cast<std::size_t>(first - steps.begin());
-    }
-
-    static result<void> apply(core& c, const back_step& step) {
+    static result<void> apply(locked_state& locked, const back_step& step) {
         std::vector<std::string_view> path(step.path.begin(), step.path.end());
-        return c.apply(step.at(path));
+        return locked.apply(step.at(path));
     }
 
     void clean_up() {
         auto engine = engine_.lock();
         if (auto ended = forget(*engine); !ended) return finish(fail(ended.error()));
         if (!last_change_) return finish(std::move(report_));
-        engine->with_core([this, weak = weak_from_this()](core& c) {
-            c.wait(*last_change_, ack_level::disk(), instant::never(),
-                   [weak](const result<void>& durable) {
-                       auto self = weak.lock();
-                       if (!self) return;
-                       self->finish(durable ? result<revert_report>(std::move(self->report_))
-                                            : fail(durable.error()));
-                   });
+        engine->when_durable(*last_change_, [weak = weak_from_this()](const result<void>& durable) {
+            auto self = weak.lock();
+            if (!self) return;
+            self->finish(durable ? result<revert_report>(std::move(self->report_))
+                                 : fail(durable.error()));
         });
     }
 
     // Lets others begin.
-    result<void> forget(driver& engine) {
+    result<void> forget(engine_port& engine) {
         if (record_.member.empty()) return {};
-        return engine.with_core([&](core& c) -> result<void> {
-            auto noted = read_revert_record(c.state());
+        return engine.with_state([&](locked_state& locked) -> result<void> {
+            auto noted = read_revert_record(locked.objects());
             bool is_ours =
                 noted && noted->member == record_.member && noted->begun == record_.begun;
             record_.member.clear();
             if (!is_ours) return {};
-            return change(c, engine, [&] { return remove_revert_record(c); });
+            return change(locked, [&] { return remove_revert_record(locked); });
         });
     }
 
@@ -568,7 +534,7 @@ private:
         auto engine = engine_.lock();
         if (!engine || !done_) return;
         if (!outcome) (void)forget(*engine);
-        if (is_alone_) engine->ties().opens_at_start = false;
+        if (is_alone_) engine->set_opens_at_start(false);
         if (outcome) {
             outcome->took_ms = engine->now().ms_since(started_at_);
             const time_mark* mark = to_.widest();
@@ -580,19 +546,14 @@ private:
         std::exchange(done_, {})(std::move(outcome));
     }
 
-    void set_up(driver& engine) {
+    void set_up(engine_port& engine) {
         started_ms_ = static_cast<std::int64_t>(engine.wall_ms());
-        if (!engine.area().empty())
-            stays_open_ = open_held_area(engine, engine.area()).value_or(nullptr);
-        if (is_alone_) engine.ties().opens_at_start = true;
-        timer_ = engine.run().make_timer([weak = weak_from_this()] {
-            auto self = weak.lock();
-            if (self && self->step_) std::exchange(self->step_, {})();
-        });
+        if (!engine.is_common()) stays_open_ = engine.open_area(engine.area()).value_or(nullptr);
+        if (is_alone_) engine.set_opens_at_start(true);
+        delayed_.start(engine.run(), weak_from_this());
     }
     void later(std::int64_t ms, std::function<void()> what) {
-        step_ = std::move(what);
-        timer_->set(engine_.lock()->now().after_ms(ms));
+        delayed_.add(engine_.lock()->now().after_ms(ms), std::move(what));
     }
     void soon(std::function<void()> what) { // links and callers come first
         engine_.lock()->run().post([weak = weak_from_this(), what = std::move(what)] {
@@ -600,14 +561,13 @@ private:
         });
     }
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     std::shared_ptr<replica> stays_open_; // the area
     revert_request request_;
     std::unique_ptr<worker> worker_;
     std::function<void(result<revert_report>)> done_;
     instant started_at_;
-    std::unique_ptr<timer> timer_;
-    std::function<void()> step_; // when it fires
+    delayed_steps delayed_;
     revert_report report_;
 
     running_revert is_alone_; // of this replica
@@ -620,30 +580,22 @@ private:
     std::set<std::string, std::less<>> keys_; // that looked otherwise
     std::set<std::string, std::less<>>::iterator next_;
     deed_list deeds_; // that led to it
-    revert_history history_;
-    version_vector noted_;          // `history_` has these changes without the log
-    bool knows_history_ = true;     // no change since the moment is missing in it
-    std::string counted_key_;       // the first one whose steps add up
-    std::string expired_key_;       // one that the undone change let expire
-    std::string doubted_key_;       // one whose steps an earlier revert may have made already
-    std::string member_;            // whose run is read
-    bool wanted_key_found_ = false; // some wanted key was there
-    std::vector<std::string> impossible_;
+    earlier_reverts earlier_;
+    std::string counted_key_; // the first one whose steps add up
+    revert_obstacles obstacles_;
+
     key_filter wanted_;
     conflict_index rules_; // with what a reader sees
-    log_index log_at_{};
 
     bool resumes_ = false;
     revert_record record_;         // `member` is empty before the first change
-    undo_plan steps_;              // for the key that was planned last
-    std::size_t counts_from_ = 0;  // the first step that must not run twice
+    key_steps steps_;              // of the key that was planned last
     std::uint64_t keys_begun_ = 0; // keys that are done, or begun
-    std::size_t step_at_ = 0;      // how many of `steps_` are written
     std::string completed_;        // the last key of which nothing is left
-    std::optional<core::committed> last_change_;
+    std::optional<written_change> last_change_;
 };
 
-void begin_revert(const std::shared_ptr<driver>& engine, const revert_request& request,
+void begin_revert(const std::shared_ptr<engine_port>& engine, const revert_request& request,
                   std::function<void(result<revert_report>)> done) {
     auto job = std::make_shared<revert_job>(engine, request, std::move(done));
     engine->keep(job);
@@ -654,11 +606,11 @@ void begin_revert(const std::shared_ptr<driver>& engine, const revert_request& r
 
 void revert(replica& node, const revert_request& request,
             std::function<void(result<revert_report>)> done) {
-    driver& engine = node.engine();
+    engine_port& engine = engine_port::of(node);
     if (engine.closed()) return done(fail(engine.why_closed()));
     if (auto good = check_request(request); !good) return done(fail(good.error()));
     done = engine.outward(std::move(done));
-    engine.run().post([engine = engine.shared_from_this(), request, done = std::move(done)] {
+    engine.run().post([engine = engine.shared(), request, done = std::move(done)] {
         if (engine->closed()) return done(fail(engine->why_closed()));
         begin_revert(engine, request, done);
     });
@@ -666,28 +618,30 @@ void revert(replica& node, const revert_request& request,
 
 result<revert_report> revert(replica& node, const revert_request& request) {
     return waited_answer<revert_report>(
-        node.engine(), [&](auto answer) { revert(node, request, std::move(answer)); });
+        engine_port::of(node), [&](auto answer) { revert(node, request, std::move(answer)); });
 }
 
-void resume_revert(const std::shared_ptr<driver>& engine) {
-    auto record = engine->with_core([](core& c) { return read_revert_record(c.state()); });
+void resume_revert(const std::shared_ptr<engine_port>& engine) {
+    auto record = engine->with_state(
+        [](locked_state& locked) { return read_revert_record(locked.objects()); });
     if (!record || record->member != engine->options().name) return;
     if (record->to.empty()) { // nothing was written; the next one may begin
-        (void)engine->with_core(
-            [&](core& c) { return forget_revert_record(c, engine->wall_ms()); });
+        (void)engine->with_state(
+            [&](locked_state& locked) { return forget_revert_record(locked); });
         return;
     }
-    auto tell = [events = &engine->environment().events](const result<revert_report>& done) {
+    auto report_outcome = [events =
+                               &engine->environment().events](const result<revert_report>& done) {
         events->on(
             {done ? severity::info : severity::warning, done ? "revert.done" : "revert.failed",
              done ? "the revert that was interrupted has ended: " + std::to_string(done->keys) +
                         " keys"
                   : "the revert that was interrupted does not go on: " + to_string(done.error())});
     };
-    auto job = std::make_shared<revert_job>(engine, revert_request{}, tell);
+    auto job = std::make_shared<revert_job>(engine, revert_request{}, report_outcome);
     engine->keep(job);
-    if (engine->area().empty()) return job->go_on(*record);
-    engine->ties().opens_at_start = true;
+    if (engine->is_common()) return job->go_on(*record);
+    engine->set_opens_at_start(true);
     engine->run().post([weak = std::weak_ptr(job), record] { // the area is still being opened
         if (auto still = weak.lock()) still->go_on(*record);
     });

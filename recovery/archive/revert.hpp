@@ -11,8 +11,11 @@
 
 namespace weft {
 
+class engine_port;
+
 class replica;
 
+// Which keys to revert, and to which moment.
 struct revert_request {
     std::vector<std::string> keys = {};     // the keys to revert
     std::vector<std::string> prefixes = {}; // keys that begin with one of these, too
@@ -33,8 +36,9 @@ struct revert_request {
     std::string since = {};
 };
 
-// A key that was different at the moment, and the members that changed it since, as far as the log tells.
+// A key that was different at the moment, and the members that changed it since, according to the log.
 struct reverted_key {
+    // What the revert does to a key: it changes the key, brings it back, or removes it.
     enum class way : std::uint8_t { changes, returns, goes };
     std::string key;
     std::vector<std::string> members = {};
@@ -55,6 +59,7 @@ struct revert_deed {
     std::uint64_t last_ms = 0; // when the last change was made
 };
 
+// What a revert has done, or would do.
 struct revert_report {
     std::uint64_t moment_ms = 0;    // the time of the moment; 0 if the moment has none
     std::uint64_t keys = 0;         // keys that were different at the moment
@@ -77,7 +82,7 @@ struct revert_report {
 // cluster. An interrupted revert goes on when its replica starts again.
 //
 //   wrong_type   nothing was written: names bounded counters and types that only grow, which cannot go back
-//   not_found    the moment cannot be reached     locked   another one is under way
+//   not_found    the moment cannot be reached     locked   another one is in progress
 [[nodiscard]] result<revert_report> revert(replica& node, const revert_request& request);
 // The same without waiting. `done` is called once, on the loop, unless the replica closes first.
 void revert(replica& node, const revert_request& request,
@@ -88,6 +93,6 @@ void revert(replica& node, const revert_request& request,
 [[nodiscard]] result<void> forget_revert(replica& node);
 
 // Goes on with a revert that this replica began and did not end. On the loop, after the start.
-void resume_revert(const std::shared_ptr<driver>& engine);
+void resume_revert(const std::shared_ptr<engine_port>& engine);
 
 } // namespace weft

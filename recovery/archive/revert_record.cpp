@@ -4,6 +4,7 @@
 #include "recovery/archive/revert.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/runtime/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <array>
@@ -61,7 +62,7 @@ std::optional<revert_record> read_revert_record(const keyspace& state) {
     return out;
 }
 
-result<void> write_revert_record(core& c, const revert_record& what) {
+result<void> write_revert_record(locked_state& locked, const revert_record& what) {
     byte_writer out;
     out.text(what.member);
     bool is_plain = !what.deleted && what.since.empty();
@@ -79,45 +80,44 @@ result<void> write_revert_record(core& c, const revert_record& what) {
         out.u64(static_cast<std::uint64_t>(what.undone.replica));
         out.varint(what.undone.counter);
     }
-    return c.data.changes.write_reserved(
-        archive_key, {{std::string(record_field)}, value::of_bytes(out.view())});
+    return locked.write_reserved(archive_key, record_field, value::of_bytes(out.view()));
 }
 
-result<void> write_revert_progress(core& c, const std::string& done) {
-    return c.data.changes.write_reserved(
-        archive_key, {{std::string(progress_field)}, value::of_bytes(as_bytes(done))});
+result<void> write_revert_progress(locked_state& locked, const std::string& done) {
+    return locked.write_reserved(archive_key, progress_field, value::of_bytes(as_bytes(done)));
 }
 
-result<void> write_counting_revert(core& c, const std::string& key) {
+result<void> write_counting_revert(locked_state& locked, const std::string& key) {
     std::optional<value> note;
-    if (!key.empty()) note = value("of '" + key + "' at '" + c.name() + "'");
-    return c.data.changes.write_reserved(archive_key, {{std::string(counting_revert_field)}, note});
+    if (!key.empty()) note = value("of '" + key + "' at '" + locked.member_name() + "'");
+    return locked.write_reserved(archive_key, counting_revert_field, note);
 }
 
-result<void> remove_revert_record(core& c) {
+result<void> remove_revert_record(locked_state& locked) {
     for (std::string_view field : revert_fields) {
-        if (auto done =
-                c.data.changes.write_reserved(archive_key, {{std::string(field)}, std::nullopt});
-            !done)
-            return done;
+        if (auto done = locked.write_reserved(archive_key, field, std::nullopt); !done) return done;
     }
     return {};
 }
 
-result<void> forget_revert_record(core& c, std::uint64_t wall_ms) {
-    return c.data.changes.make(wall_ms, [&] { return remove_revert_record(c); });
+result<void> forget_revert_record(locked_state& locked) {
+    auto made = locked.change([&] { return remove_revert_record(locked); });
+    if (!made) return fail(made.error());
+    return {};
 }
 
 result<void> forget_revert(replica& node) {
-    driver& engine = node.engine();
+    engine_port& engine = engine_port::of(node);
     if (engine.closed()) return fail(engine.why_closed());
-    return engine.with_core([&](core& c) -> result<void> {
-        if (!read_revert_record(c.state()) && concurrent_reverts(c.state()).empty())
+    return engine.with_state([&](locked_state& locked) -> result<void> {
+        if (!read_revert_record(locked.objects()) && concurrent_reverts(locked.objects()).empty())
             return fail(errc::not_found, "no revert is under way");
-        return c.data.changes.make(engine.wall_ms(), [&] {
-            auto removed = remove_revert_record(c);
-            return removed ? write_counting_revert(c, "") : removed;
+        auto made = locked.change([&] {
+            auto removed = remove_revert_record(locked);
+            return removed ? write_counting_revert(locked, "") : removed;
         });
+        if (!made) return fail(made.error());
+        return {};
     });
 }
 

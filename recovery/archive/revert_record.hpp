@@ -1,6 +1,6 @@
 #pragma once
 #include "clock/version_vector.hpp"
-#include "replica/core.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <array>
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace weft {
 
-// What the cluster knows of a revert under way. The record is replicated under a reserved key, so only one
+// What the cluster knows of a revert in progress. The record is replicated under a reserved key, so only one
 // revert runs at a time. Each change of the revert updates it, so an interrupted revert goes on where it
 // stopped. Release 0.1.0 does not know `deleted`, `since` and `undone`. If they are set, it reads an empty
 // `to`, and so does not resume the revert.
@@ -24,7 +24,7 @@ struct revert_record {
     bool deleted = false; // only what was deleted comes back
     version_vector since; // changes after it stay; empty: those after `begun`
     dot undone = {};      // the last operation of the one change that is undone; else none
-    std::string done;     // the last key that was looked at; empty: none yet
+    std::string done;     // the last key that was handled; empty: none yet
 };
 
 [[nodiscard]] std::optional<revert_record> read_revert_record(const keyspace& state);
@@ -34,12 +34,12 @@ inline constexpr std::array<std::string_view, 2> revert_fields = {"revert", "rev
 [[nodiscard]] std::optional<revert_record> decode_revert_record(byte_view content);
 
 // These four write into the open change.
-[[nodiscard]] result<void> write_revert_record(core& c, const revert_record& what);
-[[nodiscard]] result<void> write_revert_progress(core& c, const std::string& done);
+[[nodiscard]] result<void> write_revert_record(locked_state& locked, const revert_record& what);
+[[nodiscard]] result<void> write_revert_progress(locked_state& locked, const std::string& done);
 // For concurrent_reverts: `key` is the first that this revert counts in. Empty: earlier ones are forgotten.
-[[nodiscard]] result<void> write_counting_revert(core& c, const std::string& key);
-[[nodiscard]] result<void> remove_revert_record(core& c);
+[[nodiscard]] result<void> write_counting_revert(locked_state& locked, const std::string& key);
+[[nodiscard]] result<void> remove_revert_record(locked_state& locked);
 // The same as a change of its own.
-[[nodiscard]] result<void> forget_revert_record(core& c, std::uint64_t wall_ms);
+[[nodiscard]] result<void> forget_revert_record(locked_state& locked);
 
 } // namespace weft

@@ -11,6 +11,7 @@ namespace weft {
 // Which runs a repository has, by the names of its packs.
 class run_index {
 public:
+    // Notes a pack.
     void add(const pack_name& pack) { packs_[pack.origin].push_back(pack); }
 
     // For each origin, how far its runs continue `from` without a gap.
@@ -26,6 +27,7 @@ public:
     [[nodiscard]] bool has(replica_id origin, std::uint64_t first, std::uint64_t end) const;
     // Where the runs of that origin begin again behind a gap after `counter`; 0 if nowhere.
     [[nodiscard]] std::uint64_t next_after(replica_id origin, std::uint64_t counter) const;
+    // The packs of each origin.
     [[nodiscard]] const std::map<replica_id, std::vector<pack_name>>& all() const { return packs_; }
 
 private:

@@ -1,5 +1,7 @@
 #include "recovery/archive/run_shipper.hpp"
 
+#include "replica/runtime/engine_port.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -39,23 +41,18 @@ void run_shipper::ship(callback done) {
     done_ = std::move(done);
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
-    engine->with_core([this](core& c) {
-        own_ = {c.identity().id};
-        version_vector earlier = c.data.history.known_of(c.name());
-        for (const auto& e : earlier.entries()) own_.insert(e.replica);
-        unawaited_.clear();
-        for (const auto& [id, origin] : c.data.history.origins()) {
-            const listed_member* listed = c.links.membership.listed().find(origin.who.member);
-            if (never_archive_.contains(origin.who.member) ||
-                (listed != nullptr && listed->what.partial))
-                unawaited_.insert(id);
-        }
-        // A state has come, and with it changes whose runs will never be in this log.
-        if (coverage_known_ && !covered_.covers(c.data.history.floor())) {
-            coverage_known_ = false;
-            jumped_ = true;
-        }
-    });
+    own_ = {engine->identity().id};
+    version_vector earlier = engine->own_operations();
+    for (const auto& e : earlier.entries()) own_.insert(e.replica);
+    unawaited_.clear();
+    for (const auto& [id, writer] : engine->origins()) {
+        if (never_archive_.contains(writer.name) || writer.is_partial) unawaited_.insert(id);
+    }
+    // A state has come, and with it changes whose runs will never be in this log.
+    if (coverage_known_ && !covered_.covers(engine->position().floor)) {
+        coverage_known_ = false;
+        jumped_ = true;
+    }
     // What was cut from the log meanwhile may be missing there for good.
     if (engine->log().first() > next_) coverage_known_ = false;
     if (coverage_known_) {
@@ -75,11 +72,10 @@ void run_shipper::finish(result<void> outcome) {
 void run_shipper::read_coverage() {
     auto engine = engine_.lock();
     version_vector floor = engine->log().floor();
-    version_vector applied = engine->with_core([&](core& c) {
-        floor.join(c.data.history.floor());
-        return c.applied();
-    });
-    applied_at_look_ = applied;
+    history_position here = engine->position();
+    floor.join(here.floor);
+    version_vector applied = std::move(here.applied);
+    applied_at_scan_ = applied;
     log_index first = engine->log().first();
     on_worker<repository::coverage>(
         [floor, applied, whole = needless_.empty()](repository& there) {
@@ -90,7 +86,7 @@ void run_shipper::read_coverage() {
             covered_.join(needless_);
             lacking_ = std::move(found.lacking);
             jumped_ = jumped_ || !lacking_.empty();
-            replica_identity self = engine_.lock()->with_core([](core& c) { return c.identity(); });
+            replica_identity self = engine_.lock()->identity();
             own_packs_ = found.packs.all();
             std::erase_if(own_packs_, [&](const auto& one) {
                 return one.first != self.id && std::ranges::count(self.earlier.ids, one.first) == 0;
@@ -106,8 +102,8 @@ void run_shipper::read_coverage() {
 void run_shipper::ask_for_others() {
     std::set<replica_id> origins;
     for (const foreign_run& one : foreign_) origins.insert(one.last.replica);
-    if (looks_first_) {
-        version_vector applied = engine_.lock()->with_core([](core& c) { return c.applied(); });
+    if (scans_first_) {
+        version_vector applied = engine_.lock()->position().applied;
         for (const auto& e : applied.above(covered_)) {
             if (!own_.contains(e.replica)) origins.insert(e.replica);
         }
@@ -132,7 +128,7 @@ void run_shipper::ask_for_others() {
         });
 }
 
-// Reads one piece of the log in each turn of the loop.
+// Reads one piece of the log in each task of the loop.
 void run_shipper::gather() {
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
@@ -154,7 +150,7 @@ void run_shipper::gather() {
     });
 }
 
-result<void> run_shipper::read_some(driver& engine) {
+result<void> run_shipper::read_some(engine_port& engine) {
     if (next_ >= engine.log().durable_end()) return {};
     if (next_ < engine.log().first()) {
         coverage_known_ = false;
@@ -174,16 +170,14 @@ result<void> run_shipper::read_some(driver& engine) {
 }
 
 // The newest runs are in memory, and need neither be read nor copied.
-bool run_shipper::take_newest(driver& engine) {
-    return engine.with_core([&](core& c) {
-        const log_tail& newest = c.data.history.tail();
-        if (!newest.holds_bytes_of(next_)) return false;
-        for (std::size_t n = 0; n < taken_at_once && waiting_bytes_ < pack_bytes; ++n) {
-            if (next_ >= engine.log().durable_end()) break;
-            const logged_run& run = newest.at(next_);
-            take(run.bytes, run.origin, run.first, run.end, engine.now());
-            next_ = next(next_);
-        }
+bool run_shipper::take_newest(engine_port& engine) {
+    std::size_t taken = 0;
+    return engine.visit_recent_runs(next_, [&](const recent_run& run) {
+        if (taken++ == taken_at_once || waiting_bytes_ >= pack_bytes ||
+            next_ >= engine.log().durable_end())
+            return false;
+        take(run.bytes, run.origin, run.first, run.end, engine.now());
+        next_ = next(next_);
         return true;
     });
 }
@@ -220,7 +214,7 @@ void run_shipper::compare(const shared_bytes& run, replica_id origin, std::uint6
     bool differs = next->end < end || (next->end == end && next->last != hash_of(run.view));
     // With a pack that ends behind the log, the names cannot tell.
     bool is_ahead =
-        next->end - 1 > applied_at_look_.at(origin) && end - 1 <= applied_at_look_.at(origin);
+        next->end - 1 > applied_at_scan_.at(origin) && end - 1 <= applied_at_scan_.at(origin);
     if (differs || is_ahead) forked_ = origin;
 }
 

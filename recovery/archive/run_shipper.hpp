@@ -2,7 +2,7 @@
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <deque>
 #include <functional>
@@ -20,8 +20,9 @@ class run_shipper : public std::enable_shared_from_this<run_shipper> {
 public:
     // `patience_ms`: how long to wait for other members to bring their runs; 0: all are copied at once.
     // `needless`: runs up to there are not copied.
-    run_shipper(const std::shared_ptr<driver>& from, worker& work, std::shared_ptr<repository> into,
-                std::int64_t patience_ms, version_vector needless = {})
+    run_shipper(const std::shared_ptr<engine_port>& from, worker& work,
+                std::shared_ptr<repository> into, std::int64_t patience_ms,
+                version_vector needless = {})
         : engine_(from), worker_(work), repository_(std::move(into)), patience_ms_(patience_ms),
           needless_(std::move(needless)) {}
 
@@ -41,14 +42,14 @@ public:
     void copy_again(std::vector<missing_runs> which);
     // From now on runs of other members are copied at once, too.
     void take_all() { patience_ms_ = 0; }
-    // Runs of other members are copied only if the repository lacks them when their turn comes.
-    void look_before_copying(bool on) { looks_first_ = on; }
+    // Runs of other members are copied only if the repository lacks them when they are due.
+    void scan_before_copying(bool on) { scans_first_ = on; }
     // These full members do not archive. Like partial ones, they are not waited for.
     void take_all_of(std::set<std::string> members) { never_archive_ = std::move(members); }
     // Whether some runs were never in the log since the last call. The repository may have a hole then.
     [[nodiscard]] bool take_jumped() { return std::exchange(jumped_, false); }
-    // The next `ship` looks again at what the repository has.
-    void look_anew() { coverage_known_ = false; }
+    // The next `ship` lists the repository again.
+    void rescan_archive() { coverage_known_ = false; }
 
 private:
     struct foreign_run { // of another member, that is not known to be there
@@ -60,8 +61,8 @@ private:
 
     void read_coverage();
     void gather();
-    [[nodiscard]] result<void> read_some(driver& engine);
-    [[nodiscard]] bool take_newest(driver& engine);
+    [[nodiscard]] result<void> read_some(engine_port& engine);
+    [[nodiscard]] bool take_newest(engine_port& engine);
     void take(const shared_bytes& run, replica_id origin, std::uint64_t first, std::uint64_t end,
               instant now);
     void compare(const shared_bytes& run, replica_id origin, std::uint64_t first,
@@ -74,14 +75,14 @@ private:
     void on_worker(std::function<result<Outcome>(repository&)> job,
                    std::function<void(Outcome)> then);
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     worker& worker_;
     std::shared_ptr<repository> repository_;
     std::int64_t patience_ms_;
     version_vector needless_;
     callback done_;
 
-    bool looks_first_ = false;
+    bool scans_first_ = false;
     bool coverage_known_ = false; // what the repository has is known
     version_vector covered_;
     version_vector lacking_;
@@ -89,11 +90,11 @@ private:
     std::set<std::string> never_archive_;
     std::set<replica_id> own_;
     std::map<replica_id, std::vector<pack_name>>
-        own_packs_; // of this directory's ids, at the last look
-    version_vector applied_at_look_;
+        own_packs_; // of this directory's ids, at the last check
+    version_vector applied_at_scan_;
     std::optional<replica_id> forked_;
     std::set<replica_id> unawaited_; // of members that never archive
-    log_index next_{};               // the runs before it were looked at
+    log_index next_{};               // the runs before it are handled
     log_index take_all_{};           // before it, runs of other members are copied, too
     std::deque<foreign_run> foreign_;
     std::vector<missing_runs> asked_; // by a repair

@@ -1,22 +1,23 @@
 #pragma once
-#include <mutex>
+#include "base/thread_safety.hpp"
+
 #include <set>
 
 namespace weft {
 
-class driver;
+class engine_port;
 
 // Keeps two reverts of one replica apart. True if no other revert ran there when this object was made.
 class running_revert {
 public:
-    running_revert(const driver* of, bool only_looks) : of_(of) {
-        if (only_looks) return;
-        std::lock_guard hold(mutex);
+    running_revert(const engine_port* of, bool is_dry_run) : of_(of) {
+        if (is_dry_run) return;
+        mutex_lock hold(mutex);
         first_ = running.insert(of).second;
     }
     ~running_revert() {
         if (!first_) return;
-        std::lock_guard hold(mutex);
+        mutex_lock hold(mutex);
         running.erase(of_);
     }
     running_revert(const running_revert&) = delete;
@@ -24,10 +25,10 @@ public:
     explicit operator bool() const { return first_; }
 
 private:
-    static inline std::mutex mutex;
-    static inline std::set<const driver*> running;
+    static inline checked_mutex mutex;
+    static inline std::set<const engine_port*> running WEFT_GUARDED_BY(mutex);
 
-    const driver* of_;
+    const engine_port* of_;
     bool first_ = false;
 };
 

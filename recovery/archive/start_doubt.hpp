@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 namespace weft {
 
@@ -11,24 +11,19 @@ public:
     static constexpr std::int64_t intervals = 3;
 
     // `engine` has just been opened.
-    explicit start_doubt(driver& engine)
-        : before_(engine.with_core([](core& c) { return c.data.history.last_operation(); })) {}
+    explicit start_doubt(engine_port& engine) : before_(engine.position().last_operation) {}
 
     // `started` is when the member began to archive.
-    [[nodiscard]] bool lasts(driver& engine, instant started) {
-        std::shared_ptr<driver> member = engine.member();
+    [[nodiscard]] bool lasts(engine_port& engine, instant started) {
+        std::shared_ptr<engine_port> member = engine.member();
         instant over = started.after_ms(intervals * engine.options().archive.interval_ms);
         if (before_.counter == 0 || engine.now() >= over || !member || member->finishing())
             return false;
-        if (member->with_core([](core& c) { return c.links.peers.other_members().empty(); }))
-            return false;
-        return engine.with_core([this](core& c) {
-            for (const auto& [id, s] : c.links.sessions) {
-                if (s.open && s.caught_up) before_ = {};
-            }
-            return before_.counter > 0 &&
-                   c.data.history.seen().at(before_.replica) > before_.counter;
-        });
+        if (!member->has_other_members()) return false;
+        for (const peer_session& s : engine.sessions()) {
+            if (s.caught_up) before_ = {};
+        }
+        return before_.counter > 0 && engine.position().seen.at(before_.replica) > before_.counter;
     }
 
 private:

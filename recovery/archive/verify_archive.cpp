@@ -65,13 +65,14 @@ verified_moment verify_backup(archive_reader& from, time_source& time, const lis
 }
 
 // Verifies these backups of an area. With `all` also its other backups, and with `latest` its newest moment.
-struct area_wish {
+struct area_request {
     std::set<std::string> backups;
     bool all = false;
     bool latest = false;
 };
-void verify_area(object_store& whole, const std::string& area, area_wish wish, time_source& time,
-                 const progress_function& progress, std::vector<verified_moment>& out) {
+void verify_area(object_store& whole, const std::string& area, area_request request,
+                 time_source& time, const progress_function& progress,
+                 std::vector<verified_moment>& out) {
     auto add = [&](verified_moment one) {
         one.area = area;
         out.push_back(std::move(one));
@@ -79,16 +80,16 @@ void verify_area(object_store& whole, const std::string& area, area_wish wish, t
     auto store = open_area_objects(whole, area);
     auto archive = archive_reader::open(*store);
     if (!archive) return add({.name = "?", .problem = archive.error()});
-    if (wish.all) {
+    if (request.all) {
         for (const error& why : archive->damaged()) add({.name = "?", .problem = why});
-        for (const listed_backup& one : archive->backups()) wish.backups.insert(one.name);
+        for (const listed_backup& one : archive->backups()) request.backups.insert(one.name);
     }
-    for (const std::string& name : wish.backups) {
+    for (const std::string& name : request.backups) {
         auto one = archive->find(name);
         add(one ? verify_backup(*archive, time, **one, progress)
                 : verified_moment{.name = name, .problem = one.error()});
     }
-    if (!wish.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
+    if (!request.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
     auto newest = archive->latest();
     add(newest ? verify_one(*archive, time, "latest", *newest, progress)
                : verified_moment{.name = "latest", .problem = newest.error()});
@@ -98,7 +99,7 @@ void verify_area(object_store& whole, const std::string& area, area_wish wish, t
 result<void> verify_areas(object_store& whole, const archive_reader& common,
                           const std::string& name, time_source& time,
                           const progress_function& progress, std::vector<verified_moment>& out) {
-    std::map<std::string, area_wish> wishes;
+    std::map<std::string, area_request> wishes;
     if (name.empty() || name == "latest") {
         auto areas = archived_areas(whole);
         if (!areas) return fail(areas.error());
@@ -120,8 +121,8 @@ result<void> verify_areas(object_store& whole, const archive_reader& common,
             }
         }
     }
-    for (auto& [area, wish] : wishes)
-        verify_area(whole, area, std::move(wish), time, progress, out);
+    for (auto& [area, request] : wishes)
+        verify_area(whole, area, std::move(request), time, progress, out);
     return {};
 }
 

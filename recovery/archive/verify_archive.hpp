@@ -28,14 +28,15 @@ struct verified_moment {
 verify_archive(object_store& store, time_source& time, const std::string& name,
                const progress_function& progress = {});
 
-// Reads every object of the repository and of its areas, and checks its checksums and names. Nothing is
-// restored.
+// The outcome of check_objects.
 struct checked_objects {
     std::uint64_t objects = 0;
     std::uint64_t bytes = 0;
     std::vector<error> damaged;
     std::vector<std::string> missing; // that a backup needs
 };
+// Reads every object of the repository and of its areas, and checks its checksums and names. Nothing is
+// restored.
 [[nodiscard]] result<checked_objects> check_objects(object_store& store,
                                                     const progress_function& progress = {});
 

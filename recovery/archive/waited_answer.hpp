@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/driver.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <future>
 
@@ -8,15 +8,15 @@ namespace weft {
 // Calls `start` with a function that takes an answer, once, on the loop, and waits for that answer. closed if
 // none ever comes, because the replica closed before.
 template <class Outcome, class Start>
-[[nodiscard]] result<Outcome> waited_answer(driver& engine, Start start) {
+[[nodiscard]] result<Outcome> waited_answer(engine_port& engine, Start start) {
     if (auto possible = engine.may_wait(); !possible) return fail(possible.error());
     auto answered = std::make_shared<std::promise<result<Outcome>>>();
     auto outcome = answered->get_future();
-    driver::caller_waits() = true;
-    start([answered = std::move(answered)](result<Outcome> how) {
-        answered->set_value(std::move(how));
+    engine_port::begin_awaited([&] {
+        start([answered = std::move(answered)](result<Outcome> how) {
+            answered->set_value(std::move(how));
+        });
     });
-    driver::caller_waits() = false;
     try {
         return outcome.get();
     } catch (const std::future_error&) { // the function is gone, and its promise broken

@@ -35,6 +35,10 @@ std::string name_of_place(std::string_view where) {
 
 } // namespace
 
+bool has_fork_notes(const keyspace& state) {
+    return state.find_record({&forks_key, 1}, {type_kind::map}) != nullptr;
+}
+
 std::uint64_t verdict_on(const keyspace& state, replica_id origin) {
     std::int64_t out = 0;
     for_each_note(state, verdicts_field, to_string(origin),
@@ -46,7 +50,7 @@ std::uint64_t verdict_on(const keyspace& state, replica_id origin) {
 
 std::vector<origin_state> void_runs_of(const keyspace& state, replica_id origin) {
     std::vector<origin_state> out;
-    if (state.find_record({&forks_key, 1}, {type_kind::map}) == nullptr) return out;
+    if (!has_fork_notes(state)) return out;
     for_each_note(
         state, verdicts_field, to_string(origin), [&](std::string_view name, const value&) {
             auto counter = parse_replica_id(name.substr(0, name.size() / 2)); // the same digits

@@ -12,6 +12,8 @@
 // docs/internals/formats.md, "Notes on forks". A *branch* names the void runs of one replica id.
 namespace weft {
 
+[[nodiscard]] bool has_fork_notes(const keyspace& state);
+
 // A verdict says that a run is void, and so all later ones of that side. It is written on top of the side
 // that stays, so whoever has it is on that side. Of two sides that both have one, the higher number stays.
 // 0 if there is none on that id.

@@ -2,6 +2,7 @@
 
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

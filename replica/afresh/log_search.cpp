@@ -1,5 +1,6 @@
 #include "replica/afresh/log_search.hpp"
 
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

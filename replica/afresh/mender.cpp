@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/afresh/fork_notes.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 
 #include <algorithm>
@@ -14,11 +15,11 @@
 namespace weft {
 namespace {
 
-constexpr const char* tokens_field = "tokens";
+constexpr const char* access_tokens_field = "tokens";
 constexpr std::array roles = {access_role::read, access_role::write, access_role::operate};
 
-const map_store* all_tokens(const keyspace& state) {
-    std::array<std::string_view, 2> path = {access_key, tokens_field};
+const map_store* all_access_tokens(const keyspace& state) {
+    std::array<std::string_view, 2> path = {access_key, access_tokens_field};
     const object* there = state.find(path, {type_kind::map});
     return there == nullptr ? nullptr : &there->as<map_store>();
 }
@@ -65,7 +66,7 @@ std::optional<access_role> parse_access_role(std::string_view name) {
 }
 
 std::optional<access_token> find_access_token(const keyspace& state, std::string_view hash) {
-    const map_store* all = all_tokens(state);
+    const map_store* all = all_access_tokens(state);
     const object* there = all == nullptr ? nullptr : all->find({hash, {type_kind::lww_register}});
     if (there == nullptr || !there->live()) return std::nullopt;
     return read_token(*there);
@@ -75,7 +76,7 @@ result<std::map<std::string, access_token>> replica::tokens() const {
     if (auto common = member(); common != driver_) return view_of(common)->tokens();
     std::map<std::string, access_token> out;
     auto read_all = read([&](const keyspace& state) {
-        const map_store* all = all_tokens(state);
+        const map_store* all = all_access_tokens(state);
         if (all == nullptr) return;
         for (const auto& one : all->children()) {
             if (!one.value.live()) continue;
@@ -106,7 +107,7 @@ result<commit> replica::allow_token(const std::string& hash, access_token what) 
     what.made_at = name();
     std::string text = std::string(to_string(what.role)) + '\n' + std::to_string(what.made_ms) +
                        '\n' + what.made_at + '\n' + what.name + '\n' + what.prefix;
-    return change_tokens({{{tokens_field, hash}, value(text)}});
+    return change_tokens({{{access_tokens_field, hash}, value(text)}});
 }
 
 result<commit> replica::revoke_token(const std::string& name) {
@@ -115,7 +116,7 @@ result<commit> replica::revoke_token(const std::string& name) {
     std::vector<catalogue_write> writes;
     std::string names;
     for (const auto& [hash, token] : *there) {
-        if (token.name == name) writes.push_back({{tokens_field, hash}, std::nullopt});
+        if (token.name == name) writes.push_back({{access_tokens_field, hash}, std::nullopt});
         names += (names.empty() ? "" : ", ") + token.name;
     }
     if (writes.empty())

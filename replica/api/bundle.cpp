@@ -4,6 +4,7 @@
 #include "base/frame.hpp"
 #include "base/limits.hpp"
 #include "replica/afresh/log_search.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -20,7 +21,7 @@ constexpr std::string_view bundle_mark = "weftbndl"; // before each frame
 constexpr std::uint8_t bundle_format = 1;
 constexpr std::string_view held_ending = ".bundle";
 // How often kept bundles are tried again: a link may bring what they wait for.
-constexpr std::int64_t kept_look_ms = 1'000;
+constexpr std::int64_t kept_poll_ms = 1'000;
 constexpr std::size_t log_slice_bytes = 1U << 20U; // of the log, read at a time
 
 result<bundle_content> decode(const shared_bytes& body) {
@@ -319,7 +320,7 @@ void bundle_shelf::look_later() {
             if (auto here = weak.lock(); here && !here->closed()) here->bundles().take_those_kept();
         });
     }
-    next_look_->set(driver_.environment().time.now().after_ms(kept_look_ms));
+    next_look_->set(driver_.environment().time.now().after_ms(kept_poll_ms));
 }
 
 void bundle_shelf::take_those_kept() {

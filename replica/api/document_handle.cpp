@@ -17,16 +17,16 @@ public:
             return what(inside);
         });
     }
-    result<void> read(const std::function<void(const state_view&)>& look) const override {
-        return to_->read(look);
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+        return to_->read(visitor);
     }
     result<void> read_object(std::string_view key,
-                             const std::function<void(const state_view&)>& look) const override {
-        return to_->read_object(key, look);
+                             const std::function<void(const state_view&)>& visitor) const override {
+        return to_->read_object(key, visitor);
     }
     result<void> read_locked(std::string_view key,
-                             const std::function<void(const state_view&)>& look) const override {
-        return to_->read_locked(key, look);
+                             const std::function<void(const state_view&)>& visitor) const override {
+        return to_->read_locked(key, visitor);
     }
     [[nodiscard]] result<void> check_known(const object_path& where) const override {
         return to_->check_known(where);
@@ -66,7 +66,7 @@ document_handle::put(std::initializer_list<std::pair<std::string_view, value>> f
 }
 
 result<bool> document_handle::exists() const {
-    return look<bool>(
+    return visitor<bool>(
         [](const object* there) { return there->as<map_store>().creations() != nullptr; }, false);
 }
 

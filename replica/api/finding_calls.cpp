@@ -2,6 +2,7 @@
 #include "replica/api/replica.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/api/weak_replica.hpp"
+#include "replica/core.hpp"
 
 namespace weft {
 
@@ -29,8 +30,8 @@ result<commit> replica::remove_index(std::string_view prefix, std::string_view f
 result<scoped_subscription> replica::on_touch(std::string prefix,
                                               std::function<void()> on_touched) {
     using callback = std::function<void(const bool&)>;
-    callback told = [on_touched = std::move(on_touched)](bool) { on_touched(); };
-    auto made = subscribe(std::move(told), [&](core& c, callback pass) {
+    callback wrapped = [on_touched = std::move(on_touched)](bool) { on_touched(); };
+    auto made = subscribe(std::move(wrapped), [&](core& c, callback pass) {
         auto once = newest_only<bool>(
             *driver_, std::move(pass), [](bool) { return std::string(); }, [](bool&, bool) {});
         c.basics.step.again();

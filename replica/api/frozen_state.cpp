@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 
 namespace weft {
@@ -80,8 +81,8 @@ struct frozen_state::content final : store_access, std::enable_shared_from_this<
     result<void> together(const std::function<result<void>(store_access&)>& /*what*/) override {
         return fail(errc::read_only, "a transaction on a frozen state: write to the replica");
     }
-    result<void> read(const std::function<void(const state_view&)>& look) const override {
-        look(view());
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+        visitor(view());
         return {};
     }
     [[nodiscard]] state_view view() const { return {objects, self, conflicts, rights}; }

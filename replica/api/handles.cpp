@@ -52,11 +52,11 @@ result<void> expire(store_access& in, const object_path& what, std::chrono::mill
 result<std::optional<std::int64_t>> object_handle::expires_at() const {
     std::int64_t at_ms = never_ms;
     object_path::parts path(path_);
-    auto looked = access_->read_at(path_, [&](const state_view& now) {
+    auto was_read = access_->read_at(path_, [&](const state_view& now) {
         if (type_.kind != type_kind::bounded_counter && now.objects.find(path, type_) != nullptr)
             at_ms = now.objects.moment_of(path_.key());
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     return at_ms == never_ms ? std::nullopt : std::optional(at_ms);
 }
 
@@ -142,9 +142,9 @@ result<void> counter_handle::decrement(std::int64_t by) {
 result<void> bounded_counter_handle::create(std::int64_t bound, std::int64_t initial,
                                             bool at_most) {
     auto extra = std::make_unique<operation_extra>();
-    auto looked = access_->read(
+    auto was_read = access_->read(
         [&](const state_view& now) { extra->spec = {now.self, bound, initial, at_most}; });
-    if (!looked) return looked;
+    if (!was_read) return was_read;
     return change(action::create, {}, 0, std::move(extra));
 }
 
@@ -163,11 +163,11 @@ result<void> bounded_counter_handle::with_spec(action what, std::int64_t amount,
     auto done = access_->together([&](store_access& all) -> result<void> {
         bounded_counter_handle here(all, path_);
         auto extra = std::make_unique<operation_extra>();
-        auto looked = here.find([&](const object& found) {
+        auto was_read = here.find([&](const object& found) {
             extra->spec = found.as<bounded_store>().chosen()->spec;
             there = true;
         });
-        if (!looked || !there) return looked;
+        if (!was_read || !there) return was_read;
         extra->to = to;
         return here.change(what, {}, amount, std::move(extra));
     });
@@ -189,9 +189,9 @@ result<void> bounded_counter_handle::transfer(replica_id to, std::int64_t amount
 
 result<std::int64_t> bounded_counter_handle::read() const {
     std::optional<std::int64_t> out;
-    auto looked =
+    auto was_read =
         find([&](const object& found) { out = found.as<bounded_store>().chosen()->read(); });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     if (!out) return fail(never_created(path_));
     return *out;
 }
@@ -199,19 +199,19 @@ result<std::int64_t> bounded_counter_handle::read() const {
 result<std::uint64_t> bounded_counter_handle::rights() const {
     std::uint64_t out = 0;
     object_path::parts path(path_);
-    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
+    auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found != nullptr)
             out = found->as<bounded_store>().chosen()->rights_of(now.rights.spendable());
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     return out;
 }
 
 result<std::map<replica_id, std::uint64_t>> bounded_counter_handle::all_rights() const {
     std::map<replica_id, std::uint64_t> out;
     object_path::parts path(path_);
-    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
+    auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
         const object* found = now.objects.find(path, type_);
         if (found == nullptr) return;
         const auto& chosen = *found->as<bounded_store>().chosen();
@@ -221,7 +221,7 @@ result<std::map<replica_id, std::uint64_t>> bounded_counter_handle::all_rights()
         }
         out[now.self] = chosen.rights_of(now.rights.spendable());
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     return out;
 }
 
@@ -230,8 +230,9 @@ result<void> object_scope::remove(std::string_view name) const {
     object_path::parts parts(path);
     return access_->together([&](store_access& all) -> result<void> {
         std::vector<type_id> types;
-        auto looked = all.read([&](const state_view& now) { types = now.objects.types_at(parts); });
-        if (!looked) return looked;
+        auto was_read =
+            all.read([&](const state_view& now) { types = now.objects.types_at(parts); });
+        if (!was_read) return was_read;
         // The write fails if it is not known yet whether the name exists.
         if (types.empty()) types.push_back({type_kind::lww_register});
         for (type_id type : types) {
@@ -256,33 +257,33 @@ result<void> map_handle::remove_if_there(std::string_view name, type_kind kind) 
     return access_->together([&](store_access& all) -> result<void> {
         const object_path field = path_.child(name);
         bool is_there = false;
-        auto looked = all.read([&](const state_view& now) {
+        auto was_read = all.read([&](const state_view& now) {
             is_there = now.objects.find(object_path::parts(field), {kind}) != nullptr;
         });
-        return looked && is_there ? map_handle(all, path_).remove_field(name) : looked;
+        return was_read && is_there ? map_handle(all, path_).remove_field(name) : was_read;
     });
 }
 
 result<void> map_handle::put_value_if_other(std::string_view name, const value& wanted) {
     result<std::optional<value>> has;
-    auto looked = access_->read([&](const state_view& now) {
+    auto was_read = access_->read([&](const state_view& now) {
         view_access seen(now);
         has = map_handle(seen, path_).lww_register(name).get();
     });
-    if (!looked) return looked;
+    if (!was_read) return was_read;
     if (!has) return fail(has.error());
     return *has == wanted ? result<void>() : lww_register(name).set(wanted);
 }
 
 result<std::vector<std::string>> map_handle::names() const {
     std::vector<std::string> out;
-    auto looked = find([&](const object& found) {
+    auto was_read = find([&](const object& found) {
         for (const auto& child : found.as<map_store>().children()) {
             std::string_view name = child.key.name();
             if (child.value.live() && (out.empty() || out.back() != name)) out.emplace_back(name);
         }
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     return out;
 }
 

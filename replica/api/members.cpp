@@ -1,4 +1,5 @@
 #include "replica/api/replica.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 #include "topology/cost.hpp"
 

@@ -1,6 +1,7 @@
 #include "replica/api/missed_changes.hpp"
 
 #include "base/limits.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 

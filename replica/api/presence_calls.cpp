@@ -1,10 +1,11 @@
 // The calls of `replica` that are about presence and messages.
 #include "base/limits.hpp"
+#include "base/thread_safety.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/api/subscribing.hpp"
+#include "replica/core.hpp"
 
 #include <deque>
-#include <mutex>
 
 namespace weft {
 namespace {
@@ -17,7 +18,7 @@ public:
 
     // On the loop.
     void add(const std::vector<messages::arrival>& fresh) {
-        std::unique_lock hold(mutex_);
+        mutex_lock hold(mutex_);
         for (const messages::arrival& one : fresh) {
             if (!wants(one.what->topic)) continue;
             waiting_.push_back(one);
@@ -34,21 +35,22 @@ private:
         if (!topic_.ends_with('*')) return topic == topic_;
         return topic.starts_with(std::string_view(topic_).substr(0, topic_.size() - 1));
     }
-    messages::arrival take_first() {
+    messages::arrival take_first() WEFT_REQUIRES(mutex_) {
         messages::arrival first = std::move(waiting_.front());
         waiting_.pop_front();
         bytes_ -= memory_bytes_of(*first.what);
         return first;
     }
     void ask_for_call() {
-        if (auto calls = calls_.lock()) calls->add([self = shared_from_this()] { self->tell(); });
+        if (auto calls = calls_.lock())
+            calls->add([self = shared_from_this()] { self->deliver(); });
     }
-    // Tells some messages, and lets other callbacks run before the rest.
-    void tell() {
-        constexpr int told_at_once = 16;
+    // Delivers some messages, and lets other callbacks run before the rest.
+    void deliver() {
+        constexpr int delivered_at_once = 16;
         try {
-            for (int told = 0; told < told_at_once; ++told) {
-                if (!tell_next()) return;
+            for (int delivered = 0; delivered < delivered_at_once; ++delivered) {
+                if (!deliver_next()) return;
             }
         } catch (...) {
             ask_for_call();
@@ -56,10 +58,10 @@ private:
         }
         ask_for_call();
     }
-    bool tell_next() {
+    bool deliver_next() {
         auto calls = calls_.lock();
         if (!calls || calls->events_ended()) return false;
-        std::unique_lock hold(mutex_);
+        mutex_lock hold(mutex_);
         call_pending_ = !waiting_.empty();
         if (!call_pending_) return false;
         auto [what, local] = take_first();
@@ -73,11 +75,11 @@ private:
     const std::string topic_;
     const message_callback callback_;
     const std::weak_ptr<callbacks> calls_;
-    std::mutex mutex_; // of the rest
-    std::deque<messages::arrival> waiting_;
-    std::size_t bytes_ = 0;
-    std::uint64_t missed_ = 0;
-    bool call_pending_ = false; // a call of `tell` is to come, or runs
+    checked_mutex mutex_;
+    std::deque<messages::arrival> waiting_ WEFT_GUARDED_BY(mutex_);
+    std::size_t bytes_ WEFT_GUARDED_BY(mutex_) = 0;
+    std::uint64_t missed_ WEFT_GUARDED_BY(mutex_) = 0;
+    bool call_pending_ WEFT_GUARDED_BY(mutex_) = false; // a call of `deliver` is to come, or runs
 };
 
 // The newest change of this member in that core's area, if it has made any. `area` is as in earlier_write.
@@ -153,7 +155,7 @@ result<scoped_subscription> replica::on_message(std::string topic, message_callb
 // ---- presence_handle
 
 presence_handle::presence_handle(const std::shared_ptr<driver>& engine)
-    : driver_(engine), keeps_(engine->area().empty() ? nullptr : engine) {}
+    : driver_(engine), keeps_(engine->is_common() ? nullptr : engine) {}
 
 result<void> presence_handle::change(const std::function<void(presence_entries&)>& how) const {
     auto engine = driver_.lock();

@@ -1,5 +1,6 @@
 #include "base/limits.hpp"
 #include "replica/api/object_content.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
 #include "replica/primary/named_job.hpp"
 #include "replica/runtime/driver.hpp"
@@ -203,9 +204,10 @@ std::function<void()> replica::add_primary_job(primary_job what) {
 }
 
 primary_status replica::primary() const {
-    if (member()->left_by_fork()) return {};
-    primary_status out = member()->election().now();
-    if (out.here && member()->finishing()) {
+    std::shared_ptr<driver> common = member();
+    if (common->left_by_fork() || !common->is_common()) return {};
+    primary_status out = common->election().now();
+    if (out.here && common->finishing()) {
         out.here = false;
         out.name.clear();
     }

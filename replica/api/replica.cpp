@@ -6,6 +6,7 @@
 #include "replica/api/subscribing.hpp"
 #include "replica/api/waited_for.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -165,7 +166,7 @@ result<void> replica::may_write() {
 commit replica::commit_of(dot first, std::uint64_t end, hlc stamp, bool waited_for) const {
     commit out;
     if (waited_for) out.driver_ = driver_;
-    if (waited_for && !driver_->area().empty()) out.keeps_ = driver_;
+    if (waited_for && !driver_->is_common()) out.keeps_ = driver_;
     out.first_ = first;
     out.end_ = end;
     out.stamp_ = stamp;
@@ -259,9 +260,9 @@ result<void> replica::check(ack_level level) const {
     return driver_->with_open_core([&](core& c) { return c.check(level); });
 }
 
-result<void> replica::read(const std::function<void(const state_view&)>& look) const {
+result<void> replica::read(const std::function<void(const state_view&)>& visitor) const {
     if (driver_->inside()) {
-        look(driver_->unlocked_core().view());
+        visitor(driver_->unlocked_core().view());
         return {};
     }
     if (auto alone = check_alone(); !alone) return alone;
@@ -271,14 +272,14 @@ result<void> replica::read(const std::function<void(const state_view&)>& look) c
         driver_->see_time();
         driver::entering inside(*driver_);
         driver_->leave_in(left);
-        look(c.view());
+        visitor(c.view());
         if (left.refused) return fail(*left.refused);
         return {};
     });
 }
 
 result<void> replica::read_object(std::string_view key,
-                                  const std::function<void(const state_view&)>& look) const {
+                                  const std::function<void(const state_view&)>& visitor) const {
     const area_ties& ties = driver_->ties();
     if (ties.all && ties.all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
@@ -287,16 +288,16 @@ result<void> replica::read_object(std::string_view key,
     if (auto inside = all.basics.readers.enter(key, [this] { return driver_->inside(); })) {
         const expiry_index& due = all.data.history.objects().expiries();
         if (due.size() == 0 || due.is_current(all.basics.clocks.shared_ms(driver_->wall_ms()))) {
-            look(all.view_inside());
+            visitor(all.view_inside());
             return {};
         }
     }
-    return read(look);
+    return read(visitor);
 }
 
-result<void> replica::read(const std::function<void(const keyspace&)>& look) const {
+result<void> replica::read(const std::function<void(const keyspace&)>& visitor) const {
     if (auto whole = check_synced(); !whole) return whole;
-    return read([&](const state_view& now) { look(now.objects); });
+    return read([&](const state_view& now) { visitor(now.objects); });
 }
 
 result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
@@ -349,7 +350,7 @@ result<subscription_id> replica::subscribe_conflicts(conflict_callback callback)
 }
 
 result<subscription_id> replica::on_area(area_callback callback) {
-    if (!driver_->area().empty()) return fail(refusal_at_area());
+    if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(std::move(callback),
                      [&](core&, area_callback pass) -> result<subscription_id> {
                          return driver_->ties().all->subscribe(std::move(pass));
@@ -357,7 +358,7 @@ result<subscription_id> replica::on_area(area_callback callback) {
 }
 
 result<subscription_id> replica::on_primary_change(primary_callback callback) {
-    if (!driver_->area().empty()) return fail(refusal_at_area());
+    if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(
         std::move(callback), [&](core&, primary_callback pass) -> result<subscription_id> {
             return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
@@ -386,7 +387,7 @@ result<commit> replica::resolve(const conflict& seen, const resolution& how) {
 }
 
 void replica::audit(audit_query asked, std::function<void(result<audit_page>)> done) {
-    driver_->find_audits(std::move(asked), driver_->outward(std::move(done)));
+    driver_->storage().find_audits(std::move(asked), driver_->outward(std::move(done)));
 }
 
 result<audit_page> replica::audit(audit_query asked) {
@@ -525,7 +526,7 @@ result<void> replica::remove_peer(std::string_view peer) {
 void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                         std::function<void(result<void>)> done) {
     done = driver_->outward(std::move(done));
-    if (driver_->area().empty() && !driver_->closed()) {
+    if (driver_->is_common() && !driver_->closed()) {
         // After the common area, wait for the other areas.
         done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
                 done = std::move(done),
@@ -621,7 +622,7 @@ result<replica_status> replica::status() const {
         if (!out->log_held.empty() && out->log_held.back().bytes == 0)
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
         out->writers_waiting = driver_->writers_waiting();
-        if (driver_->area().empty() && driver::entered_area() == nullptr)
+        if (driver_->is_common() && driver::entered_area() == nullptr)
             out->areas = driver_->ties().all->totals();
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {
@@ -629,7 +630,7 @@ result<replica_status> replica::status() const {
                                        })
                                        .value_or(0);
         out->audit_bytes = driver_->audit_bytes();
-        out->backup = driver_->backup();
+        out->backup = driver_->port().backup();
         out->arriving_bytes = driver_->arriving_bytes();
         out->snapshot_bytes_written = driver_->snapshot_bytes_written();
     }
@@ -651,7 +652,7 @@ replica_id replica::id() const {
 
 result<void> replica::close() {
     if (auto common = member(); common != driver_) return view_of(common)->close();
-    if (!driver_->area().empty()) return {}; // the member is gone
+    if (!driver_->is_common()) return {}; // the member is gone
     if (driver_->left_by_fork()) return fail(driver_->why_closed());
     if (driver_->inside())
         return fail(
@@ -676,7 +677,7 @@ result<void> replica::close() {
 void replica::close_then(std::function<void(result<void>)> done) {
     if (auto common = member(); common != driver_)
         return view_of(common)->close_then(std::move(done));
-    if (!driver_->area().empty()) return done({}); // the member is gone
+    if (!driver_->is_common()) return done({}); // the member is gone
     if (driver_->left_by_fork()) return done(fail(driver_->why_closed()));
     driver_->run().post([engine = driver_, done = std::move(done)] {
         engine->finish([calls = &engine->calls(), done](const result<void>& outcome) {

@@ -1,6 +1,7 @@
 #include "replica/api/scoped_subscription.hpp"
 
 #include "replica/api/replica.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
 

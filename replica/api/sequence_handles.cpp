@@ -62,12 +62,12 @@ public:
              *static_cast<const std::vector<found_object>*>(what.get())) {
             std::vector<std::string_view> path = below(each.name);
             undo_plan steps;
-            auto looked = all_.read([&](const state_view& now) {
+            auto was_read = all_.read([&](const state_view& now) {
                 const object* there = now.objects.find_record(path, each.type);
                 make_undo_plan({path.begin(), path.end()}, each.type,
                                {&each.content, nullptr, there}, {}, now.conflicts, steps);
             });
-            if (!looked) return looked;
+            if (!was_read) return was_read;
             for (const back_step& step : steps.steps) {
                 std::vector<std::string_view> at(step.path.begin(), step.path.end());
                 if (auto done = all_.write(step.at(at)); !done) return done;
@@ -141,8 +141,9 @@ private:
 // it.
 result<void> end_if_expired(store_access& all, std::string_view key) {
     bool is_hidden = false;
-    auto looked = all.read([&](const state_view& now) { is_hidden = now.objects.is_hidden(key); });
-    if (!looked || !is_hidden) return looked;
+    auto was_read =
+        all.read([&](const state_view& now) { is_hidden = now.objects.is_hidden(key); });
+    if (!was_read || !is_hidden) return was_read;
     operation op;
     op.path = {&key, 1};
     op.type = {type_kind::expiry};
@@ -270,9 +271,9 @@ result<bool> sequence_handle::take_back(result<bool> (edit_history::*which)(sequ
     result<bool> out = false;
     auto done = access_->together([&](store_access& all) -> result<void> {
         bool has_expired = false; // then nothing is left to take back, and nothing of it returns
-        auto looked = all.read(
+        auto was_read = all.read(
             [&](const state_view& now) { has_expired = now.objects.is_hidden(path_.key()); });
-        if (!looked || has_expired) return looked;
+        if (!was_read || has_expired) return was_read;
         object_target to(all, path, type_);
         out = (history_->*which)(to);
         return out ? result<void>() : fail(out.error());

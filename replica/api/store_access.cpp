@@ -10,7 +10,7 @@ class gone_store final : public store_access {
     result<void> together(const std::function<result<void>(store_access&)>& /*what*/) override {
         return refuse();
     }
-    result<void> read(const std::function<void(const state_view&)>& /*look*/) const override {
+    result<void> read(const std::function<void(const state_view&)>& /*visitor*/) const override {
         return refuse();
     }
     static result<void> refuse() {

@@ -1,38 +1,39 @@
 #pragma once
+#include "base/thread_safety.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <exception>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 
 // What the subscribing calls of `replica` share.
 namespace weft {
 
-// Wraps `whom` so that at most one event for each key waits, however slow the application is. `add` merges a
-// new event into the waiting one of its key.
+// Wraps `callback` so that at most one event for each key waits, however slow the application is. `add`
+// merges a new event into the waiting one of its key.
 template <class Event>
 std::function<void(const Event&)>
 newest_only(driver& engine, std::function<void(const Event&)> callback,
             std::function<std::string(const Event&)> key_of,
             std::function<void(Event& waiting, const Event& fresh)> add) {
-    struct untold {
-        std::mutex lock;
-        std::map<std::string, Event> events;
+    struct undelivered {
+        checked_mutex lock;
+        std::map<std::string, Event> events WEFT_GUARDED_BY(lock);
     };
-    auto all = std::make_shared<untold>();
-    auto tell = engine.outward<bool>(
+    auto all = std::make_shared<undelivered>();
+    auto deliver = engine.outward<bool>(
         [all, callback = std::move(callback), weak = engine.calls().weak_from_this()](bool) {
             auto calls = weak.lock();
             if (!calls || calls->events_ended()) return;
-            std::unique_lock hold(all->lock);
+            mutex_lock hold(all->lock);
             auto events = std::exchange(all->events, {});
             hold.unlock();
-            std::exception_ptr thrown; // the other events are told all the same
+            std::exception_ptr thrown; // the other events are delivered all the same
             for (const auto& [key, event] : events) {
                 try {
                     callback(event);
@@ -43,12 +44,12 @@ newest_only(driver& engine, std::function<void(const Event&)> callback,
             if (thrown) std::rethrow_exception(thrown);
         });
     return [=](const Event& event) {
-        std::unique_lock hold(all->lock);
+        mutex_lock hold(all->lock);
         bool asked = !all->events.empty();
         auto [place, fresh] = all->events.try_emplace(key_of(event), event);
         if (!fresh) add(place->second, event);
         hold.unlock();
-        if (!asked) tell(true);
+        if (!asked) deliver(true);
     };
 }
 

@@ -124,7 +124,7 @@ object_changes::object_changes(std::vector<object_change> all)
 
 void object_changes::read_now(const state_view& state) const {
     for (object_change& o : *all_) {
-        if (o.type.kind == type_kind::expiry) { // it is told as a change of the object
+        if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object
             std::string_view key = o.key;
             const auto& all = state.objects.root().children();
             auto first = all.lower_bound(child_ref{key, before_all_types});
@@ -154,9 +154,9 @@ void subscriber::tell(const change_event& what) const {
     if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return callback(what);
     std::vector<object_change> some;
     std::copy_if(what.objects.begin(), what.objects.end(), std::back_inserter(some), asked_for);
-    change_event told = what;
-    told.objects = object_changes(std::move(some));
-    callback(told);
+    change_event filtered = what;
+    filtered.objects = object_changes(std::move(some));
+    callback(filtered);
 }
 
 } // namespace weft

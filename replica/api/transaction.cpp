@@ -60,8 +60,8 @@ result<replica_id> transaction::id_of(std::string_view member) const {
     return core_.links.peers.replica_of(member);
 }
 
-result<void> transaction::read(const std::function<void(const state_view&)>& look) const {
-    look(core_.view());
+result<void> transaction::read(const std::function<void(const state_view&)>& visitor) const {
+    visitor(core_.view());
     return {};
 }
 

@@ -214,11 +214,11 @@ std::string untyped_handle::place() const { return shown(object_path::parts(path
 result<std::vector<type_id>> untyped_handle::types() const {
     std::vector<type_id> out;
     object_path::parts path(path_);
-    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
+    auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
         if (!is_document_ || now.objects.creations_of(path_.key()) != nullptr)
             out = now.objects.types_at(path);
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     if (asked_) std::erase_if(out, [&](type_id t) { return t != *asked_; });
     return out;
 }
@@ -228,7 +228,7 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
     object_path::parts parts(path_);
     path_names path = parts;
     result<type_id> out = type_id{};
-    auto looked = from.read([&](const state_view& now) {
+    auto was_read = from.read([&](const state_view& now) {
         auto above = map_around(now.objects, path);
         if (!above) {
             out = fail(above.error());
@@ -239,7 +239,7 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
                     ", or name a type to make a second object of that name beside it";
         }
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     return out;
 }
 
@@ -259,12 +259,12 @@ result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
         path.reserve(here.size() + 4);
         path.assign(here.begin(), here.end());
         result<void> chosen;
-        auto looked = all.read([&](const state_view& now) {
+        auto was_read = all.read([&](const state_view& now) {
             auto above = map_around(now.objects, here);
             auto map = above ? map_in(*above, here) : above;
             chosen = map ? choose_types(*map, path, fields) : fail(map.error());
         });
-        if (!looked) return looked;
+        if (!was_read) return was_read;
         if (!chosen) return chosen;
         if (auto made = is_document_ ? create_document(all, path_) : result<void>(); !made)
             return made;
@@ -287,10 +287,10 @@ result<void> untyped_handle::change_members(std::span<const value> members, acti
         object_path::parts path(path_);
         if (what == action::remove_element && is_set(type->kind)) {
             bool there = false;
-            auto looked = all.read([&](const state_view& now) {
+            auto was_read = all.read([&](const state_view& now) {
                 there = now.objects.find_record(path, *type) != nullptr;
             });
-            if (!looked) return looked;
+            if (!was_read) return was_read;
             if (!there) return not_found(all, *type);
         }
         return write_members(all, path, *type, what, members);
@@ -322,11 +322,11 @@ result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
 result<untyped_handle> untyped_handle::object_at(std::uint64_t at) const {
     object_path::parts path(path_);
     result<std::string> name = fail(errc::wrong_type, place() + " is no list");
-    auto looked = access_->read_alone_at(path_, [&](const state_view& now) {
+    auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
         const auto* there = now.objects.find(path, {type_kind::list});
         if (there != nullptr) name = object_in(there->as<sequence_store>().items(), at);
     });
-    if (!looked) return fail(looked.error());
+    if (!was_read) return fail(was_read.error());
     if (!name) return fail(name.error().code, place() + ": " + name.error().detail);
     return field(*name);
 }
@@ -371,10 +371,10 @@ result<void> untyped_handle::edit_only(type_kind kind, const edit_history::edit&
 result<void> untyped_handle::merge(const std::vector<item_range>& shown,
                                    const std::vector<older_edit>& edits) const {
     bool has_expired = false;
-    auto looked = look([&](const state_view& now, path_names) {
+    auto was_read = look([&](const state_view& now, path_names) {
         has_expired = now.objects.is_hidden(path_.key());
     });
-    if (!looked) return looked;
+    if (!was_read) return was_read;
     if (has_expired && !shown.empty())
         return fail(errc::not_found, place() + " has expired meanwhile");
     return edit_only(type_kind::text,
@@ -395,7 +395,7 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
         std::optional<value> content;
         std::vector<std::string> fields;
         std::int64_t moment_ms = never_ms;
-        auto looked = all.read([&](const state_view& now) {
+        auto was_read = all.read([&](const state_view& now) {
             moment_ms = now.objects.moment_of(path_.key());
             object_path::parts path(path_);
             if (const object* map = now.objects.find(path, {type_kind::map})) {
@@ -408,7 +408,7 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
                 one == nullptr ? nullptr : latest<value>(one->as<register_store<value>>());
             if (writes != nullptr) content = writes->payload.content;
         });
-        if (!looked) return looked;
+        if (!was_read) return was_read;
         for (const std::string& field : fields) {
             auto below = here.field(field).convert(to);
             if (!below) return fail(below.error());
@@ -477,7 +477,7 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
                                : write_one(all, path, *type, action::increment,
                                            is_summed ? by : value(), amount);
         if (!written) return written;
-        auto looked = all.read([&](const state_view& now) {
+        auto was_read = all.read([&](const state_view& now) {
             const object* there = now.objects.find(path, *type);
             if (there == nullptr) return;
             auto ruled =
@@ -487,7 +487,7 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
                   : bounded                          ? there->as<bounded_store>().chosen()->read()
                                                      : there->as<counter_store>().read();
         });
-        if (!looked || !whole || sum.kind() == value_kind::integer) return looked;
+        if (!was_read || !whole || sum.kind() == value_kind::integer) return was_read;
         return fail(errc::wrong_type, place() + " holds no integer of 64 bits: use add_number");
     });
     if (!done) return fail(done.error());
@@ -505,11 +505,11 @@ result<void> untyped_handle::check_known(const store_access& all, type_id counte
     path_names path = parts;
     if (path.size() > 1) return {}; // bounded counters are not in maps
     bool guesses = false;
-    auto looked = all.read([&](const state_view& now) {
+    auto was_read = all.read([&](const state_view& now) {
         guesses = (now.state_comes || (now.awaits_state && by < 0)) &&
                   now.objects.find_record(path, counter) == nullptr;
     });
-    if (!looked || !guesses) return looked;
+    if (!was_read || !guesses) return was_read;
     return fail(errc::outdated,
                 "no counter " + place() +
                     " yet: this replica started empty and awaits the state of its peers, where it "
@@ -548,11 +548,11 @@ result<void> untyped_handle::remove() const {
     return access_->together([&](store_access& all) -> result<void> {
         auto wanted = is_document_ ? std::optional(type_id{type_kind::remove_wins_map}) : asked_;
         result<std::vector<type_id>> there;
-        auto looked = all.read([&](const state_view& now) {
+        auto was_read = all.read([&](const state_view& now) {
             view_access seen(now);
             there = untyped_handle(seen, path_).as(wanted).types();
         });
-        if (!looked) return looked;
+        if (!was_read) return was_read;
         if (!there) return fail(there.error());
         if (there->empty() && is_document_)
             return fail(errc::not_found, "no remove_wins_map " + place());

@@ -4,6 +4,7 @@
 #include "replica/api/replica.hpp"
 #include "replica/api/waited_for.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 
 #include <algorithm>
 
@@ -56,7 +57,7 @@ std::shared_ptr<replica> replica::view_of(std::shared_ptr<driver> engine) {
 }
 
 std::shared_ptr<driver> replica::member() const {
-    auto common = driver_->area().empty() ? nullptr : driver_->ties().member.lock();
+    auto common = driver_->is_common() ? nullptr : driver_->ties().member.lock();
     return common ? common : driver_;
 }
 
@@ -134,7 +135,7 @@ replica replica::area(std::string_view name) const {
     std::shared_ptr<replica> kept =
         opened ? std::move(*opened) : view_of(driver::refusing(member(), name, opened.error()));
     // Handles of the common area borrow the replica that was opened, as its own handles do.
-    if (opened && name.empty() && driver_->area().empty()) return {kept, access_};
+    if (opened && name.empty() && driver_->is_common()) return {kept, access_};
     store_access& objects = *kept;
     return {kept, access_ref(objects, kept)};
 }
@@ -190,7 +191,7 @@ result<void> replica::release(std::string_view area, std::int64_t timeout_ms) {
 // The area may have no channels now.
 void replica::once_linked(std::function<void(replica&)> then) {
     std::shared_ptr<driver> common = member();
-    if (driver_->area().empty() || driver_->closed() || common->closed()) return then(*this);
+    if (driver_->is_common() || driver_->closed() || common->closed()) return then(*this);
     common->run().post([view = view_of(driver_), then = std::move(then)] {
         if (view->driver_->closed()) return then(*view);
         view->driver_->ties().all->when_linked(view->area_name(), [view, then] { then(*view); });

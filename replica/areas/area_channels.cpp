@@ -113,21 +113,21 @@ void area_channels::close(channel& which) {
 
 // ---- frames that come
 
-void area_channels::take(session_id id, const channel_open& said) {
-    if (!links_.contains(id) || has(id, said.of.area)) return;
-    listener_.asked(id, said.of);
-    if (!links_.contains(id) || has(id, said.of.area)) return;
+void area_channels::take(session_id id, const channel_open& frame) {
+    if (!links_.contains(id) || has(id, frame.of.area)) return;
+    listener_.asked(id, frame.of);
+    if (!links_.contains(id) || has(id, frame.of.area)) return;
     auto refused = std::make_shared<channel>();
     refused->over = id;
-    refused->area = said.of.area;
-    links_.at(id).channels.emplace(said.of.area, refused);
+    refused->area = frame.of.area;
+    links_.at(id).channels.emplace(frame.of.area, refused);
     close(*refused);
 }
 
-void area_channels::take(session_id id, channel_data said) {
-    auto to = find(id, said.area);
+void area_channels::take(session_id id, channel_data frame) {
+    auto to = find(id, frame.area);
     if (!to || to->closed) return;
-    to->early.push_back(std::move(said.body));
+    to->early.push_back(std::move(frame.body));
     if (!to->handlers && to->early.size() > early_frames_max) {
         close(*to);
         to->lost = error{errc::bad_message, "the peer said too much before Hello"};
@@ -135,15 +135,15 @@ void area_channels::take(session_id id, channel_data said) {
     to->deliver();
 }
 
-void area_channels::take(session_id id, const channel_close& said) {
-    auto ends = find(id, said.of.area);
+void area_channels::take(session_id id, const channel_close& frame) {
+    auto ends = find(id, frame.of.area);
     if (!ends) return;
     close(*ends);
-    links_.at(id).channels.erase(said.of.area);
+    links_.at(id).channels.erase(frame.of.area);
     ends->lost =
-        error{errc::closed, said.idle ? "the area is idle" : "the peer closed the channel"};
+        error{errc::closed, frame.idle ? "the area is idle" : "the peer closed the channel"};
     ends->deliver();
-    listener_.ended(id, *ends->closed, said);
+    listener_.ended(id, *ends->closed, frame);
 }
 
 // ---- frames that go
@@ -173,7 +173,8 @@ void area_channels::pump() {
     for (session_id id : busy) pump(id);
 }
 
-// Sending may end the link, and a core that is told may send more. So the link is looked up for each frame.
+// Sending may end the link, and a core that is notified may send more. So the link is looked up for each
+// frame.
 void area_channels::pump(session_id id) {
     std::vector<std::shared_ptr<channel>> drained;
     for (auto over = links_.find(id); over != links_.end() && !over->second.waiting.empty() &&

@@ -47,9 +47,9 @@ public:
     [[nodiscard]] std::unique_ptr<link> open(session_id id, const area_standing& of);
 
     // Frames of channels.
-    void take(session_id id, const channel_open& said);
-    void take(session_id id, channel_data said);
-    void take(session_id id, const channel_close& said);
+    void take(session_id id, const channel_open& frame);
+    void take(session_id id, channel_data frame);
+    void take(session_id id, const channel_close& frame);
     // Any other frame.
     void send(session_id id, const area_frame& what) { queue(id, what, nullptr); }
 

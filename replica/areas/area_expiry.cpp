@@ -1,6 +1,7 @@
 // How an area_set looks after the objects of its areas that expire.
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -9,7 +10,7 @@ namespace weft {
 
 // An area that is closed has no timer. It is opened when its summary counts an object that has expired, or
 // when the wait of its hidden objects may be over. A report of another holder opens it like any change.
-void area_set::look_at_expiries() {
+void area_set::check_expiries() {
     constexpr std::size_t opened_for_expiry_max = 64;
     std::uint64_t wall_ms = member_->wall_ms();
     auto [now_ms, clock] = member_->with_core([&](core& c) {
@@ -31,7 +32,7 @@ void area_set::look_at_expiries() {
                                                  summary.expiry.look_at_ms));
         if (look_ms <= now_ms) due.push_back(name);
     }
-    pace_.next_expiry_look = any ? now().after_ms(limits::expiry_look_ms) : instant::never();
+    pace_.next_expiry_check = any ? now().after_ms(limits::expiry_look_ms) : instant::never();
     for (const std::string& name : due) {
         if (member_ != nullptr) (void)open_area(name);
     }

@@ -11,7 +11,7 @@
 // names an area goes only to a member that holds the area.
 namespace weft {
 
-// How far a member has come in an area. Two members with equal hashes have nothing to tell each other.
+// How far a member has come in an area. Two members with equal hashes have nothing to send each other.
 struct area_standing {
     std::string area;
     std::uint64_t hash = 0; // of version vector and digest; 0: the area is empty

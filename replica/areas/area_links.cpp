@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -10,46 +11,11 @@
 namespace weft {
 namespace {
 
-constexpr std::size_t channels_at_once = 16; // that one turn of the loop opens
+constexpr std::size_t channels_at_once = 16; // that one task of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
 
 // Stands for a hash that is not known, as of an area that cannot be opened. No area has this hash.
 constexpr std::uint64_t unknown_hash = 1;
-
-// A peer that never answered may be a full member, so acknowledgements count it.
-member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
-    member_circle out;
-    const catalogue& list = c.links.membership.listed();
-    std::vector<std::string> older = c.basics.formats.unable_to_read(areas_level);
-    for (const listed_member& one : list.members) {
-        auto said = is_full.find(one.what.name);
-        bool is_older = std::binary_search(older.begin(), older.end(), one.what.name);
-        if (said == is_full.end() ? !one.what.partial && !is_older : said->second)
-            out.full.insert(one.what.name);
-    }
-    for (const peer_entry& p : c.links.peers) {
-        auto said = is_full.find(p.name);
-        bool counts = !p.counted_as.empty() && !p.listed;
-        if (counts && (said == is_full.end() || said->second)) out.full.insert(p.shown_name());
-        if (p.plan.should_link || p.session) out.should_link.insert(p.shown_name());
-    }
-    out.full.erase(c.name());
-    if (!c.basics.options.is_partial()) out.full.insert(c.name());
-    for (const removal& one : list.removals) {
-        if (list.is_gone(one.member)) out.gone.insert(one.member);
-    }
-    out.ways = c.links.interests.ways();
-    out.takes_all = c.links.interests.takes_all();
-    out.complete_mesh = c.links.membership.complete_mesh();
-    out.knows_members = c.links.membership.knows_members();
-    out.distant = c.links.expiry.distant_members();
-    std::ranges::set_difference(c.basics.formats.unable_to_read(moments_level), older,
-                                std::back_inserter(out.older));
-    out.knows_levels = c.knows_levels();
-    out.clock = c.links.expiry.clock();
-    out.unconfirmed_start = c.unconfirmed_start();
-    return out;
-}
 
 } // namespace
 
@@ -78,7 +44,7 @@ area_channels::listener area_set::channel_listener() {
 // ---- the member's links
 
 void area_set::follow_member() {
-    followed_.is_stale = false;
+
     struct open_link {
         std::string name;
         std::string url;
@@ -86,33 +52,18 @@ void area_set::follow_member() {
     };
     std::map<session_id, open_link> links;
     auto circle = std::make_shared<member_circle>();
-    const bool lacked_offers = followed_.lacks_offers;
+    const bool lacked_offers = view_.lacks_offers();
     member_->with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
-            if (!s.open) continue;
-            followed_.is_full[s.name] = s.is_full();
-            if (s.knows_areas()) links[id] = {s.name, s.url, s.is_full()};
+            if (s.open && s.knows_areas()) links[id] = {s.name, s.url, s.is_full()};
         }
-        std::erase_if(followed_.is_full,
-                      [&](const auto& e) { return !c.links.peers.named(e.first); });
-        std::uint64_t awaited_writes = followed_.last.awaited_writes; // `stepped` follows that
-        followed_.last = glance_at(c);
-        followed_.last.awaited_writes = awaited_writes;
-        is_removed_ = followed_.last.is_removed;
-        *circle = circle_of(c, followed_.is_full);
-        followed_.lacks_offers =
-            std::ranges::any_of(c.links.membership.listed().members, [&](const listed_member& one) {
-                return one.what.partial && !followed_.named_all.contains(one.what.name);
-            });
+        *circle = view_.refresh(c);
     });
 
-    // The wall clock of an area is corrected already where this machine's is behind.
-    std::int64_t offset_ms =
-        followed_.last.clock_offset_ms - static_cast<std::int64_t>(followed_.last.clock_behind_ms);
-    if (std::exchange(followed_.told_offset_ms, offset_ms) != offset_ms) {
+    if (view_.publish_offset()) {
         for (const std::string& name : open_)
             find(name)->open->engine->with_core(
-                [&](core& c) { c.basics.clocks.follow_offset(offset_ms); });
+                [&](core& c) { c.basics.clocks.follow_offset(view_.published_offset_ms()); });
     }
 
     std::vector<session_id> gone;
@@ -122,7 +73,7 @@ void area_set::follow_member() {
     auto channels = channels_;
     for (session_id id : gone) {
         offers_.remove_link(id);
-        untold_parts_.erase(id);
+        unsent_parts_.erase(id);
         channels->remove_link(id);
     }
     if (member_ != nullptr && !gone.empty()) stop_expecting();
@@ -149,27 +100,25 @@ void area_set::follow_member() {
         circle->clock != circle_->clock && (circle->clock.is_confirmed || circle->clock.is_steady);
     if (has_other_holders || has_better_clock || !all.empty())
         end_expiry_waits(!has_other_holders && !has_better_clock);
-    bool awaited = std::exchange(followed_.told_awaits, followed_.last.awaits);
-    if (*circle == *circle_ && awaited == followed_.last.awaits &&
-        lacked_offers == followed_.lacks_offers)
-        return;
+    bool awaits_changed = view_.publish_awaits();
+    if (*circle == *circle_ && !awaits_changed && lacked_offers == view_.lacks_offers()) return;
     std::unique_lock hold(mutex_);
     circle_ = std::move(circle);
     hold.unlock();
     for (const std::string& name : std::set(open_)) {
-        if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
+        if (held_area* area = find(name); area != nullptr && area->open) publish_circle(*area);
     }
 }
 
 // Writes and removes the file `promoted_name`. `waited_for_partial`: only partial members could name areas.
 void area_set::note_who_knows_areas(bool has_new_link, bool waited_for_partial) {
-    bool has_all_offers = waited_for_partial && !followed_.lacks_offers;
+    bool has_all_offers = waited_for_partial && !view_.lacks_offers();
     if (partial_ || !(has_new_link || has_all_offers)) return;
     auto own = store_->directory("");
     if (has_all_offers ||
         std::ranges::any_of(offers_.links(), [](const auto& e) { return e.second.full; })) {
         (void)own->remove(promoted_name); // if it is there
-    } else if (followed_.told_awaits || followed_.last.awaits) {
+    } else if (view_.published_awaits() || view_.awaits()) {
         (void)write_whole(*own, promoted_name, {}); // the store reports a failure to its listener
     }
 }
@@ -186,11 +135,11 @@ void area_set::stop_expecting() {
         given_up.push_back(name);
     }
     for (const std::string& name : given_up) {
-        if (held_area* area = find(name); area != nullptr && area->open) tell_circle(*area);
+        if (held_area* area = find(name); area != nullptr && area->open) publish_circle(*area);
     }
 }
 
-void area_set::tell_circle(held_area& area) {
+void area_set::publish_circle(held_area& area) {
     std::shared_ptr<driver> engine = area.open->engine;
     engine->with_core([&](core& c) { c.links.area_holders.tell(circle_, expects_state(area)); });
     engine->happened(woken{});
@@ -200,14 +149,14 @@ void area_set::on_drained() {
     if (auto channels = channels_; channels && in_use()) channels->pump();
 }
 
-void area_set::on_frame(session_id over, const area_message& said) {
+void area_set::on_frame(session_id over, const area_message& incoming) {
     auto keep = shared_from_this();
     if (member_ == nullptr) return;
     in_use_ = true;
-    if (followed_.is_stale || offers_.find(over) == nullptr) follow_member();
+    if (view_.is_stale() || offers_.find(over) == nullptr) follow_member();
     area_offers::peer* from = member_ == nullptr ? nullptr : offers_.find(over);
     if (from == nullptr) return;
-    auto frame = decode_area_frame(said.content.view);
+    auto frame = decode_area_frame(incoming.content.view);
     if (!frame) {
         return member_->with_core([&](core& c) {
             c.links.session_teardown.drop(
@@ -223,13 +172,13 @@ void area_set::on_frame(session_id over, const area_message& said) {
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
     if (auto* parts = std::get_if<change_parts>(&*frame)) {
-        joints_.on_told(*parts, now());
+        joints_.on_parts_reported(*parts, now());
         if (parts->unsure && !partial_ && !from->full && joints_.knows_all(parts->number))
-            tell_parts(over, parts->number);
+            send_parts(over, parts->number);
     }
     if (auto* gone = std::get_if<area_withdrawal>(&*frame)) {
         from->holds.erase(gone->area);
-        from->told.erase(gone->area);
+        from->offered.erase(gone->area);
     }
     tick_soon();
 }
@@ -246,7 +195,7 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
         area_summary summary = summary_now(*area);
         const std::vector<std::string>& holders = summary.partial_holders;
         if (!peer.full && (!std::binary_search(holders.begin(), holders.end(), peer.name) ||
-                           !peer.told.insert(area->name).second))
+                           !peer.offered.insert(area->name).second))
             continue;
         if (summary.awaits_state || summary.only_here > 0 || area->wants_links())
             offers_.want(to, area->name);
@@ -260,9 +209,9 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
     tick_soon();
 }
 
-void area_set::on_offer(session_id from, const area_offer& said) {
+void area_set::on_offer(session_id from, const area_offer& incoming) {
     area_offers::peer& peer = *offers_.find(from);
-    for (const auto& [name, hash] : said.areas) {
+    for (const auto& [name, hash] : incoming.areas) {
         if (!holds(name)) {
             channels_->send(from, area_withdrawal{name});
             continue;
@@ -283,11 +232,11 @@ void area_set::on_offer(session_id from, const area_offer& said) {
         if (own.hash != hash || own.awaits_state || own.only_here > 0) offers_.want(from, name);
         if (area->wants_links()) offers_.want(from, name);
     }
-    if (!said.last) return;
+    if (!incoming.last) return;
     peer.named_all = true;
-    if (!peer.full && followed_.named_all.insert(peer.name).second) followed_.is_stale = true;
-    for (std::uint64_t number : untold_parts_[from]) tell_parts(from, number);
-    untold_parts_.erase(from);
+    if (!peer.full) view_.on_all_offered(peer.name);
+    for (std::uint64_t number : unsent_parts_[from]) send_parts(from, number);
+    unsent_parts_.erase(from);
     if (!partial_) strike_holder(peer);
 }
 
@@ -318,7 +267,7 @@ void area_set::strike_holder(const area_offers::peer& peer) {
 // Partial members that learn of each other from the area's state offer it to each other.
 void area_set::link(held_area& area, bool urgent) {
     for (auto& [id, peer] : offers_.links()) {
-        if (partial_ && !peer.full && !peer.told.contains(area.name)) offer(id, {&area}, false);
+        if (partial_ && !peer.full && !peer.offered.contains(area.name)) offer(id, {&area}, false);
         if (!peer.has(area.name) || channels_->has(id, area.name)) continue;
         if (offers_.want(id, area.name, urgent)) tick_soon();
     }
@@ -331,20 +280,20 @@ void area_set::link_now(const std::string& name) {
 
 // A member that awaits its own first state links no area: it cannot tell yet what its cluster has.
 void area_set::open_channels() {
-    if (followed_.last.awaits) return;
+    if (view_.awaits()) return;
     for (std::size_t opened = 0; member_ != nullptr; ++opened) {
         if (opened == channels_at_once) return tick_soon();
-        auto turn = offers_.next(now());
-        if (!turn) return;
-        held_area* area = find(turn->area);
-        bool opens = area != nullptr && !channels_->has(turn->over, turn->area) &&
-                     open_area(*area) && offers_.find(turn->over) != nullptr;
+        auto chosen = offers_.next(now());
+        if (!chosen) return;
+        held_area* area = find(chosen->area);
+        bool opens = area != nullptr && !channels_->has(chosen->over, chosen->area) &&
+                     open_area(*area) && offers_.find(chosen->over) != nullptr;
         if (opens) {
-            open_channel(turn->over, *area);
+            open_channel(chosen->over, *area);
         } else if (area != nullptr && area->open && !area->open->last.caught_up) {
             area->open->catching_up = true; // the peer was first to open it
         } else {
-            offers_.caught_up(turn->over, turn->area);
+            offers_.caught_up(chosen->over, chosen->area);
         }
     }
 }
@@ -353,7 +302,7 @@ void area_set::on_asked(session_id from, const area_standing& theirs) {
     area_offers::peer& peer = *offers_.find(from);
     if (!holds(theirs.area)) return channels_->send(from, area_withdrawal{theirs.area});
     if (!peer.full && peer.holds.size() < limits::areas_max) peer.holds.insert(theirs.area);
-    if (followed_.last.awaits) return;
+    if (view_.awaits()) return;
     bool is_new = find(theirs.area) == nullptr;
     auto area = add(theirs.area);
     if (!area) return report_rate_limited("area.refused", area.error().detail);
@@ -435,7 +384,7 @@ void area_set::when_peer(const std::string& peer, peer_wait what, instant until,
         }
         return std::nullopt;
     };
-    if (followed_.is_stale) follow_member();
+    if (view_.is_stale()) follow_member();
     if (member_ == nullptr || !link_of()) return done({}); // its release knows no areas
     auto have_caught_up = [this, link_of] {
         auto id = link_of();
@@ -485,10 +434,10 @@ void area_set::sends(driver& engine, session_id to, const runs_message& runs) {
         in_use_ = true;
         // In a later task, because the change may not be in `joints_` yet.
         member_->run().post([self = shared_from_this(), peer, number = header->joint->number] {
-            if (self->member_ != nullptr && self->followed_.is_stale) self->follow_member();
+            if (self->member_ != nullptr && self->view_.is_stale()) self->follow_member();
             if (self->member_ != nullptr) self->joints_.before_record();
             for (const auto& [id, one] : self->offers_.links()) {
-                if (self->member_ != nullptr && one.name == peer) self->tell_parts(id, number);
+                if (self->member_ != nullptr && one.name == peer) self->send_parts(id, number);
             }
         });
     }
@@ -503,10 +452,10 @@ bool area_set::ask_for_parts(std::uint64_t number) {
     return asked;
 }
 
-void area_set::tell_parts(session_id to, std::uint64_t number) {
+void area_set::send_parts(session_id to, std::uint64_t number) {
     const area_offers::peer& peer = *offers_.find(to);
     if (!peer.named_all) {
-        std::vector<std::uint64_t>& later = untold_parts_[to];
+        std::vector<std::uint64_t>& later = unsent_parts_[to];
         if (later.size() < limits::joint_changes_kept) later.push_back(number);
         return;
     }

@@ -1,5 +1,6 @@
 // How an area_set tells the messages of one area that their senders' writes in other areas have come.
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -7,7 +8,7 @@
 namespace weft {
 
 // A full member that does not know an area yet is about to get it.
-void area_set::look_at_awaited_writes() {
+void area_set::check_awaited_writes() {
     auto counter_here = [this](const earlier_write& one) -> std::uint64_t {
         auto is_it = [&](const std::string& name) { return hash_of_area(name) == one.area; };
         std::optional<std::string> name;

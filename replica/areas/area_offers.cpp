@@ -64,7 +64,7 @@ std::set<std::string> area_offers::coming(session_id id) const {
     return out;
 }
 
-std::optional<area_offers::turn> area_offers::next(instant now) {
+std::optional<area_offers::next_channel> area_offers::next(instant now) {
     for (auto& [id, to] : peers_) {
         for (auto& [area, again] : to.retries_) {
             if (now < again.at) continue;
@@ -80,7 +80,7 @@ std::optional<area_offers::turn> area_offers::next(instant now) {
             from.pop_front();
             if (to.waiting_.erase(area) == 0 || !to.has(area)) continue;
             to.catching_up_[area] = now.after_ms(catching_up_ms_max);
-            return turn{id, std::move(area)};
+            return next_channel{id, std::move(area)};
         }
     }
     return std::nullopt;

@@ -26,7 +26,7 @@ public:
             return area.empty() || full || holds.contains(area);
         }
 
-        std::set<std::string> told; // the areas that a partial member was offered
+        std::set<std::string> offered; // the areas that a partial member was offered
 
     private:
         friend class area_offers;
@@ -52,17 +52,17 @@ public:
     bool want(session_id id, const std::string& area, bool urgent = false);
     // The same after a channel failed: with a pause that grows with each failure.
     void want_again(session_id id, const std::string& area, instant now);
-    // Whether a channel of that area waits for its turn on that link, or catches up.
+    // Whether a channel of that area is queued on that link, or catches up.
     [[nodiscard]] bool is_coming(session_id id, const std::string& area) const;
     // All areas for which is_coming is true on that link.
     [[nodiscard]] std::set<std::string> coming(session_id id) const;
 
-    struct turn {
+    struct next_channel {
         session_id over{};
         std::string area;
     };
     // The channel to open now, if any. It counts as catching up until `caught_up`.
-    [[nodiscard]] std::optional<turn> next(instant now);
+    [[nodiscard]] std::optional<next_channel> next(instant now);
     void caught_up(session_id id, const std::string& area);
     // When `next` may give something though nothing else happens.
     [[nodiscard]] instant due() const;

@@ -3,6 +3,7 @@
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -27,7 +28,7 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
             all.push_back({std::string(key), one.spec, amount});
     });
     for (const held_rights& one : all) {
-        auto given = c.data.changes.make(wall_ms, [&] {
+        auto returned = c.data.changes.make(wall_ms, [&] {
             std::string_view key = one.key;
             operation op;
             op.path = {&key, 1};
@@ -39,7 +40,7 @@ result<void> give_rights(core& c, replica_id to, std::uint64_t wall_ms) {
             op.extra->to = to;
             return c.apply(std::move(op));
         });
-        if (!given) return given;
+        if (!returned) return returned;
     }
     return {};
 }
@@ -64,8 +65,8 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     if (taker == c.links.sessions.end()) return "no full member is linked";
 
     dot wrote_before = c.data.history.last_operation();
-    if (auto given = give_rights(c, taker->second.their_id, wall_ms); !given)
-        return "its rights on bounded counters cannot be given back: " + given.error().detail;
+    if (auto returned = give_rights(c, taker->second.their_id, wall_ms); !returned)
+        return "its rights on bounded counters cannot be given back: " + returned.error().detail;
     c.links.area_holders.leave(true);
     if (c.data.durability.disk_full()) return "the disk is full";
     if (!target || c.data.history.last_operation() != wrote_before) target = c.data.history.seen();
@@ -100,7 +101,7 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
     if (member_ != nullptr && !partial_) {
         return done(
             fail(errc::invalid_argument,
-                 "'" + subscribers_.member +
+                 "'" + member_name_ +
                      "' is a full member, and holds all areas: only a member that was started "
                      "with --hold gives one up"));
     }
@@ -113,7 +114,7 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
                                              "or drop them first, with 'weft void --area " +
                                              name + "'"));
     }
-    // Under the lock, so that no transaction is under way.
+    // Under the lock, so that no transaction is in progress.
     if (engine->with_core([&](core&) { return engine->ties().releasing.exchange(true); }))
         return done(fail(errc::outdated, "area '" + name + "' is being released already"));
 
@@ -166,17 +167,18 @@ void area_set::resume_scrubbing() {
 void area_set::erase(const std::string& name, answer done) {
     std::shared_ptr<driver> engine = engine_of(name);
     engine->ties().why_closed =
-        error{errc::not_held, "area '" + name + "' was released by '" + subscribers_.member + "'"};
+        error{errc::not_held, "area '" + name + "' was released by '" + member_name_ + "'"};
     for (auto& [id, peer] : offers_.links()) {
-        if (peer.has(name) || peer.told.contains(name)) channels_->send(id, area_withdrawal{name});
+        if (peer.has(name) || peer.offered.contains(name))
+            channels_->send(id, area_withdrawal{name});
         peer.holds.erase(name);
-        peer.told.erase(name);
+        peer.offered.erase(name);
     }
     if (auto closed = engine->close(); !closed) return done(closed);
     joints_.forget(name);
     store_->remove(name);
     count_closed(*find(name), 0);
-    tell(*find(name), area_state::released);
+    announce(*find(name), area_state::released);
     std::unique_lock hold(mutex_);
     held_.erase(name);
     hold.unlock();

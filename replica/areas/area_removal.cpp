@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

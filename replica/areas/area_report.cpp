@@ -1,5 +1,6 @@
 // What an area_set says of its areas: their status, their totals, and events.
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -74,7 +75,7 @@ std::vector<area_status> area_set::status(bool with_holders) {
         if (!with_holders) continue;
         std::set<std::string> holders = circle->full;
         holders.insert(summary.partial_holders.begin(), summary.partial_holders.end());
-        holders.insert(subscribers_.member);
+        holders.insert(member_name_);
         std::set_difference(holders.begin(), holders.end(), circle->gone.begin(),
                             circle->gone.end(), std::back_inserter(out.back().holders));
     }
@@ -109,25 +110,10 @@ area_totals area_set::totals() {
     return out;
 }
 
-subscription_id area_set::subscribe(area_callback callback) {
-    std::lock_guard hold(mutex_);
-    subscription_id id{subscribers_.next++};
-    subscribers_.all[id] = std::move(callback);
-    return id;
-}
-
-void area_set::unsubscribe(subscription_id id) {
-    std::lock_guard hold(mutex_);
-    subscribers_.all.erase(id);
-}
-
 // A later task calls back, because a callback may do anything with areas.
-void area_set::tell(const held_area& area, area_state state) {
+void area_set::announce(const held_area& area, area_state state) {
     member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
-        std::unique_lock hold(self->mutex_);
-        auto all = self->subscribers_.all;
-        hold.unlock();
-        for (const auto& one : all) {
+        for (const auto& one : self->subscribers_.all()) {
             if (self->member_ == nullptr) return;
             self->member_->calls().add([callback = one.second, what] { callback(what); });
         }

@@ -4,6 +4,7 @@
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/deferred_directory.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <xxhash.h>
@@ -13,8 +14,8 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t waiters_look_ms = 50;
-constexpr std::size_t opened_at_once = 8; // in one turn of the loop
+constexpr std::int64_t waiters_poll_ms = 50;
+constexpr std::size_t opened_at_once = 8; // in one task of the loop
 
 std::string quoted(const std::vector<std::string>& names, std::size_t count) {
     std::string out;
@@ -37,7 +38,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     const replica_options& options = member->options();
     partial_ = options.is_partial();
     in_use_ = partial_;
-    subscribers_.member = options.name;
+    member_name_ = options.name;
     if (const std::string& url = options.archive.url; !url.empty())
         archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
@@ -163,7 +164,7 @@ result<void> area_set::open_area(held_area& area) {
     }
     if (area.stopped) return fail(*area.stopped);
     if (finishing_) return fail(errc::closed, "the replica is closed");
-    if (followed_.is_stale) follow_member();
+    if (view_.is_stale()) follow_member();
 
     area_opening how{area.name, std::make_unique<area_ties>(), store_->directory(area.name),
                      expects_state(area)};
@@ -177,7 +178,7 @@ result<void> area_set::open_area(held_area& area) {
     area_store::doubts doubted = store_->doubted();
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
-    how.clock_behind = &clock_behind_;
+    how.clock_behind = &view_.clock_behind();
     auto engine = open_area_(std::move(how));
     if (!engine) {
         std::unique_lock hold(mutex_);
@@ -186,7 +187,7 @@ result<void> area_set::open_area(held_area& area) {
         hold.unlock();
         member_->environment().events.on(
             {severity::error, "area.stopped", to_string(*area.stopped)});
-        tell(area, area_state::stopped);
+        announce(area, area_state::stopped);
         return fail(*area.stopped);
     }
 
@@ -196,7 +197,7 @@ result<void> area_set::open_area(held_area& area) {
     open->shown = replica::view_of(*engine);
     open->used = now();
     (*engine)->with_core([&](core& c) {
-        c.basics.clocks.follow_offset(followed_.told_offset_ms);
+        c.basics.clocks.follow_offset(view_.published_offset_ms());
         open->last = glance_at(c);
         if (area.summary.closed && area.summary.only_here == 0) open->confirmed = c.applied();
     });
@@ -214,10 +215,11 @@ result<void> area_set::open_area(held_area& area) {
     (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
                         area.summary);
     if (deferred) deferred->store_at_next_write(true);
-    if (disk_.told) (*engine)->happened(disk_state{true});
-    tell_circle(area);
+    if (disk_.published) (*engine)->happened(disk_state{true});
+    publish_circle(area);
     if (area.open->last.awaits) link(area, false);
-    pace_.next_idle_look = std::min(pace_.next_idle_look, now().after_ms(limits::area_idle_ms_min));
+    pace_.next_idle_check =
+        std::min(pace_.next_idle_check, now().after_ms(limits::area_idle_ms_min));
     tick_soon();
     return {};
 }
@@ -233,7 +235,7 @@ error area_set::not_held(const std::string& name) const {
                                    : quoted(full, circle_->full.size()) +
                                          (circle_->full.size() == 1 ? " holds" : " hold");
     return {errc::not_held,
-            "'" + subscribers_.member + "' holds " +
+            "'" + member_name_ + "' holds " +
                 (own.empty() ? "the common area alone" : quoted(own, held_.size())) + "; " + who +
                 " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
 }
@@ -241,8 +243,8 @@ error area_set::not_held(const std::string& name) const {
 // A member that was partial or empty cannot tell which areas there are until it has met another full member,
 // or all partial ones.
 bool area_set::expects_state(const held_area& area) const {
-    if (partial_ || area.expected || followed_.last.awaits) return true;
-    bool may_learn = circle_->full.size() > 1 || followed_.lacks_offers;
+    if (partial_ || area.expected || view_.awaits()) return true;
+    bool may_learn = circle_->full.size() > 1 || view_.lacks_offers();
     return may_learn && store_->directory("")->open(promoted_name).has_value();
 }
 
@@ -265,7 +267,7 @@ result<void> area_set::hold(const std::string& name) {
         return fail(errc::outdated,
                     "area '" + name + "' is being released: take it again afterwards");
     }
-    if (followed_.is_stale) follow_member();
+    if (view_.is_stale()) follow_member();
     auto area = add(name);
     if (!area) return fail(area.error());
     if (auto opened = open_area(**area); !opened) return opened;
@@ -305,16 +307,9 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (&engine == member_) {
         if (joints_.depends())
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
-        core_glance before = std::exchange(followed_.last, glance);
-        if (std::exchange(before.awaited_writes, glance.awaited_writes) != glance.awaited_writes)
-            awaiting_writes_.emplace();
-        if (!awaiting_writes_.empty()) tick_soon();
-        if (before == glance) return;
-        is_removed_ = glance.is_removed;
-        clock_behind_.set(static_cast<std::int64_t>(glance.clock_behind_ms),
-                          member_->environment().time.wall_ms(), now());
-        followed_.is_stale = true;
-        if (in_use()) tick_soon();
+        if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
+        bool changed = view_.on_step(glance, engine.environment().time);
+        if (!awaiting_writes_.empty() || (changed && in_use())) tick_soon();
         return;
     }
     held_area* area = engine.ties().held;
@@ -329,18 +324,18 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;
-        tell(*area, area_state::here);
+        announce(*area, area_state::here);
     }
     if (area->expected && !glance.awaits) set_expected(*area, false);
-    if (glance.expires && pace_.next_expiry_look == instant::never()) {
-        pace_.next_expiry_look = now();
+    if (glance.expires && pace_.next_expiry_check == instant::never()) {
+        pace_.next_expiry_check = now();
         tick_soon();
     }
     if (glance.is_to_be_released && partial_ && !glance.awaits) {
         removed_.insert(area->name);
         tick_soon();
     }
-    if (glance.stopped && !before.stopped) tell(*area, area_state::stopped);
+    if (glance.stopped && !before.stopped) announce(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
         for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
@@ -359,7 +354,7 @@ void area_set::on_part_ready(driver& engine, const part_ready& ready) {
 void area_set::wake_areas() {
     for (const std::string& name : open_) {
         driver& engine = *find(name)->open->engine;
-        if (engine.waits_for_calm()) engine.post(woken{});
+        if (engine.waits_for_drain()) engine.post(woken{});
     }
 }
 
@@ -383,20 +378,20 @@ void area_set::tick() {
     auto keep = shared_from_this();
     auto member = engine_of("");
     if (!member) return;
-    if (followed_.is_stale) follow_member();
-    if (std::exchange(disk_.told, disk_.full) != disk_.full) {
+    if (view_.is_stale()) follow_member();
+    if (std::exchange(disk_.published, disk_.full) != disk_.full) {
         member->environment().events.on(
             {disk_.full ? severity::error : severity::info, "disk.space",
              disk_.full ? "the disk is full: writes in areas are refused until there is space"
                         : "the disk has space for areas again"});
         for (const std::string& name : std::set(open_)) {
-            if (auto engine = engine_of(name)) engine->happened(disk_state{disk_.told});
+            if (auto engine = engine_of(name)) engine->happened(disk_state{disk_.published});
         }
     }
-    if (member_ != nullptr && now() >= pace_.next_expiry_look) look_at_expiries();
+    if (member_ != nullptr && now() >= pace_.next_expiry_check) check_expiries();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tick(now());
-    if (member_ != nullptr) look_at_awaited_writes();
+    if (member_ != nullptr) check_awaited_writes();
     for (const std::string& name : std::exchange(removed_, {})) release_removed(name);
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
         bool over = at->is_over();
@@ -414,13 +409,13 @@ void area_set::tick() {
         if (held_area* area = find(unarchived_.back())) (void)open_area(*area);
         unarchived_.pop_back();
     }
-    if (now() >= pace_.next_idle_look || open_.size() > limits::areas_open_max) close_idle(now());
+    if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 
-    instant due = std::min({pace_.next_idle_look, pace_.next_expiry_look,
-                            followed_.last.awaits ? instant::never() : offers_.due()});
+    instant due = std::min({pace_.next_idle_check, pace_.next_expiry_check,
+                            view_.awaits() ? instant::never() : offers_.due()});
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
-        due = std::min(due, now().after_ms(waiters_look_ms));
+        due = std::min(due, now().after_ms(waiters_poll_ms));
     if (due == instant::never()) return pace_.next->cancel();
     pace_.next->set(due);
 }
@@ -471,7 +466,7 @@ void area_set::close_idle(instant when) {
         (void)std::shared_ptr(area->open->engine)->close();
     }
     bool hurries = open_.size() > limits::areas_open_many || !unarchived_.empty();
-    pace_.next_idle_look =
+    pace_.next_idle_check =
         open_.empty() && retired_.empty() && unarchived_.empty()
             ? instant::never()
             : when.after_ms(hurries ? limits::area_idle_ms_min / 2 : limits::area_idle_ms / 3);
@@ -585,8 +580,8 @@ void area_set::stop() {
         were_open.push_back(std::move(find(name)->open));
         were_open.back()->engine->ties().held = nullptr;
     }
-    subscribers_.all.clear();
     hold.unlock();
+    subscribers_.clear();
     retired_.clear();
     for (waiter& one : std::exchange(waiters_, {})) one.then(false);
 }

@@ -4,8 +4,10 @@
 #include "replica/api/peer_progress.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
+#include "replica/areas/area_subscribers.hpp"
 #include "replica/areas/held_area.hpp"
 #include "replica/areas/joint_changes.hpp"
+#include "replica/areas/member_view.hpp"
 #include "replica/cluster/area_holders.hpp"
 
 #include <atomic>
@@ -39,7 +41,7 @@ struct area_opening {
 //   closed    an idle area is a summary in memory. It is opened again when a caller asks for it, or when a
 //             peer's summary differs
 //   threads   loop thread only, except where a comment says otherwise. Drivers call in from inside their
-//             steps. Those calls only note work, which `tend` does in a later task
+//             steps. Those calls only note work, which `tick` does in a later task
 //
 // area_set.cpp opens and closes areas, area_links.cpp links them, and area_release.cpp gives them up.
 class area_set : public std::enable_shared_from_this<area_set> {
@@ -57,18 +59,17 @@ public:
     // Whether the member has, or had in this process, any area beside the common one.
     [[nodiscard]] bool in_use() const { return in_use_.load(std::memory_order_relaxed); }
     // Whether the member knows that it was removed. The second says true once a second at most.
-    [[nodiscard]] bool is_removed() const { return is_removed_.load(std::memory_order_relaxed); }
-    [[nodiscard]] bool may_warn_of_removal(instant now) {
-        std::int64_t second = now.ms_since({}) / 1'000;
-        return removal_warned_s_.exchange(second) != second;
-    }
+    [[nodiscard]] bool is_removed() const { return view_.is_removed(); }
+    [[nodiscard]] bool may_warn_of_removal(instant now) { return view_.may_warn_of_removal(now); }
     [[nodiscard]] bool finishing() const { return finishing_; }
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
     [[nodiscard]] area_totals totals();
-    [[nodiscard]] subscription_id subscribe(area_callback callback);
-    void unsubscribe(subscription_id id);
+    [[nodiscard]] subscription_id subscribe(area_callback callback) {
+        return subscribers_.add(std::move(callback));
+    }
+    void unsubscribe(subscription_id id) { subscribers_.remove(id); }
     [[nodiscard]] joint_changes& joints() { return joints_; }
 
     // ---- for callers, on the loop
@@ -94,7 +95,7 @@ public:
     // ---- for drivers
 
     void stepped(driver& engine, const core_glance& now);
-    void on_frame(session_id over, const area_message& said);
+    void on_frame(session_id over, const area_message& incoming);
     void sends(driver& engine, session_id to, const runs_message& runs);
     void on_part_ready(driver& engine, const part_ready& ready);
     void on_drained();
@@ -103,7 +104,7 @@ public:
     [[nodiscard]] bool performs();
     void before_close(driver& engine);
     void after_close(driver& engine, result<void>& outcome);
-    // The member stops without a clean close; with `why`, callers are told.
+    // The member stops without a clean close; with `why`, callers are notified.
     void abandon(const std::optional<error>& why);
 
     // The member's driver is destroyed. Callers may keep areas for longer, and so this set, but not its
@@ -140,7 +141,7 @@ private:
     [[nodiscard]] bool begin_closing(held_area& area, bool must);
     void close_idle(instant now);
     void finish(std::function<void()> over);
-    void tell(const held_area& area, area_state state);
+    void announce(const held_area& area, area_state state);
     void count_closed(held_area& area, std::uint64_t state_bytes);
     void set_expected(held_area& area, bool expected);
     void wait(waiter one);
@@ -154,24 +155,24 @@ private:
     void follow_member();
     void note_who_knows_areas(bool has_new_link, bool waited_for_partial);
     void stop_expecting();
-    void tell_circle(held_area& area);
+    void publish_circle(held_area& area);
     void offer(session_id to, const std::vector<held_area*>& areas, bool last);
-    void on_offer(session_id from, const area_offer& said);
+    void on_offer(session_id from, const area_offer& incoming);
     void strike_holder(const area_offers::peer& peer);
     void on_asked(session_id from, const area_standing& theirs);
     void on_ended(session_id over, const channel_close& ours, const channel_close& theirs);
     void link(held_area& area, bool urgent);
     void open_channel(session_id over, held_area& area);
     void open_channels();
-    void tell_parts(session_id to, std::uint64_t number);
+    void send_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
 
     // area_expiry.cpp
-    void look_at_expiries();
+    void check_expiries();
     void end_expiry_waits(bool only_links);
 
     // area_messages.cpp
-    void look_at_awaited_writes();
+    void check_awaited_writes();
 
     // area_release.cpp
     void erase(const std::string& name, answer done);
@@ -188,38 +189,25 @@ private:
     std::uint64_t archive_ = 0; // as in area_summary::archived_at; 0 without an archive
     std::atomic<bool> in_use_{false};
     std::atomic<bool> finishing_{false};
-    std::atomic<bool> is_removed_{false};
-    std::atomic<std::int64_t> removal_warned_s_{-1};
-    wall_correction clock_behind_;
+    std::string member_name_;
+    area_subscribers subscribers_;
 
-    std::mutex mutex_; // guards the next three against readers on other threads
+    // The loop holds the mutex while it changes the next two, and reads them without it. Other threads hold
+    // it while they read.
+    std::mutex mutex_;
     std::map<std::string, held_area, std::less<>> held_;
     std::shared_ptr<const member_circle> circle_ = std::make_shared<member_circle>();
-    struct {
-        std::map<subscription_id, area_callback> all;
-        std::uint64_t next = std::uint64_t{1} << 61U; // apart from other subscriptions
-        std::string member;                           // its name
-    } subscribers_;
 
     std::set<std::string> open_;
     std::vector<std::string> unarchived_; // closed areas that the archive lacks
     // Closed drivers. The loop destroys each once nobody else holds it.
     std::vector<std::shared_ptr<driver>> retired_;
 
-    // What is known of the member's core.
-    struct {
-        core_glance last;
-        bool told_awaits = false;            // `last.awaits` when the open areas were told last
-        std::int64_t told_offset_ms = 0;     // of the areas' clocks, when they were told last
-        bool is_stale = true;                // links or members may have changed
-        std::map<std::string, bool> is_full; // of peers that said Hello, by name
-        std::set<std::string> named_all; // the partial members that have offered all their areas
-        bool lacks_offers = false;       // a listed partial member has not
-    } followed_;
+    member_view view_;
     std::shared_ptr<area_channels> channels_;
     area_offers offers_;
-    // The changes whose parts a partial peer is told of once it has offered its areas.
-    std::map<session_id, std::vector<std::uint64_t>> untold_parts_;
+    // The changes whose parts a partial peer is sent once it has offered its areas.
+    std::map<session_id, std::vector<std::uint64_t>> unsent_parts_;
     joint_changes joints_;
 
     std::list<waiter> waiters_;
@@ -228,13 +216,13 @@ private:
         awaiting_writes_; // areas with messages that wait for writes in other areas
     struct {
         bool full = false;
-        bool told = false; // what the open areas know
+        bool published = false; // what the open areas know
     } disk_;
     struct {
         std::unique_ptr<timer> next;
         bool posted = false;
-        instant next_idle_look = instant::never();
-        instant next_expiry_look; // never while no area has an object that expires
+        instant next_idle_check = instant::never();
+        instant next_expiry_check; // never while no area has an object that expires
     } pace_;
 };
 

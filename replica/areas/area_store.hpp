@@ -20,7 +20,7 @@ namespace weft {
 //   sync       in a directory, `sync` and `sync_directory` return at once: the order already gives what their
 //              callers need. The forms that call back do so when everything written before is durable
 //   full disk  no write is refused for lack of space. Records wait in memory, syncs wait for them, and
-//              the listener is told
+//              the listener is notified
 class area_store {
 public:
     virtual ~area_store() = default;

@@ -29,7 +29,7 @@ struct area_ties {
     bool opens_at_start = false;
 };
 
-// What the area_set is told of a core after each step.
+// What the area_set learns of a core after each step.
 struct core_glance {
     // Of other areas than the common one.
     std::uint64_t operations = 0; // that are applied

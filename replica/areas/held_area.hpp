@@ -22,7 +22,7 @@ struct held_area {
     area_summary summary;
     std::optional<error> stopped; // why it cannot be opened
     bool expected = false;  // a peer has offered it to this full member, and nothing of it came yet
-    bool asked_for = false; // by a caller, since the loop looked last
+    bool asked_for = false; // by a caller, since the loop checked last
     std::uint64_t closed_bytes =
         0; // of its state in the member's memory_budget, while it is closed
 

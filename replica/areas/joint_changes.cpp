@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -107,7 +108,7 @@ bool joint_changes::knows_all(std::uint64_t number) const {
 // ---- own changes
 
 void joint_changes::made(std::uint64_t number, std::vector<part_place> parts) {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     if (parts.front().area.empty()) record_is_taken_ = true;
     made_.push_back({number, std::move(parts)});
     has_made_ = true;
@@ -116,7 +117,7 @@ void joint_changes::made(std::uint64_t number, std::vector<part_place> parts) {
 // A step may append a part of a change that was made meanwhile. So this goes on until none is left.
 void joint_changes::before_record() {
     while (has_made_) {
-        std::unique_lock hold(mutex_);
+        mutex_lock hold(mutex_);
         std::vector<change_parts> all = std::exchange(made_, {});
         has_made_ = false;
         hold.unlock();
@@ -183,14 +184,14 @@ result<void> joint_changes::end_dependencies(const version_vector& common_durabl
 
 // ---- changes of others
 
-void joint_changes::on_told(const change_parts& said, instant now) {
-    std::vector<part_place> held = said.parts;
+void joint_changes::on_parts_reported(const change_parts& parts_report, instant now) {
+    std::vector<part_place> held = parts_report.parts;
     std::erase_if(held, [this](const part_place& one) { return !areas_.holds(one.area); });
-    remember(said.number, held, !said.unsure && !areas_.is_partial());
-    known_change& known = known_.at(said.number);
-    known.told = now;
-    known.all_held = known.all_held || !said.unsure;
-    if (areas_.is_partial() && !known.all_held) (void)areas_.ask_for_parts(said.number);
+    remember(parts_report.number, held, !parts_report.unsure && !areas_.is_partial());
+    known_change& known = known_.at(parts_report.number);
+    known.reported_at = now;
+    known.all_held = known.all_held || !parts_report.unsure;
+    if (areas_.is_partial() && !known.all_held) (void)areas_.ask_for_parts(parts_report.number);
 }
 
 void joint_changes::on_ready(const std::string& area, const part_ready& ready, instant now) {
@@ -207,9 +208,10 @@ void joint_changes::tick(instant now) {
     for (auto at = waiting_.begin(); at != waiting_.end();) {
         auto& [number, change] = *at;
         auto known = known_.find(number);
-        bool told = known != known_.end() && known->second.told != instant{};
+        bool reported_at = known != known_.end() && known->second.reported_at != instant{};
         instant since =
-            told ? std::min(change.since, std::max(known->second.told, last_whole_)) : change.since;
+            reported_at ? std::min(change.since, std::max(known->second.reported_at, last_whole_))
+                        : change.since;
         bool whole = is_whole(number, change, now);
         if (!areas_.engine_of("")) return; // the disk failed while an area was opened
         if (!whole && now.ms_since(since) < limits::parts_wait_ms) {
@@ -263,7 +265,7 @@ bool joint_changes::is_awaited(const part_place& part) {
     return lacks;
 }
 
-// All steps are made in this turn of the loop, so the parts get into one record.
+// All steps are made in this task of the loop, so the parts get into one record.
 void joint_changes::apply(std::uint64_t number, const waiting_change& change) {
     std::vector<std::shared_ptr<driver>> engines; // by name, as transactions lock them
     std::vector<part_place> parts;

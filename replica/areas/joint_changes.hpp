@@ -1,4 +1,5 @@
 #pragma once
+#include "base/thread_safety.hpp"
 #include "replica/areas/area_frame.hpp"
 #include "replica/areas/area_store.hpp"
 #include "replica/effect.hpp"
@@ -6,7 +7,6 @@
 #include <atomic>
 #include <deque>
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -20,7 +20,7 @@ class area_set;
 //              its own. So the record is synced before the common part is appended, and is valid only once
 //              that part is durable. A record holds at most one change with a common part: with two, a crash
 //              could leave the first common part without the record
-//   sending    a run says only the change's number and how many parts it has. Its sender tells each peer
+//   sending    a run says only the change's number and how many parts it has. Its sender informs each peer
 //              which of the other parts lie in areas that the peer holds. A partial member that passes a
 //              change on may not know them all. Then a partial receiver asks the full members
 //   receiving  a part waits in its core (part_gate) until those other parts can be applied, or are there
@@ -57,7 +57,7 @@ public:
     [[nodiscard]] std::vector<part_place> parts_of(std::uint64_t number) const;
     // Whether these are all its parts, also those in areas that are not held here.
     [[nodiscard]] bool knows_all(std::uint64_t number) const;
-    void on_told(const change_parts& said, instant now);
+    void on_parts_reported(const change_parts& parts_report, instant now);
     void on_ready(const std::string& area, const part_ready& ready, instant now);
     // Applies the changes whose parts are ready, or have waited long enough.
     void tick(instant now);
@@ -69,7 +69,7 @@ public:
 private:
     struct known_change {
         std::vector<part_place> parts;
-        instant told;          // when a peer last told of it
+        instant reported_at;   // when a peer last reported it
         bool all = false;      // as in `knows_all`
         bool all_held = false; // no other part lies in an area that is held here
     };
@@ -92,8 +92,8 @@ private:
     area_store& store_;
     std::unique_ptr<disk> files_;
 
-    std::mutex mutex_; // of `made_`
-    std::vector<change_parts> made_;
+    checked_mutex mutex_;
+    std::vector<change_parts> made_ WEFT_GUARDED_BY(mutex_);
     std::atomic<bool> has_made_{false};
     std::atomic<bool> record_is_taken_{false};
     bool record_depends_ = false; // the change that took the record is in it

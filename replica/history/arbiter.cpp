@@ -13,6 +13,8 @@
 namespace weft {
 namespace {
 
+constexpr std::size_t value_shown_bytes_max = 100;
+
 // The value that a resolution gave. The content of a register's write has moved into the state by now.
 std::optional<value> given_by(const keyspace& state, const operation& op, dot at) {
     auto present = [](const value& v) { return is_present(v) ? std::optional(v) : std::nullopt; };
@@ -116,17 +118,26 @@ void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) 
                                [](const auto& a, const auto& b) { return a.where == b.where; }),
                    touched_.end());
     std::size_t before = begin_decisions();
+    for (const conflict_index::touched& one : touched_) {
+        if (!is_register(one.where.type.kind) || !has_fork_notes(state)) continue;
+        std::vector<std::string_view> path = path_views(one.where.path);
+        if (const object* there = state.find(path, one.where.type))
+            report_overtaken(state, *there, path);
+    }
     conflicts_.update(state, touched_, at_ms, decided_);
     empty_for_reuse(touched_);
-    report_overtaken(state, before);
     end_decisions(before, run, hlc::at_ms(at_ms));
 }
 
 void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms) {
     std::size_t before = begin_decisions();
     conflicts_.rebuild(state, at_ms, decided_);
-    report_overtaken(state, before);
     end_decisions(before, run, hlc::at_ms(at_ms));
+    if (!has_fork_notes(state)) return;
+    for (const auto& child : state.root().children()) {
+        std::vector<std::string_view> path{child.key.name()};
+        report_overtaken(state, child.value, path);
+    }
 }
 
 // ---- decisions
@@ -138,27 +149,29 @@ std::size_t arbiter::begin_decisions() {
 }
 
 // A void change that was written again with a new stamp wins over writes that were later than the void one.
-void arbiter::report_overtaken(const keyspace& state, std::size_t before) {
-    if (before == decided_.entries.size() ||
-        state.find_record({&forks_key, 1}, {type_kind::map}) == nullptr)
-        return;
-    for (const audit_entry& entry : std::span(decided_.entries).subspan(before)) {
-        if (entry.outcome != audit_outcome::resolved || !is_register(entry.type.kind) ||
-            entry.siblings.empty())
-            continue;
-        const audited_sibling& newest =
-            *std::ranges::max_element(entry.siblings, {}, &audited_sibling::stamp);
-        auto earliest = earliest_former_stamp(state, newest.at, newest.stamp);
-        for (const audited_sibling& other : entry.siblings) {
-            if (!earliest || other.at == newest.at || other.stamp < *earliest) continue;
-            step_.report(
-                severity::warning, "reset.overtook",
-                fmt::format(
-                    "{}: a forked write of {} was written again with a new timestamp, and counts "
-                    "as later than a write of {} "
-                    "that may be the newer one. 'weft audit' shows both values; set the right one",
-                    shown(path_views(entry.path)), newest.member, other.member));
+void arbiter::report_overtaken(const keyspace& state, const object& there,
+                               std::vector<std::string_view>& path) {
+    if (const auto* map = std::get_if<map_store>(&there.data())) {
+        for (const auto& child : map->children()) {
+            path.push_back(child.key.name());
+            report_overtaken(state, child.value, path);
+            path.pop_back();
         }
+    }
+    const auto* writes = there.writes();
+    if (writes == nullptr || writes->size() < 2 || is_reserved(path.front())) return;
+    const auto* newest = latest(*writes);
+    auto earliest = earliest_former_stamp(state, newest->at, newest->payload.at);
+    for (const auto& other : *writes) {
+        if (!earliest || other.at == newest->at || other.payload.at < *earliest) continue;
+        const value& lost = other.payload.content;
+        step_.report_rate_limited(
+            severity::warning, "reset.overtook", "a forked write has a new timestamp",
+            fmt::format("at {} it counts as later than the write {} of {}, which may be the newer "
+                        "one{}. Check the value, and write the right one",
+                        shown(path), to_string(other.at), to_string(other.payload.at),
+                        lost.content_bytes() <= value_shown_bytes_max ? ": " + to_string(lost)
+                                                                      : ""));
     }
 }
 

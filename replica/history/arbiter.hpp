@@ -78,7 +78,8 @@ private:
     void decide_anew(log_index run, std::uint64_t at_ms);
     void touch(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
     [[nodiscard]] std::size_t begin_decisions();
-    void report_overtaken(const keyspace& state, std::size_t before);
+    void report_overtaken(const keyspace& state, const object& there,
+                          std::vector<std::string_view>& path);
     void end_decisions(std::size_t before, log_index run, hlc stamp);
 
     const replica_options& options_;

@@ -1,5 +1,6 @@
 #include "replica/primary/elector.hpp"
 
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

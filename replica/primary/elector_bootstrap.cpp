@@ -1,4 +1,5 @@
 #include "base/plain_text.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
 

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
 

@@ -35,21 +35,21 @@ void callbacks::add_events(std::vector<event> all) {
     event_bytes_ += size;
     call([this, size, all = std::make_shared<std::vector<event>>(std::move(all))] {
         for (event& one : *all) {
-            if (!events_end_) run([&] { tell(one); });
+            if (!events_end_) run([&] { deliver(one); });
         }
         event_bytes_ -= size;
-        look_for_calm();
+        check_drained();
     });
 }
 
-void callbacks::tell(event& one) const {
+void callbacks::deliver(event& one) const {
     if (auto* change = std::get_if<notify>(&one)) return change->callback->tell(change->what);
     auto& conflict = std::get<notify_conflict>(one);
     (*conflict.callback)(conflict.what);
 }
 
 void callbacks::call(task callback) {
-    ++under_way_;
+    ++in_progress_;
     run_.call_application([self = shared_from_this(), callback = std::move(callback)]() mutable {
         if (self->elsewhere_) {
             self->hand_over(std::move(callback));
@@ -57,14 +57,14 @@ void callbacks::call(task callback) {
             callback();
         }
         callback = nullptr;
-        --self->under_way_;
+        --self->in_progress_;
     });
 }
 
 // The application's loop gets a limited number of tasks at a time, because it may stand still.
 void callbacks::hand_over(task callback) {
     {
-        std::lock_guard hold(mutex_);
+        mutex_lock hold(mutex_);
         queued_elsewhere_.push_back(std::move(callback));
         if (tasks_handed_ >= limits::tasks_elsewhere_max) return;
         ++tasks_handed_;
@@ -77,7 +77,7 @@ void callbacks::hand_task() {
 }
 
 void callbacks::call_next() {
-    std::unique_lock hold(mutex_);
+    mutex_lock hold(mutex_);
     task next = std::move(queued_elsewhere_.front());
     queued_elsewhere_.pop_front();
     auto running = running_elsewhere_.emplace(++begun_elsewhere_, std::this_thread::get_id()).first;
@@ -94,23 +94,24 @@ void callbacks::call_next() {
 }
 
 void callbacks::wait_elsewhere() {
-    std::unique_lock hold(mutex_);
+    mutex_lock hold(mutex_);
     for (const auto& [number, who] : running_elsewhere_) {
         if (who == std::this_thread::get_id()) return;
     }
-    returned_.wait(hold, [this, newest = begun_elsewhere_] {
-        return running_elsewhere_.empty() || running_elsewhere_.begin()->first > newest;
-    });
+    std::uint64_t newest = begun_elsewhere_;
+    while (!running_elsewhere_.empty() && running_elsewhere_.begin()->first <= newest)
+        hold.wait(returned_);
 }
 
-void callbacks::ask_for_calm(std::size_t most) {
-    calm_bytes_ = most;
-    calm_asked_ = true;
-    look_for_calm();
+void callbacks::notify_when_drained(std::size_t most) {
+    drain_bytes_ = most;
+    drain_requested_ = true;
+    check_drained();
 }
 
-void callbacks::look_for_calm() {
-    if (calm_asked_ && event_bytes_ <= calm_bytes_ && calm_asked_.exchange(false)) listener_.calm();
+void callbacks::check_drained() {
+    if (drain_requested_ && event_bytes_ <= drain_bytes_ && drain_requested_.exchange(false))
+        listener_.drained();
 }
 
 void callbacks::run(const task& callback) const {

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "base/thread_safety.hpp"
 #include "replica/effect.hpp"
 
 #include <atomic>
@@ -10,7 +11,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <variant>
@@ -31,7 +31,7 @@ public:
     using event = std::variant<notify, notify_conflict>;
     struct listener { // may be called from any thread
         std::function<void(const std::string& what)> threw;
-        std::function<void()> calm; // see ask_for_calm
+        std::function<void()> drained; // see notify_when_drained
     };
 
     // `elsewhere` is replica_options::callbacks, and may be empty.
@@ -51,35 +51,37 @@ public:
     void wait_elsewhere();
 
     [[nodiscard]] std::size_t waiting() const { return waiting_; } // tasks of `add`
-    [[nodiscard]] bool all_made() const { return under_way_ == 0; }
+    [[nodiscard]] bool all_made() const { return in_progress_ == 0; }
     [[nodiscard]] std::size_t event_bytes() const { return event_bytes_; }
-    // Calls listener::calm as soon as at most `most` bytes of events wait, which may be at once.
-    void ask_for_calm(std::size_t most);
+    // Calls listener::drained as soon as at most `most` bytes of events wait, which may be at once.
+    void notify_when_drained(std::size_t most);
 
 private:
     void call(task callback);
     void run(const task& callback) const;
-    void tell(event& one) const;
+    void deliver(event& one) const;
     void hand_over(task callback);
     void hand_task();
     void call_next();
-    void look_for_calm();
+    void check_drained();
 
     loop& run_;
     std::function<void(task)> elsewhere_;
     listener listener_;
-    std::atomic<std::size_t> under_way_{0}; // calls that call_application got
+    std::atomic<std::size_t> in_progress_{0}; // calls that call_application got
     std::atomic<std::size_t> waiting_{0};
     std::atomic<std::size_t> event_bytes_{0};
     std::atomic<bool> events_end_{false};
-    std::atomic<bool> calm_asked_{false};
-    std::atomic<std::size_t> calm_bytes_{0};
+    std::atomic<bool> drain_requested_{false};
+    std::atomic<std::size_t> drain_bytes_{0};
 
-    std::mutex mutex_; // guards the members below
-    std::deque<task> queued_elsewhere_;
-    std::size_t tasks_handed_ = 0; // unfinished tasks that the application's loop was given
-    std::map<std::uint64_t, std::thread::id> running_elsewhere_; // calls, by when they began
-    std::uint64_t begun_elsewhere_ = 0;
+    checked_mutex mutex_;
+    std::deque<task> queued_elsewhere_ WEFT_GUARDED_BY(mutex_);
+    // Unfinished tasks that the application's loop was given.
+    std::size_t tasks_handed_ WEFT_GUARDED_BY(mutex_) = 0;
+    // The running calls, by when they began.
+    std::map<std::uint64_t, std::thread::id> running_elsewhere_ WEFT_GUARDED_BY(mutex_);
+    std::uint64_t begun_elsewhere_ WEFT_GUARDED_BY(mutex_) = 0;
     std::condition_variable returned_; // one of the running calls has returned
 };
 

@@ -1,6 +1,7 @@
 #include "replica/runtime/connections.hpp"
 
 #include "base/limits.hpp"
+#include "replica/core.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -80,14 +81,14 @@ void connections::send(session_id id, const message& what) {
     } else {
         found->second->send_parts(std::move(parts));
     }
-    queued_since_look_ += std::max(found->second->queued_bytes(), before) - before;
-    if (queued_since_look_ >= limits::batch_bytes_target) look_at_queues();
+    queued_since_check_ += std::max(found->second->queued_bytes(), before) - before;
+    if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
 }
 
 // Runs are sent only within the budget for buffers. Answers are not limited so: a peer that asks and never
 // reads could fill the memory. Over the budget, the link with the longest queue is closed.
-void connections::look_at_queues() {
-    queued_since_look_ = 0;
+void connections::check_queues() {
+    queued_since_check_ = 0;
     std::size_t most = limits::buffer_share(buffer_bytes_max_) + limits::frame_bytes_max;
     std::size_t queued = 0;
     for (const auto& [id, wire] : links_) queued += wire->queued_bytes();

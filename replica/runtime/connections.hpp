@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/core.hpp"
+#include "replica/event.hpp"
 #include "transport/link.hpp"
 
 #include <functional>
@@ -10,11 +10,13 @@
 
 namespace weft {
 
+class core;
+
 // Owns the links of a replica, by session. Sends on them, and reports their traffic to the core. Loop thread
 // only.
 class connections {
 public:
-    // Is told what happens on links, as long as `owner` lives. `happened` may close every link.
+    // Is notified of what happens on links, as long as `owner` lives. `happened` may close every link.
     struct listener {
         std::weak_ptr<void> owner;
         std::function<void(decltype(event::what))> happened;
@@ -23,7 +25,7 @@ public:
 
     explicit connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
 
-    void tell(listener callback) { listener_ = std::move(callback); }
+    void set_listener(listener callback) { listener_ = std::move(callback); }
     // Keeps a link, which delivers nothing before `start`.
     [[nodiscard]] session_id add(std::unique_ptr<link> fresh);
     void start(session_id id); // does nothing if it was closed meanwhile
@@ -39,12 +41,12 @@ public:
     void close_all() { links_.clear(); }
     [[nodiscard]] bool empty() const { return links_.empty(); }
 
-    // Tells the core what was sent, taken and heard since it was told last.
+    // Reports to the core what was sent, taken and heard since the last report.
     void report_to(core& decisions, instant now);
 
 private:
     void on_frame(session_id id, bytes body);
-    void look_at_queues();
+    void check_queues();
 
     struct sent {
         std::size_t bytes = 0;
@@ -56,10 +58,10 @@ private:
     std::map<session_id, std::unique_ptr<link>> links_;
     std::uint32_t next_session_ = 1;
     std::map<session_id, sent> sent_;
-    std::size_t queued_since_look_ = 0; // bytes, since the queues of all links were looked at
-    instant next_count_;                // when to look what links have taken
-    std::set<session_id> heard_;        // sessions that received a part of a frame
-    std::set<session_id> drained_;      // sessions whose links have sent all
+    std::size_t queued_since_check_ = 0; // bytes, since the queues of all links were checked
+    instant next_count_;                 // when to count what links have taken
+    std::set<session_id> heard_;         // sessions that received a part of a frame
+    std::set<session_id> drained_;       // sessions whose links have sent all
 };
 
 } // namespace weft

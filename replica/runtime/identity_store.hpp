@@ -14,7 +14,7 @@ public:
     // error the old or the new identity is there. After disk_full the call may be repeated.
     virtual void store_later(const replica_identity& who,
                              std::function<void(result<void>)> done) = 0;
-    // The same, but blocks. A store_later that is under way is given up, and its `done` is not called.
+    // The same, but blocks. A store_later that is in progress is given up, and its `done` is not called.
     [[nodiscard]] virtual result<void> store(const replica_identity& who) = 0;
 };
 

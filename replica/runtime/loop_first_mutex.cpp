@@ -7,24 +7,24 @@ namespace {
 
 // Most hold the mutex for a few microseconds, which is less than a thread needs to fall asleep and wake up.
 // So others look again for about that long. Longer is in vain where the holder waits for this very processor.
-constexpr int looks_max = 100;
+constexpr int spins_max = 100;
 // Of callers who wait for each other: how often they look, and how many pauses lie between two looks.
-constexpr int turn_looks = 48;
-constexpr int turn_pauses = 512;
+constexpr int caller_spins = 48;
+constexpr int pauses_per_spin = 512;
 
 } // namespace
 
 // Each look takes the mutex's memory from the thread that holds it, and each turn takes everything that the
 // mutex guards. So looks are far apart: one thread has several turns in a row, and then another one has.
 // Only the first waiting caller looks. Others sleep at once, so they keep no processor from the holder.
-void loop_first_mutex::wait_for_turn() {
+void loop_first_mutex::wait_for_callers() {
     bool is_first = waiting_.fetch_add(1, std::memory_order_relaxed) == 0;
-    bool has_turn = false;
-    for (int look = 0; is_first && !has_turn && look < turn_looks; ++look) {
-        for (int i = 0; i < turn_pauses; ++i) pause_processor();
-        has_turn = callers_.try_lock();
+    bool is_locked = false;
+    for (int spin = 0; is_first && !is_locked && spin < caller_spins; ++spin) {
+        for (int i = 0; i < pauses_per_spin; ++i) pause_processor();
+        is_locked = callers_.try_lock();
     }
-    if (!has_turn) callers_.lock();
+    if (!is_locked) callers_.lock();
     waiting_.fetch_sub(1, std::memory_order_relaxed);
 }
 
@@ -33,7 +33,7 @@ void loop_first_mutex::wait_for_loop() {
         std::uint32_t now = word_;
         if (now == 0) {
             if (word_.compare_exchange_strong(now, held)) return;
-        } else if (i < looks_max) {
+        } else if (i < spins_max) {
             pause_processor();
         } else if (word_.compare_exchange_strong(now, held | caller_sleeps)) {
             return fall_asleep([this] { return word_ != (held | caller_sleeps); });
@@ -61,7 +61,7 @@ void loop_first_mutex::run_for_loop(task work) noexcept {
         }
         if (word_.compare_exchange_strong(now, held | has_work)) break;
     }
-    for (int i = 0; i < looks_max; ++i) {
+    for (int i = 0; i < spins_max; ++i) {
         if (loop_ == progress::done) return;
         pause_processor();
     }

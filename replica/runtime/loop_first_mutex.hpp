@@ -13,7 +13,7 @@ namespace weft {
 class loop_first_mutex {
 public:
     void lock() { // of callers
-        if (!callers_.try_lock()) wait_for_turn();
+        if (!callers_.try_lock()) wait_for_callers();
         std::uint32_t now = 0;
         if (!word_.compare_exchange_strong(now, held)) wait_for_loop();
     }
@@ -47,7 +47,7 @@ private:
     }; // of work that a caller does for the loop
 
     void run_for_loop(task work) noexcept;
-    void wait_for_turn();
+    void wait_for_callers();
     void wait_for_loop();
     void work_for_loop() noexcept;
     template <class Until>

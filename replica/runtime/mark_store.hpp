@@ -23,12 +23,14 @@ struct time_mark {
 
     // `applied` as a version vector.
     [[nodiscard]] version_vector vector() const;
+    // Compares all fields.
     bool operator==(const time_mark&) const = default;
 };
 
 // The marks of a replica, oldest first. recovery/disk/mark_log keeps them on a disk. Loop thread only.
 class mark_store {
 public:
+    // Closes the files.
     virtual ~mark_store() = default;
     // A mark that cannot be written is reported. Its loss costs only precision.
     virtual void add(const time_mark& mark) = 0;

@@ -2,7 +2,7 @@
 
 namespace weft {
 
-// Tells the processor that this thread looks at memory again and again until another thread changes it.
+// Tells the processor that this thread polls memory until another thread changes it.
 inline void pause_processor() {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();

@@ -59,7 +59,7 @@ struct archived_world : story {
 
     result<backup_status> back_up(host& from, const backup_options& options = {}) {
         std::optional<result<backup_status>> made;
-        auto engine = from->engine().shared_from_this();
+        auto engine = from->engine().port().shared();
         engine->run().post([&, engine] {
             begin_backup(engine, "sim", options,
                          [&](result<backup_status> done) { made = std::move(done); });

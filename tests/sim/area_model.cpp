@@ -1,5 +1,6 @@
 #include "tests/sim/area_model.hpp"
 
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
 #include "replica/areas/area_frame.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/area_world.hpp"
 #include "transport/words.hpp"

@@ -1,6 +1,7 @@
 #include "tests/sim/checkers.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/reference.hpp"
 #include "tests/sim/reference_digest.hpp"

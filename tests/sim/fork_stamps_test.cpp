@@ -29,6 +29,7 @@ struct later_write_of_absent : story {
         BOOST_REQUIRE(c.stop());
         network().heal_all();
         wait_until([this] { return a.count("reset.done") > 0; }, 120'000);
+        wait_until([this] { return a->status()->digest == b->status()->digest; });
     }
     std::string order_after_return() {
         start(c);

@@ -1,3 +1,4 @@
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/member_story.hpp"
 

@@ -1,5 +1,6 @@
 #include "recovery/archive/revert.hpp"
 #include "recovery/archive/revert_record.hpp"
+#include "replica/core.hpp"
 #include "tests/sim/archived_world.hpp"
 
 #include <boost/test/data/monomorphic.hpp>

@@ -1,4 +1,4 @@
-#include "recovery/archive/backup_turn.hpp"
+#include "recovery/archive/backup_lease.hpp"
 #include "tests/sim/archived_world.hpp"
 
 // Members with one schedule make each backup once, whatever happens to them.

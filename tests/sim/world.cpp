@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "transport/registry.hpp"
 

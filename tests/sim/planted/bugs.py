@@ -258,8 +258,8 @@ PLAN_BUGS = [
 # Found by the tests of archives and reverts.
 ARCHIVE_BUGS = [
     ("manifest_before_its_objects", "recovery/archive/backup_job.cpp",
-     "if (!source_ && on_their_way_ == 0) return put_manifest();",
-     "if (!source_ && (PLANTED || on_their_way_ == 0)) return put_manifest();"),
+     "if (!source_ && parts_.in_flight() == 0) return put_manifest();",
+     "if (!source_ && (PLANTED || parts_.in_flight() == 0)) return put_manifest();"),
     ("backup_relies_on_what_expires", "recovery/archive/backup_job.cpp",
      "there->expired.contains(name_of(part->what))",
      "!PLANTED && there->expired.contains(name_of(part->what))"),

@@ -11,25 +11,27 @@
 
 namespace weft {
 
-// The objects that say whose turn it is. Release 0.1.0 ignores them.
+class engine_port;
+
+// The objects that say who holds the lease. Release 0.1.0 ignores them.
 inline constexpr std::string_view turns_prefix = "turns/";
 
-struct turn_claim {
-    std::uint64_t number = 0; // 0: nobody has the turn
+struct lease_claim {
+    std::uint64_t number = 0; // 0: nobody has the lease
     std::string holder = {};  // the member, and what tells its processes apart
 
-    bool operator==(const turn_claim&) const = default;
+    bool operator==(const lease_claim&) const = default;
 };
 
 // Decides which member makes a backup that all of them find due. They agree through the archive, which each
-// of them reaches even when they do not reach each other. No wall clock ends a turn: the holder renews its
+// of them reaches even when they do not reach each other. No wall clock ends a lease: the holder renews its
 // claim regularly, and another member takes over if that stops for a while. Loop thread only.
-class backup_turn : public std::enable_shared_from_this<backup_turn> {
+class backup_lease : public std::enable_shared_from_this<backup_lease> {
 public:
-    backup_turn(const std::shared_ptr<driver>& from, std::string url, store_options how);
+    backup_lease(const std::shared_ptr<engine_port>& from, std::string url, store_options how);
 
-    // Calls `done` once with whether this member has the turn, unless this object or the replica is gone.
-    // With the turn, check again that a backup is due: the last holder may just have made it. One call at a
+    // Calls `done` once with whether this member has the lease, unless this object or the replica is gone.
+    // With the lease, check again that a backup is due: the last holder may just have made it. One call at a
     // time.
     //
     //   errors   of the store, and of repository::open: nothing is written where the archive is gone
@@ -41,24 +43,24 @@ public:
     [[nodiscard]] bool is_here() const { return here_; }
 
 private:
-    using claim = turn_claim;
-    using step = void (backup_turn::*)(driver&);
+    using claim = lease_claim;
+    using step = void (backup_lease::*)(engine_port&);
 
     static result<claim> read(object_store& store);
     static result<bool> write(object_store& store, const claim& next);
     static result<void> remove_before(object_store& store, std::uint64_t number);
 
-    void later(driver& engine, std::int64_t ms, step what);
-    void answer(const result<bool>& has_turn);
+    void later(engine_port& engine, std::int64_t ms, step what);
+    void answer(const result<bool>& has_lease);
 
-    void read_claim(driver& engine);
-    void found(driver& engine, const result<claim>& newest);
-    [[nodiscard]] bool is_free(driver& engine, const claim& newest);
-    void wrote(driver& engine, const result<bool>& first);
-    void renew(driver& engine);
-    void renewed(driver& engine, const result<bool>& still_here);
+    void read_claim(engine_port& engine);
+    void found(engine_port& engine, const result<claim>& newest);
+    [[nodiscard]] bool is_free(engine_port& engine, const claim& newest);
+    void wrote(engine_port& engine, const result<bool>& first);
+    void renew(engine_port& engine);
+    void renewed(engine_port& engine, const result<bool>& still_here);
 
-    std::weak_ptr<driver> engine_;
+    std::weak_ptr<engine_port> engine_;
     archive_worker archive_;
     const std::string self_; // as a holder
     std::unique_ptr<timer> timer_;

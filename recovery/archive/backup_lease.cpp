@@ -1,7 +1,8 @@
-#include "recovery/archive/backup_turn.hpp"
+#include "recovery/archive/backup_lease.hpp"
 
 #include "recovery/archive/archiver.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 namespace weft {
 namespace {
@@ -12,17 +13,18 @@ constexpr std::int64_t holder_dead_ms = 30'000; // then its holder is taken for 
 // In some stores several members can write one name. What came last stays, and is there after this time.
 constexpr std::int64_t settle_ms = 2'000;
 
-std::string turn_name(std::uint64_t number) { return std::string(turns_prefix) + to_hex(number); }
+std::string lease_name(std::uint64_t number) { return std::string(turns_prefix) + to_hex(number); }
 
 } // namespace
 
-backup_turn::backup_turn(const std::shared_ptr<driver>& from, std::string url, store_options how)
+backup_lease::backup_lease(const std::shared_ptr<engine_port>& from, std::string url,
+                           store_options how)
     : engine_(from), archive_(from, std::move(url), std::move(how)),
       self_(from->options().name + " " + to_hex(from->environment().random.draw())) {}
 
 // ---- the objects
 
-result<backup_turn::claim> backup_turn::read(object_store& store) {
+result<backup_lease::claim> backup_lease::read(object_store& store) {
     auto all = store.list(turns_prefix);
     if (!all && all.error().code == errc::not_found) return claim{}; // there is no archive yet
     if (!all) return fail(all.error());
@@ -37,19 +39,19 @@ result<backup_turn::claim> backup_turn::read(object_store& store) {
     return claim{};
 }
 
-result<void> backup_turn::remove_before(object_store& store, std::uint64_t number) {
+result<void> backup_lease::remove_before(object_store& store, std::uint64_t number) {
     auto all = store.list(turns_prefix);
     if (!all) return fail(all.error());
     for (const stored_object& one : *all) {
-        if (one.name >= turn_name(number)) continue;
+        if (one.name >= lease_name(number)) continue;
         if (auto removed = store.remove(one.name); !removed) return removed;
     }
     return {};
 }
 
 // False if another member was faster.
-result<bool> backup_turn::write(object_store& store, const claim& next) {
-    auto put = store.put(turn_name(next.number), as_bytes(next.holder));
+result<bool> backup_lease::write(object_store& store, const claim& next) {
+    auto put = store.put(lease_name(next.number), as_bytes(next.holder));
     if (!put || !*put) return put;
     // Older claims stay where this member may not delete. Only the newest one counts.
     (void)remove_before(store, next.number);
@@ -58,7 +60,7 @@ result<bool> backup_turn::write(object_store& store, const claim& next) {
 
 // ---- how work is done
 
-void backup_turn::later(driver& engine, std::int64_t ms, step what) {
+void backup_lease::later(engine_port& engine, std::int64_t ms, step what) {
     next_ = what;
     if (!timer_) {
         timer_ = engine.run().make_timer([weak = weak_from_this()] {
@@ -70,28 +72,28 @@ void backup_turn::later(driver& engine, std::int64_t ms, step what) {
     timer_->set(engine.now().after_ms(ms));
 }
 
-void backup_turn::answer(const result<bool>& has_turn) {
-    if (auto done = std::exchange(done_, nullptr)) done(has_turn);
+void backup_lease::answer(const result<bool>& has_lease) {
+    if (auto done = std::exchange(done_, nullptr)) done(has_lease);
 }
 
 // ---- taking it
 
-void backup_turn::ask(std::function<void(const result<bool>&)> done) {
+void backup_lease::ask(std::function<void(const result<bool>&)> done) {
     done_ = std::move(done);
     if (here_) return answer(true);
     if (auto engine = engine_.lock()) read_claim(*engine);
 }
 
-void backup_turn::read_claim(driver& /*engine*/) {
+void backup_lease::read_claim(engine_port& /*engine*/) {
     archive_.run<claim>([](repository& archive) { return read(archive.store()); }, *this,
-                        &backup_turn::found);
+                        &backup_lease::found);
 }
 
-void backup_turn::found(driver& engine, const result<claim>& newest) {
+void backup_lease::found(engine_port& engine, const result<claim>& newest) {
     if (!newest) return answer(fail(newest.error()));
     if (std::exchange(claim_written_, false)) { // and what was written has stayed, or not
         here_ = newest->holder == self_;
-        if (here_) later(engine, renew_ms, &backup_turn::renew);
+        if (here_) later(engine, renew_ms, &backup_lease::renew);
         return answer(here_);
     }
     if (!is_free(engine, *newest)) return answer(false);
@@ -101,18 +103,18 @@ void backup_turn::found(driver& engine, const result<claim>& newest) {
             if (auto opened = archive.open(who); !opened) return fail(opened.error());
             return write(archive.store(), next);
         },
-        *this, &backup_turn::wrote);
+        *this, &backup_lease::wrote);
 }
 
-void backup_turn::wrote(driver& engine, const result<bool>& first) {
+void backup_lease::wrote(engine_port& engine, const result<bool>& first) {
     if (!first || !*first) return answer(first);
     claim_written_ = true;
-    later(engine, settle_ms, &backup_turn::read_claim);
+    later(engine, settle_ms, &backup_lease::read_claim);
 }
 
-// Whether nobody has the turn, or its holder gave no sign for long. What an earlier process of this member
+// Whether nobody has the lease, or its holder gave no sign for long. What an earlier process of this member
 // had is free at once.
-bool backup_turn::is_free(driver& engine, const claim& newest) {
+bool backup_lease::is_free(engine_port& engine, const claim& newest) {
     if (newest.number == 0) return true;
     if (!watched_ || watched_->first != newest) watched_.emplace(newest, engine.now());
     bool gave_up = newest.holder == self_;
@@ -123,7 +125,7 @@ bool backup_turn::is_free(driver& engine, const claim& newest) {
 
 // ---- having it
 
-void backup_turn::renew(driver& /*engine*/) {
+void backup_lease::renew(engine_port& /*engine*/) {
     if (!here_) return;
     archive_.run<bool>(
         [self = self_](repository& archive) -> result<bool> {
@@ -132,16 +134,16 @@ void backup_turn::renew(driver& /*engine*/) {
             if (newest->holder != self) return false; // somebody took it over
             return write(archive.store(), {newest->number + 1, self});
         },
-        *this, &backup_turn::renewed);
+        *this, &backup_lease::renewed);
 }
 
-void backup_turn::renewed(driver& engine, const result<bool>& still_here) {
+void backup_lease::renewed(engine_port& engine, const result<bool>& still_here) {
     if (!here_) return;
     if (still_here) here_ = *still_here;
-    if (here_) later(engine, renew_ms, &backup_turn::renew);
+    if (here_) later(engine, renew_ms, &backup_lease::renew);
 }
 
-void backup_turn::end() {
+void backup_lease::end() {
     if (!std::exchange(here_, false)) return;
     auto ended = [self = self_](repository& archive) -> result<bool> {
         auto newest = read(archive.store());
@@ -151,9 +153,9 @@ void backup_turn::end() {
         return removed ? result<bool>(true) : fail(removed.error());
     };
     // A claim that could not be removed is free after a while.
-    archive_.run<bool>(ended, *this, &backup_turn::renewed);
+    archive_.run<bool>(ended, *this, &backup_lease::renewed);
 }
 
-void backup_turn::give_up() { here_ = false; }
+void backup_lease::give_up() { here_ = false; }
 
 } // namespace weft

@@ -1,0 +1,92 @@
+#include "replica/areas/member_view.hpp"
+
+#include "replica/areas/held_area.hpp"
+#include "replica/core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace weft {
+namespace {
+
+// A peer that never answered may be a full member, so acknowledgements count it.
+member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
+    member_circle out;
+    const catalogue& list = c.links.membership.listed();
+    std::vector<std::string> older = c.basics.formats.unable_to_read(areas_level);
+    for (const listed_member& one : list.members) {
+        auto stated = is_full.find(one.what.name);
+        bool is_older = std::binary_search(older.begin(), older.end(), one.what.name);
+        if (stated == is_full.end() ? !one.what.partial && !is_older : stated->second)
+            out.full.insert(one.what.name);
+    }
+    for (const peer_entry& p : c.links.peers) {
+        auto stated = is_full.find(p.name);
+        bool counts = !p.counted_as.empty() && !p.listed;
+        if (counts && (stated == is_full.end() || stated->second)) out.full.insert(p.shown_name());
+        if (p.plan.should_link || p.session) out.should_link.insert(p.shown_name());
+    }
+    out.full.erase(c.name());
+    if (!c.basics.options.is_partial()) out.full.insert(c.name());
+    for (const removal& one : list.removals) {
+        if (list.is_gone(one.member)) out.gone.insert(one.member);
+    }
+    out.ways = c.links.interests.ways();
+    out.takes_all = c.links.interests.takes_all();
+    out.complete_mesh = c.links.membership.complete_mesh();
+    out.knows_members = c.links.membership.knows_members();
+    out.distant = c.links.expiry.distant_members();
+    std::ranges::set_difference(c.basics.formats.unable_to_read(moments_level), older,
+                                std::back_inserter(out.older));
+    out.knows_levels = c.knows_levels();
+    out.clock = c.links.expiry.clock();
+    out.unconfirmed_start = c.unconfirmed_start();
+    return out;
+}
+
+} // namespace
+
+bool member_view::on_step(const core_glance& glance, time_source& time) {
+    core_glance before = std::exchange(last_, glance);
+    before.awaited_writes = glance.awaited_writes;
+    if (before == glance) return false;
+    is_removed_ = glance.is_removed;
+    clock_behind_.set(static_cast<std::int64_t>(glance.clock_behind_ms), time.wall_ms(),
+                      time.now());
+    is_stale_ = true;
+    return true;
+}
+
+void member_view::on_all_offered(const std::string& name) {
+    if (offered_all_.insert(name).second) is_stale_ = true;
+}
+
+member_circle member_view::refresh(core& common) {
+    is_stale_ = false;
+    for (const auto& [id, s] : common.links.sessions) {
+        if (s.open) is_full_[s.name] = s.is_full();
+    }
+    std::erase_if(is_full_, [&](const auto& e) { return !common.links.peers.named(e.first); });
+    std::uint64_t awaited_writes = last_.awaited_writes; // only on_step changes that
+    last_ = glance_at(common);
+    last_.awaited_writes = awaited_writes;
+    is_removed_ = last_.is_removed;
+    lacks_offers_ = std::ranges::any_of(
+        common.links.membership.listed().members, [&](const listed_member& one) {
+            return one.what.partial && !offered_all_.contains(one.what.name);
+        });
+    return circle_of(common, is_full_);
+}
+
+bool member_view::publish_awaits() {
+    return std::exchange(published_awaits_, last_.awaits) != last_.awaits;
+}
+
+// The wall clock of an area is corrected already where this machine's is behind.
+bool member_view::publish_offset() {
+    std::int64_t offset_ms =
+        last_.clock_offset_ms - static_cast<std::int64_t>(last_.clock_behind_ms);
+    return std::exchange(published_offset_ms_, offset_ms) != offset_ms;
+}
+
+} // namespace weft

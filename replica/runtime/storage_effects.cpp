@@ -1,0 +1,171 @@
+#include "replica/runtime/storage_effects.hpp"
+
+#include "base/limits.hpp"
+#include "replica/runtime/driver.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace weft {
+
+void storage_effects::perform(read_log& what) {
+    log_index first = std::max(what.first, parts_.log->seek(what.known));
+    auto runs = parts_.log->read(first, what.bytes_max);
+    if (runs) {
+        driver_.post(log_read{what.session, first, std::move(*runs), what.for_check});
+    } else {
+        driver_.fatal(runs.error());
+    }
+}
+
+void storage_effects::perform(find_log_cut& what) {
+    std::uint64_t most = log_bytes_allowed();
+    if (what.disk_full) most = std::min(most, parts_.log->size_bytes() / 2);
+    driver_.happened(log_cut_found{parts_.log->find_cut(what.before, what.seen, most)});
+}
+
+// The limit of the log's size. It is lower if the disk has little space left, so that the log drops what it
+// keeps for others before any write is refused.
+std::uint64_t storage_effects::log_bytes_allowed() const {
+    disk_space disk = parts_.environment.files.space();
+    std::uint64_t reserve = std::min<std::uint64_t>(disk.size / 16, limits::disk_reserve_bytes);
+    if (disk.free >= reserve) return driver_.options().log_bytes_max;
+    std::uint64_t log = parts_.log->size_bytes();
+    return std::min(driver_.options().log_bytes_max, log - std::min(log, reserve - disk.free));
+}
+
+void storage_effects::perform(drop_log& what) {
+    if (writes_.defers(what)) return;
+    parts_.log->drop_later(what.before);
+    parts_.marks->drop_before(what.before);
+}
+
+// The runs before a snapshot are not replayed again. So the decisions about them are in the audit trail
+// first.
+void storage_effects::perform(write_snapshot& what) {
+    if (writes_.has_deferred() && writes_.defers(what)) return;
+    auto image = std::make_shared<state_image>(std::move(what.image));
+    once_audits_are_durable([this, image] {
+        parts_.snapshots->write_later(
+            std::move(*image), [weak = driver_.weak_from_this()](result<snapshot_info> written) {
+                auto self = weak.lock();
+                if (!self || self->closed()) return;
+                if (written) {
+                    self->happened(snapshot_written{*written, {}});
+                } else {
+                    self->happened(snapshot_written{{}, written.error()});
+                }
+            });
+    });
+}
+
+void storage_effects::perform(remove_snapshot& what) {
+    if (writes_.defers(what)) return;
+    auto removed = parts_.snapshots->remove(what.at);
+    if (removed) return;
+    parts_.environment.events.on(
+        {severity::warning, "snapshot.not_removed", to_string(removed.error())});
+}
+
+void storage_effects::perform(verify_snapshot& what) {
+    parts_.snapshots->verify_later(
+        what.at, driver_.options().cluster,
+        [weak = driver_.weak_from_this(), at = what.at](const result<void>& good) {
+            auto self = weak.lock();
+            if (!self || self->closed()) return;
+            std::optional<error> failed;
+            if (!good) failed = good.error();
+            self->happened(snapshot_verified{at, std::move(failed)});
+        });
+}
+
+void storage_effects::perform(set_aside_snapshot& what) {
+    if (writes_.defers(what)) return;
+    auto aside = parts_.snapshots->put_aside(what.at);
+    parts_.environment.events.on(
+        {severity::warning, "snapshot.damaged",
+         what.why.detail + ". " +
+             (aside ? "The file is kept as " + *aside
+                    : "It cannot be put aside: " + to_string(aside.error())) +
+             "; another snapshot is written, at the latest with the next change"});
+}
+
+void storage_effects::perform(read_state& what) {
+    auto data =
+        parts_.snapshots->read({what.snapshot.at, what.snapshot.size}, what.offset, what.size);
+    result<shared_bytes> got;
+    if (data) {
+        got = shared_bytes(std::move(*data));
+    } else {
+        got = fail(data.error());
+    }
+    driver_.post(state_read{what.session, what.snapshot, what.offset, std::move(got)});
+}
+
+void storage_effects::perform(stage_state& what) {
+    auto staged = parts_.transfers->append(what.what, what.offset, what.data.view);
+    if (!staged) driver_.happened(staging_failed{staged.error()});
+}
+
+void storage_effects::perform(join_state& what) {
+    auto mine = std::make_shared<state_image>(std::move(what.mine));
+    once_audits_are_durable([this, mine] {
+        parts_.transfers->join_later(
+            std::move(*mine), [weak = driver_.weak_from_this()](result<joined_state> outcome) {
+                auto self = weak.lock();
+                if (self && !self->closed()) self->happened(state_joined{std::move(outcome)});
+            });
+    });
+}
+
+void storage_effects::perform(discard_staged&) {
+    auto removed = parts_.transfers->discard();
+    if (removed) return;
+    parts_.environment.events.on(
+        {severity::warning, "transfer.not_removed", to_string(removed.error())});
+}
+
+void storage_effects::perform(note_mark& what) {
+    parts_.marks->add(what.what);
+    for (const auto& waiter : std::exchange(mark_waiters_, {})) waiter(what.what);
+}
+
+void storage_effects::perform(record_audit& what) {
+    audits_.add(std::move(what.entries));
+    if (!writes_.runs_wait()) audits_.write();
+}
+
+void storage_effects::once_audits_are_durable(std::function<void()> then) {
+    audits_.write();
+    parts_.audits->sync_later(
+        [weak = driver_.weak_from_this(), then = std::move(then)](result<void> done) {
+            auto self = weak.lock();
+            if (!self || self->closed()) return;
+            if (!done) {
+                self->environment().events.on(
+                    {severity::warning, "audit.not_synced",
+                     "a power cut may lose decisions about conflicts: " + to_string(done.error())});
+            }
+            then();
+        });
+}
+
+void storage_effects::find_audits(audit_query query, std::function<void(result<audit_page>)> done) {
+    if (driver_.closed()) return done(fail(driver_.why_closed()));
+    driver_.run().post(
+        [this, weak = driver_.weak_from_this(), query = std::move(query), done = std::move(done)] {
+            auto self = weak.lock();
+            if (!self || self->closed()) return done(fail(errc::closed, "the replica is closed"));
+            // Decisions that readers see may wait with their runs for the identity.
+            answer again{[weak, query, done](const result<void>&) {
+                             if (auto still = weak.lock())
+                                 still->storage().find_audits(query, done);
+                         },
+                         {}};
+            if (audits_.has_waiting() && writes_.defers(again)) return;
+            done(parts_.audits->find(query));
+        });
+}
+
+} // namespace weft

@@ -1,0 +1,58 @@
+#pragma once
+#include "replica/effect.hpp"
+#include "replica/runtime/audit_writer.hpp"
+#include "replica/runtime/driver_parts.hpp"
+#include "replica/runtime/write_order.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+namespace weft {
+
+class driver;
+
+// Performs the effects of a core that read and cut the log, and those on snapshots, staged states, marks and
+// the audit trail. Their outcomes go back to the driver as events. Runs and the identity are written by
+// write_order, and some effects here wait for those. Loop thread only.
+class storage_effects {
+public:
+    storage_effects(driver& of, const driver_parts& parts, write_order& writes)
+        : driver_(of), parts_(parts), writes_(writes), audits_(parts) {}
+
+    void perform(read_log& what);
+    void perform(find_log_cut& what);
+    void perform(drop_log& what);
+    void perform(write_snapshot& what);
+    void perform(remove_snapshot& what);
+    void perform(verify_snapshot& what);
+    void perform(set_aside_snapshot& what);
+    void perform(read_state& what);
+    void perform(stage_state& what);
+    void perform(join_state& what);
+    void perform(discard_staged& what);
+    void perform(note_mark& what);
+    void perform(record_audit& what);
+
+    // Runs are in the log now, so the decisions about them may go into the audit trail.
+    void on_runs_appended() { audits_.write(); }
+    // Calls `then` with the next mark that the core notes, once.
+    void after_next_mark(std::function<void(const time_mark&)> then) {
+        mark_waiters_.push_back(std::move(then));
+    }
+    // A page of the audit trail. `done` is called once: on the loop, or at once if the driver is closed. From
+    // any thread.
+    void find_audits(audit_query query, std::function<void(result<audit_page>)> done);
+
+private:
+    void once_audits_are_durable(std::function<void()> then);
+    [[nodiscard]] std::uint64_t log_bytes_allowed() const;
+
+    driver& driver_;
+    const driver_parts& parts_;
+    write_order& writes_;
+    audit_writer audits_;
+    std::vector<std::function<void(const time_mark&)>> mark_waiters_;
+};
+
+} // namespace weft
