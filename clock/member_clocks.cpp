@@ -17,21 +17,22 @@ std::int64_t from_to(std::uint64_t wall_ms, std::uint64_t other_ms) {
 
 } // namespace
 
-void member_clocks::hear(const std::string& member, const clock_report& said, std::uint64_t wall_ms,
-                         instant now) {
-    if (said.wall_ms == 0 || said.wall_ms >= wall_ms_end || said.agreed_ms >= wall_ms_end) return;
-    linked_[member] = {from_to(wall_ms, said.wall_ms), from_to(wall_ms, said.newest.ms()),
-                       from_to(wall_ms, said.agreed_ms), said.clocks, said.wall_ms};
+void member_clocks::hear(const std::string& member, const clock_report& heard,
+                         std::uint64_t wall_ms, instant now) {
+    if (heard.wall_ms == 0 || heard.wall_ms >= wall_ms_end || heard.agreed_ms >= wall_ms_end)
+        return;
+    linked_[member] = {from_to(wall_ms, heard.wall_ms), from_to(wall_ms, heard.newest.ms()),
+                       from_to(wall_ms, heard.agreed_ms), heard.clocks, heard.wall_ms};
     agree();
     // A member that the peer does not name any more is not ahead any more. If it is, a peer that knows better
     // will say so.
     std::erase_if(hearsay_, [&](const auto& e) {
-        bool said_again =
-            said.clocks == 0 || std::any_of(said.ahead.begin(), said.ahead.end(),
-                                            [&](auto& one) { return one.member == e.first; });
-        return !said_again || now.ms_since(e.second.found) > limits::clock_hearsay_ms_max;
+        bool reported_again =
+            heard.clocks == 0 || std::any_of(heard.ahead.begin(), heard.ahead.end(),
+                                             [&](auto& one) { return one.member == e.first; });
+        return !reported_again || now.ms_since(e.second.found) > limits::clock_hearsay_ms_max;
     });
-    for (const clock_ahead& one : said.ahead) {
+    for (const clock_ahead& one : heard.ahead) {
         if (one.age_ms > std::uint64_t{limits::clock_hearsay_ms_max}) continue;
         hearsay fresh{one.ahead_ms, now.after_ms(-static_cast<std::int64_t>(one.age_ms))};
         auto known = hearsay_.find(one.member);
@@ -95,7 +96,7 @@ bool member_clocks::confirms(const std::string& member, std::uint64_t time_ms) c
     auto found = linked_.find(member);
     if (found == linked_.end()) return false;
     const linked& its = found->second;
-    std::int64_t later = from_to(time_ms, its.said_ms);
+    std::int64_t later = from_to(time_ms, its.reported_ms);
     return std::abs(later) <= drift_ms ||
            (its.clocks > 1 && std::abs(later + its.agreed - its.wall) <= drift_ms);
 }
@@ -113,12 +114,12 @@ std::vector<clock_ahead> member_clocks::ahead(const std::string& self, hlc newes
                                               std::uint64_t wall_ms, instant now) const {
     std::vector<clock_ahead> out;
     std::int64_t time = in_doubt_ ? latest_ : agreed_;
-    auto look_at = [&](const std::string& member, std::int64_t wall, std::int64_t its_newest) {
+    auto check = [&](const std::string& member, std::int64_t wall, std::int64_t its_newest) {
         std::int64_t by = std::max(wall, its_newest) - time;
         if (by > drift_ms) out.push_back({member, static_cast<std::uint64_t>(by), 0});
     };
-    look_at(self, 0, from_to(wall_ms, newest.ms()));
-    for (const auto& [member, its] : linked_) look_at(member, its.wall, its.newest);
+    check(self, 0, from_to(wall_ms, newest.ms()));
+    for (const auto& [member, its] : linked_) check(member, its.wall, its.newest);
     for (const auto& [member, its] : hearsay_) {
         std::int64_t age_ms = now.ms_since(its.found);
         if (member == self || linked_.contains(member) || age_ms > limits::clock_hearsay_ms_max)

@@ -52,7 +52,7 @@ struct clock_report {
 //   cost   O(members linked here) for each report
 class member_clocks {
 public:
-    void hear(const std::string& member, const clock_report& said, std::uint64_t wall_ms,
+    void hear(const std::string& member, const clock_report& heard, std::uint64_t wall_ms,
               instant now);
     void forget(const std::string& member); // its link ended
     // The wall clock of this replica jumped by `by_ms`. The other clocks did not.
@@ -97,7 +97,7 @@ private:
         std::int64_t newest = 0;
         std::int64_t agreed = 0;
         std::uint32_t clocks = 0;
-        std::uint64_t said_ms = 0; // its wall clock itself
+        std::uint64_t reported_ms = 0; // its wall clock itself
     };
     struct hearsay {
         std::uint64_t ahead_ms = 0;

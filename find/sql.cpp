@@ -70,12 +70,12 @@ result<sql_answer> ask_areas(const replica& member, std::string_view query, sql_
 
 } // namespace
 
-std::shared_ptr<void> sql_turns::take(const std::stop_token& stop) {
+std::shared_ptr<void> sql_limiter::take(const std::stop_token& stop) {
     std::unique_lock hold(mutex_);
     if (!freed_.wait(hold, stop, [this] { return free_ > 0; })) return nullptr;
     --free_;
     hold.unlock();
-    return {this, [](sql_turns* all) {
+    return {this, [](sql_limiter* all) {
                 std::lock_guard again(all->mutex_);
                 ++all->free_;
                 all->freed_.notify_all();

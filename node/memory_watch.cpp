@@ -10,10 +10,10 @@
 namespace weft {
 namespace {
 
-constexpr std::chrono::milliseconds between_looks{2'000};
+constexpr std::chrono::milliseconds memory_poll_interval{2'000};
 constexpr std::chrono::milliseconds between_rounds{100};
-constexpr unsigned looks_min = 2; // what is in use for a moment only is not much trouble
-constexpr unsigned looks_max = 16;
+constexpr unsigned polls_min = 2; // what is in use for a moment only is not much trouble
+constexpr unsigned polls_max = 16;
 // The program itself, and what a quiet node holds beside its state.
 constexpr std::uint64_t own_bytes = std::uint64_t{24} << 20U;
 constexpr std::uint64_t much = std::uint64_t{24} << 20U;
@@ -21,7 +21,7 @@ constexpr std::uint64_t much = std::uint64_t{24} << 20U;
 } // namespace
 
 memory_watch::memory_watch(replica& node, std::function<void(const std::function<void()>&)> server)
-    : node_(node), server_(std::move(server)), round_(give_back_rounds), patience_(looks_min) {
+    : node_(node), server_(std::move(server)), round_(give_back_rounds), patience_(polls_min) {
     leave_freed_memory_to_application();
     ask_for_state_bytes();
 }
@@ -52,7 +52,7 @@ void memory_watch::give_back() const {
     replica_probe(node_).post(step);
 }
 
-std::chrono::milliseconds memory_watch::look() {
+std::chrono::milliseconds memory_watch::poll() {
     if (round_ < give_back_rounds) {
         give_back();
         ++round_;
@@ -61,18 +61,18 @@ std::chrono::milliseconds memory_watch::look() {
     ask_for_state_bytes();
     std::uint64_t unused = unused_bytes();
     if (unused == 0) {
-        looks_ = 0;
+        polls_ = 0;
         unused_before_ = 0;
-        patience_ = looks_min;
-        return between_looks;
+        patience_ = polls_min;
+        return memory_poll_interval;
     }
-    if (looks_ == 0 && unused_before_ > 0) {
+    if (polls_ == 0 && unused_before_ > 0) {
         // The last time left most of it: it is in use.
         bool helped = unused < unused_before_ / 2;
-        patience_ = helped ? looks_min : std::min(2 * patience_, looks_max);
+        patience_ = helped ? polls_min : std::min(2 * patience_, polls_max);
     }
-    if (++looks_ < patience_) return between_looks;
-    looks_ = 0;
+    if (++polls_ < patience_) return memory_poll_interval;
+    polls_ = 0;
     unused_before_ = unused;
     round_ = 0;
     return between_rounds;

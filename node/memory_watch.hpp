@@ -21,7 +21,7 @@ public:
 
     // Checks whether much memory is unused, and takes the next step. Returns the time until the next call,
     // which must come from the same thread.
-    [[nodiscard]] std::chrono::milliseconds look();
+    [[nodiscard]] std::chrono::milliseconds poll();
 
 private:
     struct answer {
@@ -36,7 +36,7 @@ private:
     std::function<void(const std::function<void()>&)> server_;
     std::shared_ptr<answer> answer_ = std::make_shared<answer>();
     unsigned round_;     // the next round of returning memory; give_back_rounds if none is due
-    unsigned looks_ = 0; // consecutive checks that found much unused memory
+    unsigned polls_ = 0; // consecutive checks that found much unused memory
     unsigned patience_;  // memory is returned after this many checks
     std::uint64_t unused_before_ = 0; // when memory was last returned
 };

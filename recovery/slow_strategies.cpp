@@ -25,7 +25,7 @@ public:
         if (took_ms < limits::strategy_ms_slow) return;
         mutex_lock hold(mutex_);
         auto [place, fresh] = reported_at_.try_emplace(name, ended);
-        if (!fresh && ended.ms_since(place->second) < limits::strategy_slow_said_ms) return;
+        if (!fresh && ended.ms_since(place->second) < limits::strategy_slow_report_ms) return;
         place->second = ended;
         std::string text = name + " took " + std::to_string(took_ms) + " ms for " + of();
         run_.post([&events = events_, text] {

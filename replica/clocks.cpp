@@ -61,8 +61,8 @@ clock_report clocks::report() {
 
 // Reports once that this replica's own clock is wrong, or may be. While links open, the first peer that
 // speaks may be the one whose clock is wrong. So a fault is reported only after the others had time to speak.
-void clocks::hear(const std::string& member, const clock_report& said) {
-    members_.hear(member, said, step_.wall_ms, step_.now);
+void clocks::hear(const std::string& member, const clock_report& heard) {
+    members_.hear(member, heard, step_.wall_ms, step_.now);
     follow_median();
     note_correction();
     auto all = members_.ahead(options_.name, own_.last(), step_.wall_ms, step_.now);
@@ -95,8 +95,8 @@ void clocks::hear(const std::string& member, const clock_report& said) {
         behind_ = behind;
         step_.store_identity();
     }
-    if (fault.empty() || fault_.told || !stands) return;
-    fault_.told = true;
+    if (fault.empty() || fault_.reported || !stands) return;
+    fault_.reported = true;
     step_.report(severity::warning, fault, text);
 }
 

@@ -50,7 +50,7 @@ public:
 
     // What heartbeats say of clocks.
     [[nodiscard]] clock_report report();
-    void hear(const std::string& member, const clock_report& said);
+    void hear(const std::string& member, const clock_report& heard);
     void forget(const std::string& member);
 
     // The median of the clocks that this member sees. From any thread, like the next.
@@ -97,7 +97,7 @@ private:
     struct {
         std::string event; // empty if the clock is right
         instant since;
-        bool told = false;
+        bool reported = false;
     } fault_;
 };
 

@@ -9,7 +9,13 @@ namespace weft {
 
 core::core(replica_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics, [this] { return links.peers.unmet(); }),
-      links(basics, data) {}
+      links(basics, data) {
+    if (basics.options.area.empty()) {
+        common.emplace(basics, data, links);
+    } else {
+        area.emplace(basics, data, links);
+    }
+}
 
 void core::start(const replica_identity& who, disk_contents there, instant now) {
     basics.step.now = basics.step.started = now;
@@ -71,8 +77,8 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);
     if constexpr (same_as<What, received>) links.inbox.on_received(what);
     if constexpr (same_as<What, link_down>) links.session_teardown.forget(what.session, what.why);
-    if constexpr (same_as<What, peer_command>) links.neighbours.on_peer_command(what);
-    if constexpr (same_as<What, given_peer>) links.neighbours.on_given_peer(what);
+    if constexpr (same_as<What, peer_command>) common->neighbours.on_peer_command(what);
+    if constexpr (same_as<What, peer_change>) common->neighbours.on_peer_change(what);
     if constexpr (same_as<What, brought_runs>) links.receiver.on_brought(what);
     if constexpr (same_as<What, log_read>) on_log_read(what);
     if constexpr (same_as<What, disk_state>) on_disk_state(what.full);
@@ -108,11 +114,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
 
     // The parts that write changes of their own come before the run is sealed.
-    if (is_area()) {
-        links.area_holders.tick();
+    if (area) {
+        area->area_holders.tick();
     } else {
-        links.member_registration.tick();
-        links.neighbours.follow_list();
+        common->member_registration.tick();
+        common->neighbours.follow_list();
     }
     links.claims.answer_sent_rights();
     links.expiry.tick();
@@ -120,9 +126,9 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.history.seal();
     data.arbiter.hand_out_audits(); // before a snapshot that holds their runs
 
-    if (!is_area()) {
+    if (common) {
         links.old_members.tick();
-        links.neighbours.tick();
+        common->neighbours.tick();
         links.lags.tick();
         links.peers.check_initial_sync();
     }
@@ -133,11 +139,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.acks.tick();
     links.claims.tick();
     links.exchange.tick();
-    if (is_area()) links.area_holders.check_initial_sync();
+    if (area) area->area_holders.check_initial_sync();
     links.digests.tick();
     data.indexes.tick();
     basics.subscribers.following().tick(basics.step);
-    basics.subscribers.tell_states(basics.step, view());
+    basics.subscribers.notify_states(basics.step, view());
     links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
@@ -151,15 +157,15 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.marks.tick();
     data.durability.want_sync();
     data.durability.answer_callers(links.membership.knows_members());
-    links.progress.look(basics.step, links.sessions.all(), links.peers, applied());
-    return end_turn(std::move(spare));
+    links.progress.poll(basics.step, links.sessions.all(), links.peers, applied());
+    return end_step(std::move(spare));
 }
 
 instant core::deadline() const {
-    instant of_members = is_area()
-                             ? links.area_holders.due()
-                             : std::min({links.old_members.due(), links.member_registration.due(),
-                                         links.neighbours.due()});
+    instant of_members = area
+                             ? area->area_holders.due()
+                             : std::min({links.old_members.due(), common->member_registration.due(),
+                                         common->neighbours.due()});
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.watchdog.due(), links.claims.due(),
@@ -185,10 +191,10 @@ std::vector<effect> core::close() {
         basics.step.ask(close_link{id});
     }
     links.sessions.clear();
-    return end_turn({});
+    return end_step({});
 }
 
-std::vector<effect> core::end_turn(std::vector<effect> spare) {
+std::vector<effect> core::end_step(std::vector<effect> spare) {
     data.arbiter.hand_out_audits();
     basics.subscribers.read_now(view());
     if (!is_area())
@@ -299,6 +305,8 @@ replica_identity core::identity() const {
 
 replica_status core::status(instant now) const { return status_of(basics, data, links, now); }
 
-cluster_status core::cluster(instant now) const { return cluster_of(basics, data, links, now); }
+cluster_status core::cluster(instant now) const {
+    return cluster_of(basics, data, links, *common, now);
+}
 
 } // namespace weft

@@ -23,6 +23,9 @@ public:
     basic_parts basics;
     history_parts data;
     link_parts links;
+    // A core has one of these two.
+    std::optional<common_parts> common;
+    std::optional<area_parts> area;
 
     // `start` ends the replay (history::load, history::replay), and says who the replica is. All that was
     // replayed is durable. All calls below come after `start`.
@@ -88,7 +91,7 @@ public:
     [[nodiscard]] const std::string& name() const { return basics.options.name; }
     // Whether this is the core of another area than the common one. Then the member's core has the list of
     // members and the links, and the sessions here run over channels in those links.
-    [[nodiscard]] bool is_area() const { return !basics.options.area.empty(); }
+    [[nodiscard]] bool is_area() const { return area.has_value(); }
     [[nodiscard]] const keyspace& state() { return data.history.state(); }
     [[nodiscard]] const version_vector& applied() const { return data.history.applied(); }
     [[nodiscard]] const conflict_index& conflicts() const { return data.arbiter.conflicts(); }
@@ -117,7 +120,7 @@ private:
     void on_disk_state(bool full);
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;
-    [[nodiscard]] std::vector<effect> end_turn(std::vector<effect> spare);
+    [[nodiscard]] std::vector<effect> end_step(std::vector<effect> spare);
     [[nodiscard]] bool is_linked_with_all() const;
 
     std::int64_t unconfirmed_start_ = 0;

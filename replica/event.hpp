@@ -74,7 +74,7 @@ struct peer_command { // an operator's
     peer_id peer{};
     bool pause = false;
 };
-struct given_peer { // adds a URL to link with; with `ends`, removes that peer's URLs
+struct peer_change { // adds a URL to link with; with `ends`, removes that peer's URLs
     std::string url;
     std::optional<peer_id> ends = {};
 };
@@ -87,7 +87,7 @@ struct brought_runs { // runs of a bundle
         std::optional<error> refused;
     };
     bundle_content what;
-    std::shared_ptr<answer> said; // filled in by the step
+    std::shared_ptr<answer> answer_box; // filled in by the step
 };
 // The deadline passed, local changes wait in the open run, or a link has room again.
 struct woken {};
@@ -97,7 +97,7 @@ struct event {
     std::uint64_t wall_ms = 0;
     std::variant<woken, link_up, dial_failed, received, link_down, log_synced, log_read,
                  snapshot_written, snapshot_verified, log_cut_found, state_read, staging_failed,
-                 state_joined, disk_state, peer_command, given_peer, brought_runs>
+                 state_joined, disk_state, peer_command, peer_change, brought_runs>
         what;
     log_index logged = {}; // runs before it can be read from the log
 };

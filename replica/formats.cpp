@@ -156,16 +156,16 @@ void member_formats::take(knowledge& member, std::uint32_t level, std::uint64_t 
 bool member_formats::learn(std::span<const member_format> stated) {
     if (of_area_) return false;
     std::uint64_t before = revision_;
-    for (const member_format& said : stated) {
-        auto found = members_.find(said.member);
+    for (const member_format& statement : stated) {
+        auto found = members_.find(statement.member);
         if (found == members_.end()) {
             if (members_.size() >= limits::vector_entries_max) continue;
-            found = members_.emplace(said.member, knowledge{}).first;
+            found = members_.emplace(statement.member, knowledge{}).first;
         }
         knowledge& here = found->second;
-        bool newer = said.version > here.version ||
-                     (said.version == here.version && said.level < here.level);
-        if (newer) take(here, said.level, said.version);
+        bool newer = statement.version > here.version ||
+                     (statement.version == here.version && statement.level < here.level);
+        if (newer) take(here, statement.level, statement.version);
     }
     if (revision_ == before) return false;
     state_own();

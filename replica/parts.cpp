@@ -4,8 +4,8 @@
 
 namespace weft {
 
-basic_parts::basic_parts(replica_options given, std::uint64_t seed)
-    : options(std::move(given)), random(seed),
+basic_parts::basic_parts(replica_options chosen, std::uint64_t seed)
+    : options(std::move(chosen)), random(seed),
       readers(options.area.empty() ? read_gate::many_places : read_gate::few_places),
       clocks(options, step), presence(options, random, step), messages(options, random, step) {
     if (!options.area.empty()) formats.leave_to_member();
@@ -61,26 +61,31 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
                data.transfer, sessions, interests, digests, acks, forks, old_members, receiver),
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
                lags, heartbeats, exchange),
-      member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,
-                          data.durability, data.history, data.initial_sync, data.changes,
-                          membership, peers, sessions, addresses),
       claims(basics.options, basics.step, data.ids, data.durability, data.history,
              data.initial_sync, data.changes, membership, peers, sessions, session_teardown),
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
       rejoin_replay(basics.options, data.ids, data.history, data.changes),
-      neighbours(basics.options, basics.random, basics.step, data.durability, data.history,
-                 membership, peers, sessions, interests, addresses, session_teardown, claims,
-                 removals),
-      area_holders(basics.options, basics.step, basics.formats, data.durability, data.history,
-                   data.initial_sync, data.changes, membership, peers, sessions, expiry, interests),
       handshake(basics.options, basics.random, basics.step, basics.clocks, basics.formats, data.ids,
                 data.durability, data.arbiter, data.history, data.initial_sync, membership, peers,
                 sessions, interests, addresses, session_teardown, acks, forks, old_members, claims,
                 removals),
       inbox(basics.step, data.transfer, sessions, addresses, digests, session_teardown,
             presence_channel, acks, forks, heartbeats, sender, receiver, exchange, removals,
-            handshake),
-      election_state(basics.options, data.history, data.changes, membership, peers, sessions, lags,
-                     member_registration) {}
+            handshake) {}
+
+common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts& links)
+    : member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,
+                          data.durability, data.history, data.initial_sync, data.changes,
+                          links.membership, links.peers, links.sessions, links.addresses),
+      neighbours(basics.options, basics.random, basics.step, data.durability, data.history,
+                 links.membership, links.peers, links.sessions, links.interests, links.addresses,
+                 links.session_teardown, links.claims, links.removals),
+      election_state(basics.options, data.history, data.changes, links.membership, links.peers,
+                     links.sessions, links.lags, member_registration) {}
+
+area_parts::area_parts(basic_parts& basics, history_parts& data, link_parts& links)
+    : area_holders(basics.options, basics.step, basics.formats, data.durability, data.history,
+                   data.initial_sync, data.changes, links.membership, links.peers, links.sessions,
+                   links.expiry, links.interests) {}
 
 } // namespace weft

@@ -22,7 +22,7 @@ namespace weft {
 
 // What all other parts of a replica share.
 struct basic_parts {
-    basic_parts(replica_options given, std::uint64_t seed);
+    basic_parts(replica_options chosen, std::uint64_t seed);
 
     replica_options options;
     random_generator random;
@@ -77,16 +77,29 @@ struct link_parts {
     weft::receiver receiver;
     state_exchange exchange;
     weft::watchdog watchdog;
-    weft::member_registration member_registration;
     rights_claims claims;
     weft::removals removals;
     weft::rejoin_replay rejoin_replay;
-    weft::neighbours neighbours;
-    weft::area_holders area_holders;
     weft::handshake handshake;
     weft::inbox inbox;
-    weft::election_state election_state;
     progress_watch progress;
+};
+
+// What only the common area has: it writes the list of members, follows the plan, and holds what the election
+// reads.
+struct common_parts {
+    common_parts(basic_parts& basics, history_parts& data, link_parts& links);
+
+    weft::member_registration member_registration;
+    weft::neighbours neighbours;
+    weft::election_state election_state;
+};
+
+// What every other area has in their place.
+struct area_parts {
+    area_parts(basic_parts& basics, history_parts& data, link_parts& links);
+
+    weft::area_holders area_holders;
 };
 
 } // namespace weft

@@ -16,8 +16,8 @@ void read_gate::pause() { pause_processor(); }
 
 // A reader stays for less than a microsecond, unless another thread has its processor. Then it gets this one.
 void read_gate::wait_for(const counter& readers) {
-    for (int look = 0; readers.readers.load() != 0; ++look) {
-        if (look < looks_max) {
+    for (int poll = 0; readers.readers.load() != 0; ++poll) {
+        if (poll < polls_max) {
             pause();
         } else {
             std::this_thread::yield();

@@ -61,7 +61,7 @@ public:
         counter& mine = counters_[place];
         // Before `closed_` is read: so either `close` sees this counter, or this reader sees it closed.
         if (std::uint32_t bit = 1U << place; (used_.load() & bit) == 0) used_.fetch_or(bit);
-        for (int polls = 0; polls < looks_max; ++polls) {
+        for (int polls = 0; polls < polls_max; ++polls) {
             if (closed_.load(std::memory_order_relaxed)) {
                 if (polls == 0 && holds_lock()) break;
                 pause();
@@ -130,7 +130,7 @@ public:
 
 private:
     // The gate is mostly closed for some microseconds. So many polls take longer than that.
-    static constexpr int looks_max = 1'000;
+    static constexpr int polls_max = 1'000;
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_relaxed); }
     [[nodiscard]] std::size_t place_of(std::string_view key) const {

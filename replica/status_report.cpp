@@ -141,7 +141,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.log_runs = static_cast<std::uint64_t>(data.history.tail().end()) - out.log_first;
     out.snapshots = data.snapshots.kept().held_snapshots(
         [&](log_index at) { return links.holders.fetchers_of(at); });
-    out.snapshot_under_way = data.snapshots.under_way();
+    out.snapshot_under_way = data.snapshots.in_progress();
     out.log_bytes_since_snapshot = data.snapshots.bytes_since();
     out.log_bytes_max = basics.options.log_bytes_max;
     out.log_held = data.snapshots.kept().held_log_parts(
@@ -195,13 +195,13 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
 }
 
 cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
-                          const link_parts& links, instant now) {
+                          const link_parts& links, const common_parts& common, instant now) {
     const catalogue all =
         read_catalogue(data.history.objects()); // also what no step has looked at yet
     cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(types_level)};
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
-    const std::set<std::string> relaying = links.neighbours.relays();
+    const std::set<std::string> relaying = common.neighbours.relays();
     const std::map<std::string, std::string> servers = sole_servers_in(all);
     for (const listed_member& one : all.members) {
         const std::string& name = one.what.name;
@@ -241,8 +241,8 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
         out.members.push_back(std::move(m));
     }
     for (auto one = all.removals.begin(); one != all.removals.end(); ++one) {
-        bool said = one != all.removals.begin() && std::prev(one)->member == one->member;
-        if (said || !all.is_gone(one->member)) continue;
+        bool is_listed = one != all.removals.begin() && std::prev(one)->member == one->member;
+        if (is_listed || !all.is_gone(one->member)) continue;
         member_status& gone = out.members.emplace_back();
         gone.name = one->member;
         gone.state = member_state::removed;

@@ -11,6 +11,7 @@ namespace weft {
 [[nodiscard]] replica_status status_of(const basic_parts& basics, const history_parts& data,
                                        const link_parts& links, instant now);
 [[nodiscard]] cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
-                                        const link_parts& links, instant now);
+                                        const link_parts& links, const common_parts& common,
+                                        instant now);
 
 } // namespace weft

@@ -60,13 +60,13 @@ void subscribers::remove(subscription_id id) {
     of_conflicts_.erase(id);
 }
 
-void subscribers::tell(step_context& step, const change_event& what) {
+void subscribers::notify(step_context& step, const change_event& what) {
     if (late_ || waiting_bytes_ > waiting_most_) return note_late_keys(step, what.objects);
     step.unnotified_bytes += what.objects.memory_bytes();
     bool wanted = false;
     for (const auto& [id, who] : of_changes_) {
         if (!who->wants(what.objects)) continue;
-        notify one{who, what};
+        weft::notify one{who, what};
         one.what.state_follows = !changed_states_.empty();
         step.ask(std::move(one));
         wanted = true;
@@ -79,7 +79,7 @@ void subscribers::read_now(const state_view& state) {
     events_without_now_.clear();
 }
 
-void subscribers::tell(step_context& step, const conflict_event& what) {
+void subscribers::notify(step_context& step, const conflict_event& what) {
     if (of_conflicts_.empty()) return;
     if (late_ || waiting_bytes_ > waiting_most_) {
         late_ = true;
@@ -94,8 +94,8 @@ void subscribers::tell(step_context& step, const conflict_event& what) {
     for (const auto& [id, callback] : of_conflicts_) step.ask(notify_conflict{callback, what});
 }
 
-object_changes subscribers::tell(step_context& step, const change_view& change,
-                                 const run_header& run, const std::string& member) {
+object_changes subscribers::notify(step_context& step, const change_view& change,
+                                   const run_header& run, const std::string& member) {
     std::vector<object_change> objects;
     objects.reserve(change.operations.size());
     for (const operation& op : change.operations) describe(op, objects);
@@ -105,7 +105,7 @@ object_changes subscribers::tell(step_context& step, const change_view& change,
     what.stamp = change.stamp;
     what.member = member;
     what.objects = object_changes(std::move(objects));
-    tell(step, what);
+    notify(step, what);
     return what.objects;
 }
 
@@ -114,7 +114,7 @@ void subscribers::add_state(std::string member, std::optional<std::vector<std::s
 }
 
 void subscribers::add_expired(step_context& step, std::vector<std::string> keys) {
-    if (keys.size() > limits::state_keys_told_max || !changed_states_.empty() || !is_calm())
+    if (keys.size() > limits::state_keys_per_event_max || !changed_states_.empty() || !is_drained())
         return changed_states_.push_back({{}, std::move(keys), 0, {}, true});
     std::vector<object_change> gone(keys.size());
     for (std::size_t at = 0; at < keys.size(); ++at) {
@@ -124,7 +124,7 @@ void subscribers::add_expired(step_context& step, std::vector<std::string> keys)
     change_event what;
     what.objects = object_changes(std::move(gone));
     what.expired = true;
-    tell(step, what);
+    notify(step, what);
 }
 
 // Adds an entry for each type that the key has; one without a type if it holds nothing any more.
@@ -145,7 +145,7 @@ void subscribers::add_types(const state_view& state, std::string_view key,
 bool subscribers::add_next(const state_view& state, const subscription_filter& wanted,
                            std::string& after, std::vector<object_change>& to) {
     const auto& all = state.objects.root().children();
-    std::size_t looked_at = 0;
+    std::size_t visited = 0;
     bool more = false;
     std::string_view last = after;
     for (auto at = all.lower_bound(
@@ -154,7 +154,7 @@ bool subscribers::add_next(const state_view& state, const subscription_filter& w
         std::string_view key = at->key.name();
         if (!key.starts_with(wanted.key_or_prefix)) break;
         if (key == last) continue;
-        more = ++looked_at > limits::state_keys_told_max;
+        more = ++visited > limits::state_keys_per_event_max;
         if (more) break;
         last = key;
         if (at->value.live() && wanted.matches(key)) add_types(state, key, to);
@@ -163,7 +163,7 @@ bool subscribers::add_next(const state_view& state, const subscription_filter& w
     return more;
 }
 
-void subscribers::tell_beginning(step_context& step, const state_view& state) {
+void subscribers::notify_initial_state(step_context& step, const state_view& state) {
     beginning& one = beginnings_.front();
     std::vector<object_change> keys;
     bool more = add_next(state, one.callback->filter, one.after, keys);
@@ -171,7 +171,7 @@ void subscribers::tell_beginning(step_context& step, const state_view& state) {
     what.objects = object_changes(std::move(keys));
     if (!what.objects.empty()) {
         step.unnotified_bytes += what.objects.memory_bytes();
-        step.ask(notify{one.callback, what});
+        step.ask(weft::notify{one.callback, what});
         events_without_now_.push_back(what.objects);
     }
     if (!more) beginnings_.pop_front();
@@ -184,10 +184,10 @@ void subscribers::count_waiting(std::size_t size, std::size_t most) {
     waiting_most_ = most;
 }
 
-std::optional<std::size_t> subscribers::waits_for_calm() const {
+std::optional<std::size_t> subscribers::waits_for_drain() const {
     bool waits = late_ || !changed_states_.empty() || !beginnings_.empty();
-    if (!waits || is_calm()) return std::nullopt;
-    return waiting_most_ / calm_part;
+    if (!waits || is_drained()) return std::nullopt;
+    return waiting_most_ / drained_part;
 }
 
 void subscribers::note_late_keys(step_context& step, const object_changes& objects) {
@@ -224,27 +224,27 @@ void subscribers::keep_only_removed_keys(step_context& step, const state_view& s
         "is there");
 }
 
-void subscribers::tell_late_keys(step_context& step) {
+void subscribers::notify_late_keys(step_context& step) {
     late_ = false;
     if (!late_keys_.empty()) add_state({}, std::vector(late_keys_.begin(), late_keys_.end()));
     if (std::exchange(late_all_, false)) add_state({}, std::nullopt);
     late_keys_.clear();
     late_key_bytes_ = 0;
-    for (const auto& [path, what] : std::exchange(late_conflicts_, {})) tell(step, what);
+    for (const auto& [path, what] : std::exchange(late_conflicts_, {})) notify(step, what);
 }
 
-void subscribers::tell_states(step_context& step, const state_view& state) {
+void subscribers::notify_states(step_context& step, const state_view& state) {
     if (late_key_bytes_ > limits::late_keys_bytes_max) keep_only_removed_keys(step, state);
-    if (late_ && is_calm()) tell_late_keys(step);
+    if (late_ && is_drained()) notify_late_keys(step);
     if (of_changes_.empty()) changed_states_.clear();
     if (due() > step.now) return;
-    next_telling_ = step.now.after_ms(limits::state_keys_ms);
-    if (!beginnings_.empty()) return tell_beginning(step, state);
+    next_notification_ = step.now.after_ms(limits::state_keys_ms);
+    if (!beginnings_.empty()) return notify_initial_state(step, state);
     changed_state& from = changed_states_.front();
     std::vector<object_change> keys;
     bool more = false;
     if (from.keys) {
-        std::size_t end = std::min(from.keys->size(), from.next + limits::state_keys_told_max);
+        std::size_t end = std::min(from.keys->size(), from.next + limits::state_keys_per_event_max);
         while (from.next < end) add_types(state, (*from.keys)[from.next++], keys);
         more = end < from.keys->size();
     } else {
@@ -254,13 +254,13 @@ void subscribers::tell_states(step_context& step, const state_view& state) {
     what.member = from.member;
     what.expired = from.expired;
     what.objects = object_changes(std::move(keys));
-    tell(step, what);
+    notify(step, what);
     if (!more) changed_states_.pop_front();
 }
 
 instant subscribers::due() const {
     bool waits = !changed_states_.empty() || !beginnings_.empty();
-    return waits && is_calm() ? next_telling_ : instant::never();
+    return waits && is_drained() ? next_notification_ : instant::never();
 }
 
 } // namespace weft

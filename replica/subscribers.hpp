@@ -41,11 +41,11 @@ public:
     [[nodiscard]] bool of_changes() const { return !of_changes_.empty(); }
     [[nodiscard]] bool of_conflicts() const { return !of_conflicts_.empty(); }
 
-    void tell(step_context& step, const change_event& what);
-    void tell(step_context& step, const conflict_event& what);
+    void notify(step_context& step, const change_event& what);
+    void notify(step_context& step, const conflict_event& what);
     // Tells a change of another replica. Gives the part of the event that describes its operations.
-    object_changes tell(step_context& step, const change_view& change, const run_header& run,
-                        const std::string& member);
+    object_changes notify(step_context& step, const change_view& change, const run_header& run,
+                          const std::string& member);
     // Fills in object_change::now in the events of this step. Call at the end of the step, when everything is
     // applied.
     void read_now(const state_view& state);
@@ -54,14 +54,14 @@ public:
     void add_state(std::string member, std::optional<std::vector<std::string>> keys);
     // A few are told at once, and so before the next write to them.
     void add_expired(step_context& step, std::vector<std::string> keys);
-    void tell_states(step_context& step, const state_view& state);
+    void notify_states(step_context& step, const state_view& state);
     // When the next slice of them is due.
     [[nodiscard]] instant due() const;
 
     // Call at the start of a step: `bytes` of events wait for the application, and `most` are allowed.
     void count_waiting(std::size_t bytes, std::size_t most);
     // If events are held back until fewer bytes wait: that number of bytes. A step is due when it is reached.
-    [[nodiscard]] std::optional<std::size_t> waits_for_calm() const;
+    [[nodiscard]] std::optional<std::size_t> waits_for_drain() const;
 
 private:
     [[nodiscard]] result<subscription_id> new_id();
@@ -83,10 +83,10 @@ private:
     // there are more.
     static bool add_next(const state_view& state, const subscription_filter& wanted,
                          std::string& after, std::vector<object_change>& to);
-    void tell_beginning(step_context& step, const state_view& state);
-    [[nodiscard]] bool is_calm() const { return waiting_bytes_ <= waiting_most_ / calm_part; }
+    void notify_initial_state(step_context& step, const state_view& state);
+    [[nodiscard]] bool is_drained() const { return waiting_bytes_ <= waiting_most_ / drained_part; }
     void note_late_keys(step_context& step, const object_changes& objects);
-    void tell_late_keys(step_context& step);
+    void notify_late_keys(step_context& step);
     void keep_only_removed_keys(step_context& step, const state_view& state);
 
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
@@ -96,9 +96,9 @@ private:
     std::vector<object_changes> events_without_now_; // events that are told with this step
     std::deque<changed_state> changed_states_;
     std::deque<beginning> beginnings_;
-    instant next_telling_;
+    instant next_notification_;
 
-    static constexpr std::size_t calm_part = 16;
+    static constexpr std::size_t drained_part = 16;
     std::size_t waiting_bytes_ = 0; // of events that wait for the application
     std::size_t waiting_most_ = SIZE_MAX;
     bool late_ = false; // too many events waited: the members below are kept in place of later ones

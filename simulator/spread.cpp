@@ -138,7 +138,7 @@ private:
                 writes.insert(writes.end(), cost.begin(), cost.end());
             }
             return c.data.changes.make(first->wall_ms(), [&] {
-                auto done = c.links.member_registration.write_catalogue(writes);
+                auto done = c.common->member_registration.write_catalogue(writes);
                 return done ? list_voters(c) : done;
             });
         });

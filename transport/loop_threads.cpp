@@ -9,7 +9,7 @@ namespace {
 
 // How often the second thread checks on the first one. A call that is still running at the next check is
 // slow.
-constexpr std::chrono::milliseconds poll_interval(5);
+constexpr std::chrono::milliseconds call_poll_interval(5);
 constexpr int busy_polls_max =
     4; // after so many the loop is taken over, even if each call is quick
 constexpr int idle_polls_max =
@@ -127,7 +127,7 @@ loop_threads::duty loop_threads::watch(std::unique_lock<std::mutex>& hold) {
     std::uint64_t newest = rounds_;
     int polls = 0; // how many polls in a row saw that round
     for (int idle = 0; idle < idle_polls_max; ++idle) {
-        if (changed_.wait_for(hold, poll_interval, [this] { return has_duty(); }))
+        if (changed_.wait_for(hold, call_poll_interval, [this] { return has_duty(); }))
             return stopped_ ? duty::none : duty::calls;
         if (std::exchange(newest, rounds_) != rounds_) idle = 0;
         bool calls = loop_owner_.load() == nobody;

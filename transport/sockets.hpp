@@ -91,10 +91,10 @@ accept_socket(Acceptor& from, boost::asio::generic::stream_protocol::socket& clo
 // address appears. False if the system does not support that.
 [[nodiscard]] bool allow_missing_address(int descriptor, int family);
 // The events for a missing address and for its arrival. `where` is an option or a URL. A missing address is
-// looked for every `look_for_address`.
+// looked for every `address_poll_interval`.
 [[nodiscard]] log_event address_is_missing(const std::string& where);
 [[nodiscard]] log_event address_is_here(const std::string& where);
-inline constexpr std::chrono::seconds look_for_address{1};
+inline constexpr std::chrono::seconds address_poll_interval{1};
 
 inline constexpr std::string_view too_many_files =
     "the process has nearly as many files open as it may, and keeps the rest for its data and its "

@@ -89,7 +89,7 @@ stream_acceptor::await_address([[maybe_unused]] std::shared_ptr<stream_acceptor>
     auto where = tcp_endpoint(socket_.local_endpoint(ignored)).address();
     if (shared_->events != nullptr) shared_->events->on(address_is_missing(url_));
     do {
-        address_timer_.expires_after(look_for_address);
+        address_timer_.expires_after(address_poll_interval);
         co_await address_timer_.async_wait(no_throw);
         if (!socket_.is_open()) co_return;
     } while (!is_here(where));

@@ -118,7 +118,7 @@ private:
         events_->on({level, what, url_ + ": " + text});
     }
     void poll_later() {
-        pause_.expires_after(look_for_address);
+        pause_.expires_after(address_poll_interval);
         pause_.async_wait([self = shared_from_this()](error_code cancelled) {
             if (cancelled || self->closed_) return;
             self->names_.ask(self->where_.host, self->where_.port,

@@ -203,8 +203,9 @@ error_code tls_stream::fail_with(int returned) {
     bool ended = reason == SSL_R_UNEXPECTED_EOF_WHILE_READING || kind == SSL_ERROR_SYSCALL;
     if (!ended && problem_.empty()) {
         problem_ = explain_tls_error(reason);
-        const char* reason = ERR_reason_error_string(ERR_peek_error());
-        if (problem_.empty()) problem_ = "TLS: " + std::string(reason == nullptr ? "?" : reason);
+        const char* description = ERR_reason_error_string(ERR_peek_error());
+        if (problem_.empty())
+            problem_ = "TLS: " + std::string(description == nullptr ? "?" : description);
     }
     ERR_clear_error();
     if (!ended) return net::error::connection_aborted;

@@ -67,7 +67,7 @@ struct played_member {
         node.emplace(std::move(*opened));
         how = std::make_unique<health>(at());
         routes = std::make_unique<api>(at());
-        routes->tells(*how);
+        routes->set_health(*how);
         auto served = http_server::open(*routes, {.control_path = dir + "/control.sock"});
         if (!served) return fail(served.error());
         server = std::move(*served);
@@ -466,23 +466,25 @@ private:
 };
 
 // Escaped, so that text from members, steps and programs cannot end a line of the report.
-std::string said_in(const json::value& part) { return one_line(plain(part)); }
+std::string printable_text(const json::value& part) { return one_line(plain(part)); }
 
 std::string text_of(const json::object& report) {
-    std::string out = "drill of " + said_in(report.at("at")) + ": region '" +
-                      said_in(report.at("lost")) + "' is lost; the copy had " +
+    std::string out = "drill of " + printable_text(report.at("at")) + ": region '" +
+                      printable_text(report.at("lost")) + "' is lost; the copy had " +
                       counted(report.at("members").to_number<std::uint64_t>(), "member") +
                       " with " +
                       counted(report.at("objects").to_number<std::uint64_t>(), "object") + "\n\n";
     for (const json::value& one : report.at("runbook").at("steps").as_array())
-        out += "  " + padded(said_in(one.at("state")), 14) + said_in(one.at("name")) +
-               (one.at("said").as_string().empty() ? "" : ": " + said_in(one.at("said"))) + "\n";
-    out += "\nwork went on after  " +
-           (report.at("rto_ms").is_null() ? "-" : said_in(report.at("rto_ms")) + " ms") +
-           " (wanted: " +
-           (report.at("wanted_rto_s").is_null() ? "not said"
-                                                : said_in(report.at("wanted_rto_s")) + " s") +
-           ")\n";
+        out += "  " + padded(printable_text(one.at("state")), 14) + printable_text(one.at("name")) +
+               (one.at("said").as_string().empty() ? "" : ": " + printable_text(one.at("said"))) +
+               "\n";
+    out +=
+        "\nwork went on after  " +
+        (report.at("rto_ms").is_null() ? "-" : printable_text(report.at("rto_ms")) + " ms") +
+        " (wanted: " +
+        (report.at("wanted_rto_s").is_null() ? "not said"
+                                             : printable_text(report.at("wanted_rto_s")) + " s") +
+        ")\n";
     if (const json::value& missing = report.at("missing"); missing.is_object()) {
         out += "missing now         " +
                counted(missing.at("missing").at("changes").to_number<std::uint64_t>(), "change") +
@@ -490,13 +492,15 @@ std::string text_of(const json::object& report) {
         for (const json::value& part : missing.at("parts").as_array())
             out += "                    " +
                    counted(part.at("operations").to_number<std::uint64_t>(), "operation") + " of " +
-                   said_in(part.at("member")) + " from " + said_in(part.at("from")) + " on\n";
+                   printable_text(part.at("member")) + " from " + printable_text(part.at("from")) +
+                   " on\n";
     }
-    out += "restoring the copy  " + said_in(report.at("restored_ms")) + " ms\n";
+    out += "restoring the copy  " + printable_text(report.at("restored_ms")) + " ms\n";
     for (const json::value& one : report.at("needed").as_array())
-        out += "needed from there   " + said_in(one) + "\n";
-    out += "\nverdict: " + said_in(report.at("verdict")) + "\n";
-    for (const json::value& one : report.at("wrong").as_array()) out += "  " + said_in(one) + "\n";
+        out += "needed from there   " + printable_text(one) + "\n";
+    out += "\nverdict: " + printable_text(report.at("verdict")) + "\n";
+    for (const json::value& one : report.at("wrong").as_array())
+        out += "  " + printable_text(one) + "\n";
     return out;
 }
 

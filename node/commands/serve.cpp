@@ -71,7 +71,7 @@ void wait_for_stop(const sigset_t& signals, const service_state& service, const 
             if (service.watchdog() && how.alive()) service.notify("WATCHDOG=1");
             sign_of_life = clock::now() + period;
         }
-        if (clock::now() >= next_poll) next_poll = clock::now() + memory.look();
+        if (clock::now() >= next_poll) next_poll = clock::now() + memory.poll();
     }
 }
 
@@ -161,7 +161,7 @@ int run(const serve_command& args) {
     replica& node = **opened;
     health how(node);
     api routes(node);
-    routes.tells(how);
+    routes.set_health(how);
     routes.expects(args.dr);
     for (const configured_check& one : args.checks) how.add(check_of(one));
     runbook_worker runbooks(node, args.dir);

@@ -74,7 +74,7 @@ public:
 
     explicit api(replica& node) : node_(node) {}
     // Sets the health that probes are answered from. It must outlive this object.
-    void tells(health& how) { health_ = &how; }
+    void set_health(health& how) { health_ = &how; }
     // Sets what the section [dr] of the configuration says.
     void expects(dr_settings what) { dr_ = std::move(what); }
     // Called by POST /v1/stop.
@@ -212,7 +212,7 @@ private:
     dr_settings dr_;
     std::stop_source queries_;
     presence_expiries presence_expiries_;
-    std::shared_ptr<sql_turns> sql_turns_ = std::make_shared<sql_turns>(limits::http_readers);
+    std::shared_ptr<sql_limiter> sql_turns_ = std::make_shared<sql_limiter>(limits::http_readers);
     // Each SQL watch holds a copy, so the use count gives their number.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
     std::shared_ptr<job_processes> job_processes_ = std::make_shared<job_processes>();

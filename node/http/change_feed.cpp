@@ -53,7 +53,7 @@ result<std::string> change_feed::read_state() {
     if (positions_ && state_after_->empty()) out = line({{"state", "begins"}});
     object_page page;
     auto read = node_.read([&](const state_view& state) {
-        page = list_objects(state, prefix_, *state_after_, limits::state_keys_told_max,
+        page = list_objects(state, prefix_, *state_after_, limits::state_keys_per_event_max,
                             listed_as::read);
     });
     if (!read) return fail(read.error());

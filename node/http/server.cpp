@@ -84,7 +84,7 @@ net::awaitable<void> http_server::state::await_address(net::ip::tcp::acceptor* a
     if (on_event) on_event(address_is_missing(option.str()));
     net::steady_timer pause(context);
     do {
-        pause.expires_after(look_for_address);
+        pause.expires_after(address_poll_interval);
         co_await pause.async_wait(no_throw);
     } while (!is_here(where.address()));
     if (on_event) on_event(address_is_here(option.str()));

@@ -74,7 +74,7 @@ std::string_view area_pattern_of(const http_request& request) {
 }
 
 http_response answer_sql(const replica& area, const http_request& request,
-                         const std::stop_token& stop, std::shared_ptr<sql_turns> turns) {
+                         const std::stop_token& stop, std::shared_ptr<sql_limiter> turns) {
     std::stop_source ends;
     std::stop_callback with_node(stop, [&ends] { ends.request_stop(); });
     std::stop_callback with_client(request.left, [&ends] { ends.request_stop(); });
@@ -109,7 +109,7 @@ http_response answer_tables(const replica& area, const http_request& request) {
 }
 
 result<std::function<void()>> watch_sql(replica& area, const http_request& request,
-                                        std::shared_ptr<sql_turns> turns, line_callback on_line,
+                                        std::shared_ptr<sql_limiter> turns, line_callback on_line,
                                         std::function<void(error why)> on_end) {
     for (const char* name : {"from", "conflicts", "presence"}) {
         if (request.find_parameter(name))

@@ -11,13 +11,13 @@ namespace weft {
 // POST /v1/sql and GET /v1/tables. Both may take seconds.
 [[nodiscard]] http_response answer_sql(const replica& area, const http_request& request,
                                        const std::stop_token& stop,
-                                       std::shared_ptr<sql_turns> turns);
+                                       std::shared_ptr<sql_limiter> turns);
 [[nodiscard]] http_response answer_tables(const replica& area, const http_request& request);
 
 // GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Returns a function that ends
 // the watch.
 [[nodiscard]] result<std::function<void()>> watch_sql(replica& area, const http_request& request,
-                                                      std::shared_ptr<sql_turns> turns,
+                                                      std::shared_ptr<sql_limiter> turns,
                                                       line_callback on_line,
                                                       std::function<void(error why)> on_end);
 

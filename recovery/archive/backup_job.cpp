@@ -156,7 +156,7 @@ public:
         if (role_ != role::part) {
             if (!engine->area().empty())
                 stays_open_ = engine->open_area(engine->area()).value_or(nullptr);
-            means_.store->tell_waits(patience_.reason_sink());
+            means_.store->set_wait_callback(patience_.reason_sink());
         }
         publish_status("looking at what is there");
         using there = std::pair<std::vector<listed_backup>, existing_parts>;

@@ -54,7 +54,7 @@ public:
     result<void> remove(std::string_view name) override { return whole_->remove(name); }
     std::string place() const override { return whole_->place(); }
     void tell_waits(std::function<void(const std::string& why)> callback) override {
-        whole_->tell_waits(std::move(callback));
+        whole_->set_wait_callback(std::move(callback));
     }
     std::optional<std::uint64_t> clock_ms() const override { return whole_->clock_ms(); }
     bool shows_parcels() const override { return true; }

@@ -17,6 +17,7 @@
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/api/area_status.hpp"
+#include "replica/formats.hpp"
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>
@@ -525,7 +526,7 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     if (auto good = check_options(options); !good) return fail(good.error());
     auto store = open_store(url, options.store);
     if (!store) return fail(store.error());
-    (*store)->tell_waits(options.waits);
+    (*store)->set_wait_callback(options.waits);
     asio_loop run; // nothing here waits for it
     system_time time;
     system_random random;

@@ -94,7 +94,7 @@ private:
             record_.deleted = request_.deleted;
             for (const std::string* name : {&request_.change, &request_.to.before}) {
                 auto named = parse_dot(*name);
-                if (!named || !was_given_twice(locked.objects(), *named)) continue;
+                if (!named || !was_used_twice(locked.objects(), *named)) continue;
                 return fail(errc::dot_reused,
                             "two changes may have had the id " + *name +
                                 ", on the two sides of a fork: name keys and a time instead");
@@ -311,7 +311,7 @@ private:
                                             : way::changes;
         report_.returning += what == way::returns ? 1 : 0;
         report_.going += what == way::goes ? 1 : 0;
-        if (request_.dry_run && report_.list.size() < limits::reverted_keys_told_max)
+        if (request_.dry_run && report_.list.size() < limits::reverted_keys_listed_max)
             report_.list.push_back({.key = key, .what = what});
     }
     void note_counted(const std::string& key) {

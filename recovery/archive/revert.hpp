@@ -63,7 +63,7 @@ struct revert_deed {
 struct revert_report {
     std::uint64_t moment_ms = 0;    // the time of the moment; 0 if the moment has none
     std::uint64_t keys = 0;         // keys that were different at the moment
-    std::vector<reverted_key> list; // of a dry run, the first limits::reverted_keys_told_max
+    std::vector<reverted_key> list; // of a dry run, the first limits::reverted_keys_listed_max
     std::uint64_t operations = 0;   // that were written, or would be
     std::uint64_t kept = 0;         // parts that stay, because they were written meanwhile
     std::int64_t took_ms = 0;

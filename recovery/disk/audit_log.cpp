@@ -423,7 +423,7 @@ void audit_log::schedule_retention() {
     retention_scheduled_ = std::any_of(segments_.begin(), segments_.end(),
                                        [](const segment& one) { return one.readable(); });
     if (retention_scheduled_)
-        retention_timer_->set(environment_.time.now().after_ms(limits::audit_look_ms));
+        retention_timer_->set(environment_.time.now().after_ms(limits::audit_poll_ms));
 }
 
 void audit_log::count_bytes() {

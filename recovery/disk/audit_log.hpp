@@ -29,7 +29,7 @@ struct audit_log_options {
 //   retention  the oldest segments go, whole, when they are too old or the trail is too large. For size, the
 //              newest segment never goes. A segment spans an eighth of the age limit
 //              (limits::audit_segments_an_age). While there are entries, ages are checked every
-//              limits::audit_look_ms. So an entry outlives the limit by at most an eighth plus that interval
+//              limits::audit_poll_ms. So an entry outlives the limit by at most an eighth plus that interval
 //   restart    a replay makes the same decisions again, in the same order. The id and the log run of an entry
 //              tell whether the trail has it. Entries before the oldest one here were removed by retention,
 //              and do not come back. For a conflict that came with a snapshot the run is not known: its

@@ -47,12 +47,12 @@ result<void> fork_search::take(const fork_message& answer) {
         return fail(errc::bad_message, "its answer does not fit the question");
     for (std::size_t i = 0; i < asked_.size(); ++i) {
         auto [one, at] = asked_[i];
-        finding said = answer.findings[i];
+        finding answered = answer.findings[i];
         if (one->stop) continue;
-        if (said == finding::differs) one->first_void = at;
-        if (said == finding::same) one->common = at + 1;
-        if (said == finding::same || said == finding::dropped) {
-            one->stop = said;
+        if (answered == finding::differs) one->first_void = at;
+        if (answered == finding::same) one->common = at + 1;
+        if (answered == finding::same || answered == finding::dropped) {
+            one->stop = answered;
         } else {
             one->unasked = at;
         }
@@ -82,7 +82,7 @@ void fork_search::chain::witness(std::uint64_t counter, hlc at) {
         first_void = i;
 }
 
-void fork_search::look_into(const keyspace& state) {
+void fork_search::scan(const keyspace& state) {
     bool undecided = false;
     for (auto& [origin, one] : chains_) {
         undecided = undecided || one.stop == finding::dropped;
@@ -92,13 +92,13 @@ void fork_search::look_into(const keyspace& state) {
                 one.first_void = std::min(one.first_void, std::size_t(named - one.ends.begin()));
         }
     }
-    if (undecided) look_into(state.root());
+    if (undecided) scan(state.root());
 }
 
-void fork_search::look_into(const map_store& objects) {
+void fork_search::scan(const map_store& objects) {
     for (const auto& child : objects.children()) {
         const object::data_type& content = child.value.unhidden().data();
-        if (const auto* map = std::get_if<map_store>(&content)) look_into(*map);
+        if (const auto* map = std::get_if<map_store>(&content)) scan(*map);
         const auto* writes = std::get_if<register_store<value>>(&content);
         if (writes == nullptr) continue;
         for (const auto& write : *writes) {

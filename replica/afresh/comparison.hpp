@@ -34,7 +34,7 @@ public:
     // The session has shown that the two have two histories of that id. After the last answer.
     void is_forked(replica_id origin);
     // What the giver's state shows: verdicts, and the stamps in its registers.
-    void look_into(const keyspace& state);
+    void scan(const keyspace& state);
 
     // For an id of this replica: the op counter from which on it may have written over a lost tail, or 0 if
     // that is not known. Nothing for other ids.
@@ -60,7 +60,7 @@ private:
         // The giver's operation `counter` has that stamp.
         void witness(std::uint64_t counter, hlc at);
     };
-    void look_into(const map_store& objects);
+    void scan(const map_store& objects);
     [[nodiscard]] static std::optional<fork_point> judge(const chain& one,
                                                          std::optional<std::uint64_t> doubted);
 

@@ -116,7 +116,7 @@ std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc s
     return std::nullopt;
 }
 
-bool was_given_twice(const keyspace& state, dot operation) {
+bool was_used_twice(const keyspace& state, dot operation) {
     const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
     if (all == nullptr) return false;
     bool out = false;

@@ -61,7 +61,7 @@ struct new_span {
 // void change can have had.
 [[nodiscard]] std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp);
 // Whether a void change, too, may have had that dot.
-[[nodiscard]] bool was_given_twice(const keyspace& state, dot operation);
+[[nodiscard]] bool was_used_twice(const keyspace& state, dot operation);
 
 // Which new items the void items of a branch have become, in the text or list `where`.
 [[nodiscard]] std::vector<void_items::part>

@@ -254,7 +254,7 @@ result<void> fresh_start::fetch(core& c) {
     if (incoming->at == transfer_phase::writing) {
         given_ = incoming->joined.image;
         given_->header.newest = incoming->joined.newest;
-        search_.look_into(given_->objects);
+        search_.scan(given_->objects);
         begin_sorting(c, given_->header.vector());
     } else if (incoming->at == transfer_phase::receiving &&
                now.ms_since(incoming->moved) >= limits::transfer_stall_ms) {

@@ -10,7 +10,7 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t mender_look_ms = 10;
+constexpr std::int64_t mender_poll_ms = 10;
 constexpr std::int64_t mender_retry_ms = 1'000; // doubles with each failure in a row
 constexpr std::int64_t void_count_ms = 10'000;  // their origin may write listed changes again
 
@@ -85,12 +85,12 @@ void mender::tick() {
     if (attempt_) {
         auto outcome = std::shared_ptr(attempt_)->go_on();
         if (engine_.closed()) return;
-        if (!outcome) return soon(attempt_->waits() ? mender_look_ms : 0);
+        if (!outcome) return soon(attempt_->waits() ? mender_poll_ms : 0);
         end_attempt(*outcome);
         return soon(0);
     }
     tidy();
-    if (tidies_at_) return soon(mender_look_ms);
+    if (tidies_at_) return soon(mender_poll_ms);
     if (engine_.now() < not_before_) return soon(mender_retry_ms);
     if (!aside_.empty()) soon(std::max<std::int64_t>(next_count_.ms_since(engine_.now()), 1));
 }

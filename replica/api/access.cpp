@@ -129,7 +129,7 @@ result<commit> replica::change_tokens(const std::vector<catalogue_write>& writes
     if (auto common = member(); common != driver_) return view_of(common)->change_tokens(writes);
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
-        if (auto good = open.links.member_registration.check_catalogue_readable(); !good)
+        if (auto good = open.common->member_registration.check_catalogue_readable(); !good)
             return good;
         for (const catalogue_write& one : writes) {
             if (auto done = open.data.changes.write_reserved(access_key, one); !done) return done;

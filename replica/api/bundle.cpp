@@ -158,7 +158,7 @@ private:
         here.with_core([&](core& c) {
             for (const shared_bytes& run : *runs) {
                 if (auto header = read_run_header(run.view))
-                    c.data.ids.note_given({header->origin, header->end - 1}, {});
+                    c.data.ids.note_sent({header->origin, header->end - 1}, {});
             }
         });
         if (at_ >= log.end() || bytes_ >= bytes_max_) {
@@ -309,18 +309,18 @@ result<void> bundle_shelf::keep(const shared_bytes& data, dot missing) {
     }
     bytes_ += data.view.size();
     waiting_[name] = missing;
-    look_later();
+    retry_later();
     return {};
 }
 
-void bundle_shelf::look_later() {
+void bundle_shelf::retry_later() {
     if (waiting_.empty() || driver_.closed()) return;
-    if (!next_look_) {
-        next_look_ = driver_.environment().run.make_timer([weak = driver_.weak_from_this()] {
+    if (!next_retry_) {
+        next_retry_ = driver_.environment().run.make_timer([weak = driver_.weak_from_this()] {
             if (auto here = weak.lock(); here && !here->closed()) here->bundles().take_those_kept();
         });
     }
-    next_look_->set(driver_.environment().time.now().after_ms(kept_poll_ms));
+    next_retry_->set(driver_.environment().time.now().after_ms(kept_poll_ms));
 }
 
 void bundle_shelf::take_those_kept() {
@@ -356,7 +356,7 @@ void bundle_shelf::take_those_kept() {
             more = true; // another may build on it
         }
     }
-    look_later();
+    retry_later();
 }
 
 } // namespace weft

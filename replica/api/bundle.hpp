@@ -56,7 +56,7 @@ public:
     // Tries the bundles again that an earlier process stored.
     void start();
     // Stops trying the stored bundles. They stay on the disk.
-    void stop() { next_look_.reset(); }
+    void stop() { next_retry_.reset(); }
     // Applies the bundles in `data`, or stores them if they wait for missing changes. bad_message if they are
     // damaged.
     [[nodiscard]] result<bundle_outcome> take(const shared_bytes& data);
@@ -69,10 +69,10 @@ private:
     [[nodiscard]] result<taken> try_to_take(const shared_bytes& data);
     [[nodiscard]] result<void> keep(const shared_bytes& data, dot missing);
     void take_those_kept();
-    void look_later();
+    void retry_later();
 
     driver& driver_;
-    std::unique_ptr<timer> next_look_;   // links may bring what is missing, too
+    std::unique_ptr<timer> next_retry_;  // links may bring what is missing, too
     std::map<std::string, dot> waiting_; // file -> the operation that it waits for
     std::uint64_t bytes_ = 0;
 };

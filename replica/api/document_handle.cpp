@@ -66,7 +66,7 @@ document_handle::put(std::initializer_list<std::pair<std::string_view, value>> f
 }
 
 result<bool> document_handle::exists() const {
-    return visitor<bool>(
+    return read_or<bool>(
         [](const object* there) { return there->as<map_store>().creations() != nullptr; }, false);
 }
 

@@ -61,7 +61,7 @@ result<std::optional<std::int64_t>> object_handle::expires_at() const {
 }
 
 result<std::int64_t> counter_handle::read() const {
-    return look<std::int64_t>([](const object* o) { return o->as<counter_store>().read(); }, 0);
+    return read_or<std::int64_t>([](const object* o) { return o->as<counter_store>().read(); }, 0);
 }
 
 result<std::vector<value>> object_handle::read_values() const {

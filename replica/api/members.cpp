@@ -22,15 +22,15 @@ result<commit> replica::change_members(
         auto writes = how(open);
         if (!writes) return fail(writes.error());
         // The command may name members that are not listed yet, so their entries go into the same change.
-        std::vector<catalogue_write> all = open.links.member_registration.missing_entries(true);
+        std::vector<catalogue_write> all = open.common->member_registration.missing_entries(true);
         all.insert(all.end(), writes->begin(), writes->end());
-        return open.links.member_registration.write_catalogue(all);
+        return open.common->member_registration.write_catalogue(all);
     });
 }
 
 result<commit> replica::set_topology(const plan_shape& shape) {
     return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
-        if (auto good = check_possible(c.links.member_registration.members_to_be(), shape); !good)
+        if (auto good = check_possible(c.common->member_registration.members_to_be(), shape); !good)
             return fail(good.error());
         return writes_of(shape);
     });
@@ -38,7 +38,7 @@ result<commit> replica::set_topology(const plan_shape& shape) {
 
 result<commit> replica::set_member(const std::string& name, const member_settings& what) {
     return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
-        if (auto known = check_name(c.links.member_registration.members_to_be(), name); !known)
+        if (auto known = check_name(c.common->member_registration.members_to_be(), name); !known)
             return fail(known.error());
         if (what.partial) {
             return fail(
@@ -63,7 +63,7 @@ result<commit> replica::set_member(const std::string& name, const member_setting
 void replica::advertise_http(const std::string& url) {
     if (auto common = member(); common != driver_) return view_of(common)->advertise_http(url);
     (void)driver_->with_open_core([&](core& c) -> result<void> {
-        c.links.member_registration.is_served_at(url);
+        c.common->member_registration.is_served_at(url);
         return {};
     });
 }
@@ -75,14 +75,14 @@ result<commit> replica::remove_member(const std::string& name) {
         std::vector<std::string> older = c.basics.formats.unable_to_read(types_level);
         bool through_list =
             std::find(older.begin(), older.end(), name) == older.end() &&
-            check_name(c.links.member_registration.members_to_be(), name).has_value();
+            check_name(c.common->member_registration.members_to_be(), name).has_value();
         return c.links.old_members.leave_out(name) && !through_list &&
                c.links.membership.listed().find(name) == nullptr;
     });
     if (!done) return fail(done.error());
     if (*done) return transact_erased([](transaction&) -> result<void> { return {}; });
     return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
-        if (auto known = check_name(c.links.member_registration.members_to_be(), name); !known)
+        if (auto known = check_name(c.common->member_registration.members_to_be(), name); !known)
             return fail(known.error());
         if (name == c.name()) {
             return fail(

@@ -379,7 +379,10 @@ result<commit> note_named_job(replica& at, const std::string& name, const named_
                                                 std::to_string(limits::field_bytes_max) + " bytes");
     return at.transact([&](transaction&) -> result<void> {
         core& open = at.engine().unlocked_core();
-        if (auto good = open.links.member_registration.check_catalogue_readable(); !good)
+        if (!open.common)
+            return fail(errc::invalid_argument,
+                        "jobs are noted in the common area, not in another one");
+        if (auto good = open.common->member_registration.check_catalogue_readable(); !good)
             return good;
         for (const std::string& old : outdated_jobs(open.state(), at.wall_ms())) {
             if (old == name) continue;

@@ -508,8 +508,8 @@ result<void> replica::add_peer(const std::string& url) {
             {errc::nested_transaction, "add peers outside of the transaction"}));
     }
     auto given = driver_->with_core(
-        [&](core& c) { return c.links.neighbours.give_peer(url, driver_->now()); });
-    if (given) driver_->post(given_peer{url});
+        [&](core& c) { return c.common->neighbours.give_peer(url, driver_->now()); });
+    if (given) driver_->post(peer_change{url});
     return given;
 }
 
@@ -519,7 +519,7 @@ result<void> replica::remove_peer(std::string_view peer) {
     if (auto common = member(); common != driver_) return view_of(common)->remove_peer(peer);
     auto found = peer_of(peer);
     if (!found) return fail(found.error());
-    driver_->post(given_peer{{}, *found});
+    driver_->post(peer_change{{}, *found});
     return {};
 }
 

@@ -20,29 +20,29 @@ result<void> sorted_set_handle::remove_member(std::string_view member) {
     return register_of(member).remove();
 }
 
-result<void> sorted_set_handle::look_at(
-    const std::function<void(const map_store&, const score_order&)>& see) const {
+result<void> sorted_set_handle::read_order(
+    const std::function<void(const map_store&, const score_order&)>& visitor) const {
     return access_->read_at(path_, [&](const state_view& now) {
         if (const object* there = now.objects.find(object_path::parts(path_), type_))
-            see(there->as<map_store>(), now.objects.order_of(path_.key()));
+            visitor(there->as<map_store>(), now.objects.order_of(path_.key()));
     });
 }
 
 result<std::optional<double>> sorted_set_handle::score(std::string_view member) const {
     std::string name = member_name(member);
-    return look<std::optional<double>>(
+    return read_or<std::optional<double>>(
         [&](const object* all) { return score_in(all->as<map_store>(), name); }, std::nullopt);
 }
 
 result<std::size_t> sorted_set_handle::size() const {
-    return look<std::size_t>([](const object* all) { return all->as<map_store>().live_children(); },
-                             0);
+    return read_or<std::size_t>(
+        [](const object* all) { return all->as<map_store>().live_children(); }, 0);
 }
 
 result<std::optional<std::size_t>> sorted_set_handle::rank(std::string_view member) const {
     std::string name = member_name(member);
     std::optional<std::size_t> out;
-    auto read = look_at([&](const map_store& all, const score_order& order) {
+    auto read = read_order([&](const map_store& all, const score_order& order) {
         if (auto has = score_in(all, name)) out = order.rank_of(*has, name);
     });
     if (!read) return fail(read.error());
@@ -52,7 +52,7 @@ result<std::optional<std::size_t>> sorted_set_handle::rank(std::string_view memb
 result<std::vector<scored_member>>
 sorted_set_handle::members(const std::function<rank_range(const score_order&)>& which) const {
     score_order order; // a copy, so that nobody waits while many members are read
-    auto read = look_at([&](const map_store&, const score_order& now) { order = now; });
+    auto read = read_order([&](const map_store&, const score_order& now) { order = now; });
     if (!read) return fail(read.error());
     auto [first, end] = which(order);
     std::vector<scored_member> out;

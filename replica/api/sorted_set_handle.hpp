@@ -51,7 +51,7 @@ private:
     [[nodiscard]] register_handle<double> register_of(std::string_view member) const;
     // `visitor` is called if the sorted set is there.
     [[nodiscard]] result<void>
-    look_at(const std::function<void(const map_store&, const score_order&)>& visitor) const;
+    read_order(const std::function<void(const map_store&, const score_order&)>& visitor) const;
     using rank_range = std::pair<std::size_t, std::size_t>;
     [[nodiscard]] result<std::vector<scored_member>>
     members(const std::function<rank_range(const score_order&)>& which) const;

@@ -14,7 +14,7 @@ void area_set::check_expiries() {
     constexpr std::size_t opened_for_expiry_max = 64;
     std::uint64_t wall_ms = member_->wall_ms();
     auto [now_ms, clock] = member_->with_core([&](core& c) {
-        c.links.expiry.look_at_clock(wall_ms, now());
+        c.links.expiry.check_clock(wall_ms, now());
         return std::pair(c.basics.clocks.median_ms(wall_ms), c.links.expiry.clock());
     });
     if (clock != circle_->clock) follow_member();
@@ -29,10 +29,10 @@ void area_set::check_expiries() {
         if (area.open || due.size() == opened_for_expiry_max) continue;
         std::int64_t look_ms = std::min(static_cast<std::int64_t>(summary.next_moment_ms),
                                         std::max(static_cast<std::int64_t>(summary.first_moment_ms),
-                                                 summary.expiry.look_at_ms));
+                                                 summary.expiry.check_at_ms));
         if (look_ms <= now_ms) due.push_back(name);
     }
-    pace_.next_expiry_check = any ? now().after_ms(limits::expiry_look_ms) : instant::never();
+    pace_.next_expiry_check = any ? now().after_ms(limits::expiry_poll_ms) : instant::never();
     for (const std::string& name : due) {
         if (member_ != nullptr) (void)open_area(name);
     }
@@ -42,7 +42,7 @@ void area_set::check_expiries() {
 void area_set::end_expiry_waits(bool only_links) {
     std::lock_guard hold(mutex_);
     for (auto& [name, area] : held_) {
-        if (!only_links || area.summary.expiry.needs_link) area.summary.expiry.look_at_ms = 0;
+        if (!only_links || area.summary.expiry.needs_link) area.summary.expiry.check_at_ms = 0;
     }
 }
 

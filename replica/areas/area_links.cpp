@@ -141,7 +141,7 @@ void area_set::stop_expecting() {
 
 void area_set::publish_circle(held_area& area) {
     std::shared_ptr<driver> engine = area.open->engine;
-    engine->with_core([&](core& c) { c.links.area_holders.tell(circle_, expects_state(area)); });
+    engine->with_core([&](core& c) { c.area->area_holders.follow(circle_, expects_state(area)); });
     engine->happened(woken{});
 }
 
@@ -251,14 +251,14 @@ void area_set::strike_holder(const area_offers::peer& peer) {
             return std::binary_search(holders.begin(), holders.end(), name);
         };
         bool is_named = area.open ? area.open->engine->with_core([&](core& c) {
-            return names_it(c.links.area_holders.partial());
+            return names_it(c.area->area_holders.partial());
         })
                                   : names_it(area.summary.partial_holders);
         if (is_named) wrong.push_back(area_name);
     }
     for (const std::string& area : wrong) {
         if (auto engine = open_engine(area))
-            (*engine)->with_core([&](core& c) { c.links.area_holders.strike(name); });
+            (*engine)->with_core([&](core& c) { c.area->area_holders.strike(name); });
     }
 }
 

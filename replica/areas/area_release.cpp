@@ -56,7 +56,7 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
                                         {errc::closed, "this member gives the area up"}, false);
     // A snapshot goes on after its core has closed, and would make files in the erased directory.
     const auto& incoming = c.data.transfer.incoming();
-    if (c.data.snapshots.under_way() || (incoming && incoming->at != transfer_phase::receiving))
+    if (c.data.snapshots.in_progress() || (incoming && incoming->at != transfer_phase::receiving))
         return "a snapshot of it is being written";
     if (c.data.history.seen().empty()) return std::nullopt;
     if (auto why = why_stopped(c)) return why->detail;
@@ -67,7 +67,7 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     dot wrote_before = c.data.history.last_operation();
     if (auto returned = give_rights(c, taker->second.their_id, wall_ms); !returned)
         return "its rights on bounded counters cannot be given back: " + returned.error().detail;
-    c.links.area_holders.leave(true);
+    c.area->area_holders.leave(true);
     if (c.data.durability.disk_full()) return "the disk is full";
     if (!target || c.data.history.last_operation() != wrote_before) target = c.data.history.seen();
     c.data.durability.confirm_at_most(target);
@@ -135,7 +135,7 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         if (handed_over) return erase(name, done);
         engine->ties().releasing = false;
         engine->with_core([](core& c) {
-            c.links.area_holders.leave(false);
+            c.area->area_holders.leave(false);
             c.data.durability.confirm_at_most(std::nullopt);
         });
         done(fail(errc::timed_out, "area '" + name + "' is still held, and takes writes again: " +

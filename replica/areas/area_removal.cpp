@@ -94,7 +94,7 @@ result<commit> replica::remove_area(std::string_view name) {
         if (done)
             done = open.data.changes.write_reserved(removed_area_key,
                                                     {{"counters"}, counters_of(open.state())});
-        for (const std::string& holder : std::vector(open.links.area_holders.partial())) {
+        for (const std::string& holder : std::vector(open.area->area_holders.partial())) {
             if (!done) break;
             done = open.data.changes.write_reserved(removed_area_key, {{"release", holder}, true});
         }

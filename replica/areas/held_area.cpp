@@ -84,7 +84,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     out.unclaimed_counters = decisions.data.ids.unclaimed_counters();
     const auto& archived = decisions.data.marks.archived();
     if (seen.empty() || (archived && archived->upto.covers(seen))) out.archived_at = archive;
-    out.partial_holders = decisions.links.area_holders.partial();
+    out.partial_holders = decisions.area->area_holders.partial();
     return out;
 }
 
@@ -99,8 +99,8 @@ bool is_in_use(const core& decisions) {
     return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
            decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
-           data.durability.has_callers() || data.snapshots.under_way() || takes_state ||
-           data.history.held().runs() > 0 || links.claims.under_way() ||
+           data.durability.has_callers() || data.snapshots.in_progress() || takes_state ||
+           data.history.held().runs() > 0 || links.claims.in_progress() ||
            links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
            links.tombstone_collection.due() != instant::never() || links.expiry.is_removing() ||
            links.forks.mends() || links.forks.void_changes() > 0;

@@ -15,7 +15,7 @@ area_holders::area_holders(const replica_options& options, step_context& step,
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
       sessions_(sessions), expiry_(expiry), interests_(interests) {}
 
-void area_holders::tell(std::shared_ptr<const member_circle> circle, bool expected) {
+void area_holders::follow(std::shared_ptr<const member_circle> circle, bool expected) {
     circle_ = std::move(circle);
     expected_ = expected;
     formats_.follow(circle_->older);

@@ -44,7 +44,7 @@ public:
                  expiry& expiry, interests& interests);
 
     // `expected`: a peer may have something of the area, so a first state is worth waiting for.
-    void tell(std::shared_ptr<const member_circle> circle, bool expected);
+    void follow(std::shared_ptr<const member_circle> circle, bool expected);
     // While this member gives the area up, it does not name itself as a holder.
     void leave(bool leaves);
 

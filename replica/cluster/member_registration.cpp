@@ -69,7 +69,7 @@ bool member_registration::enlist() {
     if (!membership_.follows_list() || initial_sync_.awaits() || durability_.disk_full())
         return false;
     if (formats_.searches()) return false; // the end of the search brings us here again
-    if (!membership_.listed().exists && !membership_.founds())
+    if (!membership_.listed().exists && !membership_.begins_list())
         return false; // a joining member waits for the list
     instant from = writes_from();
     if (from == instant::never() || membership_.was_removed(options_.name, ids_.id(), ids_.past()))

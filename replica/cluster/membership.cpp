@@ -95,11 +95,11 @@ bool membership::is_named(std::span<const removal> all, const std::string& name,
 }
 
 bool membership::is_removed() const {
-    return told_removal_ || was_removed(options_.name, ids_.id(), ids_.past());
+    return removed_at_ || was_removed(options_.name, ids_.id(), ids_.past());
 }
 
 void membership::learn_own_removal() {
-    if (!std::exchange(told_removal_, step_.now)) step_.store_identity();
+    if (!std::exchange(removed_at_, step_.now)) step_.store_identity();
     step_.report_rate_limited(severity::error, "member.removed", options_.name,
                               removal_of_member(options_.name).detail +
                                   (options_.rejoin ? ". It began anew once: first move the files "

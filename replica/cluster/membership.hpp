@@ -43,7 +43,7 @@ public:
 
     // A peer wants to join: this replica begins the list.
     void begin_list();
-    [[nodiscard]] bool founds() const { return begins_list_; }
+    [[nodiscard]] bool begins_list() const { return begins_list_; }
     // Whether the cluster has a list, or is about to have one.
     [[nodiscard]] bool follows_list() const;
     // Whether the list has this replica, and the state of its cluster is here.
@@ -64,12 +64,12 @@ public:
     // Whether the list, or a peer, says that this replica was removed.
     [[nodiscard]] bool is_removed() const;
     // An earlier process was told so. That only makes writes warn, until a peer answers.
-    void remember_removal(bool was_told) { remembers_removal_ = was_told; }
+    void remember_removal(bool was_notified) { remembers_removal_ = was_notified; }
     [[nodiscard]] bool remembers_removal() const { return remembers_removal_; }
     [[nodiscard]] bool knows_removal() const { return remembers_removal_ || is_removed(); }
     void learn_own_removal();
     // When this replica last heard that it was removed.
-    [[nodiscard]] const std::optional<instant>& told_removal() const { return told_removal_; }
+    [[nodiscard]] const std::optional<instant>& removed_at() const { return removed_at_; }
 
     void mark(stale what);
     [[nodiscard]] bool is_stale(stale what) const { return stale_[static_cast<std::size_t>(what)]; }
@@ -92,7 +92,7 @@ private:
     bool complete_mesh_ = true;
     bool begins_list_ = false;
     bool knows_holders_ = true;
-    std::optional<instant> told_removal_;
+    std::optional<instant> removed_at_;
     bool remembers_removal_ = false;
     std::set<dot> reported_void_; // removals that were reported as void
     std::array<bool, 4> stale_{true, false, false, false};

@@ -76,7 +76,7 @@ instant neighbours::due() const {
 void neighbours::make_plan() {
     planned_ = {};
     if (membership_.listed().find(options_.name) == nullptr) return;
-    if (!claims_.under_way() && !membership_.complete_mesh()) {
+    if (!claims_.in_progress() && !membership_.complete_mesh()) {
         follow_plan(membership_.planned_members());
     } else {
         for (const listed_member& one : membership_.listed().members) {
@@ -364,7 +364,7 @@ void neighbours::on_peer_command(const peer_command& command) {
                          {errc::closed, "paused by an operator"}, true);
 }
 
-void neighbours::on_given_peer(const given_peer& asked) {
+void neighbours::on_peer_change(const peer_change& asked) {
     membership_.mark(stale::count);
     membership_.mark(stale::links);
     if (!asked.ends) { // it is in the list already

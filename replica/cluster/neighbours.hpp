@@ -47,14 +47,14 @@ public:
     // Closes the links that the plan does not have, and dials the peers whose time has come.
     void tick();
     [[nodiscard]] instant due() const;
-    // Adds a peer while the replica runs; the event `given_peer` is to follow. over_limit: there are too
+    // Adds a peer while the replica runs; the event `peer_change` is to follow. over_limit: there are too
     // many.
     [[nodiscard]] result<void> give_peer(const std::string& url, instant now) {
         return peers_.give(url, false, now, sessions_.used_entries());
     }
     // An operator pauses or resumes a peer; adds or removes one.
     void on_peer_command(const peer_command& command);
-    void on_given_peer(const given_peer& asked);
+    void on_peer_change(const peer_change& asked);
     // The members that carry changes for others, by the plan.
     [[nodiscard]] std::set<std::string> relays() const;
 

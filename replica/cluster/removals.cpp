@@ -29,13 +29,13 @@ void removals::leave_removed() {
     }
     for (session_id id : gone) {
         session& s = sessions_.at(id);
-        tell(s);
+        notify(s);
         teardown_.drop(id, removal_of_member(s.name), true);
     }
 }
 
-void removals::tell(session& s) {
-    if (std::exchange(s.greeting.told_removals, true)) return;
+void removals::notify(session& s) {
+    if (std::exchange(s.greeting.sent_removals, true)) return;
     removals_message all{membership_.listed().removals};
     all.all.insert(all.all.end(), membership_.listed().void_removals.begin(),
                    membership_.listed().void_removals.end());
@@ -46,7 +46,7 @@ void removals::tell(session& s) {
 // Both sides join the two lists of removals, so both decide alike. If neither side is removed by the joined
 // list, the link is closed, and the next one finds the peer pardoned.
 void removals::on_removals(session& s, const removals_message& theirs) {
-    tell(s);
+    notify(s);
     std::vector<removal> all = theirs.all;
     for (const auto* ours : {&membership_.listed().removals, &membership_.listed().void_removals})
         all.insert(all.end(), ours->begin(), ours->end());

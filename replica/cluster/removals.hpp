@@ -25,7 +25,7 @@ public:
     // Closes the links with removed members; all links if this replica is one.
     void leave_removed();
     // Sends the removals of our list, once.
-    void tell(session& s);
+    void notify(session& s);
     void on_removals(session& s, const removals_message& theirs);
 
 private:

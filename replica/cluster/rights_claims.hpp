@@ -41,7 +41,7 @@ public:
     // see replica::claim_rights. Calls back, through an effect.
     void claim(std::vector<std::string> gone, instant deadline,
                std::function<void(result<void>)> callback);
-    [[nodiscard]] bool under_way() const { return claim_.has_value(); }
+    [[nodiscard]] bool in_progress() const { return claim_.has_value(); }
     // The ids whose rights are being claimed.
     [[nodiscard]] std::vector<replica_id> claimed_ids() const;
     // Makes this replica known to all members once it was sent rights.

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t value_shown_bytes_max = 100;
 
 // The value that a resolution gave. The content of a register's write has moved into the state by now.
-std::optional<value> given_by(const keyspace& state, const operation& op, dot at) {
+std::optional<value> value_chosen_by(const keyspace& state, const operation& op, dot at) {
     auto present = [](const value& v) { return is_present(v) ? std::optional(v) : std::nullopt; };
     if (!is_register(op.type.kind)) return present(op.argument);
     const object* there = state.find_record(op.path, op.type);
@@ -78,7 +78,7 @@ void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stam
                             op.extra->who,
                             op.extra->settles,
                             {at, stamp, std::nullopt}});
-        touched_.back().given.content = given_by(state, op, at);
+        touched_.back().given.content = value_chosen_by(state, op, at);
     } else if (where.object || conflicts_.rules().may_bound(op.path, op.type)) {
         touched_.push_back({{owned_path(op.path), op.type}});
     }
@@ -180,7 +180,7 @@ void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
         entry.at = std::max(clocks_.last(), stamp);
         entry.run = run;
     }
-    for (const conflict_event& event : decided_.events) subscribers_.tell(step_, event);
+    for (const conflict_event& event : decided_.events) subscribers_.notify(step_, event);
     empty_for_reuse(decided_.events);
 }
 

@@ -50,16 +50,16 @@ void expiry::start() {
 
 // ---- the clock
 
-void expiry::look_at_skew(std::int64_t median_ms, instant now) {
+void expiry::check_skew(std::int64_t median_ms, instant now) {
     std::int64_t skew_ms = median_ms - now.ms_since({});
     if (std::abs(skew_ms - clock_.skew_ms) > jump_ms_min)
         clock_ = {.since = now, .skew_ms = skew_ms, .has_jumped = clock_.skew_ms != 0};
     clock_.is_steady = now.ms_since(clock_.since) >= limits::expired_kept_ms;
 }
 
-void expiry::look_at_clock(std::uint64_t wall_ms, instant now) {
+void expiry::check_clock(std::uint64_t wall_ms, instant now) {
     std::int64_t median_ms = clocks_.median_ms(wall_ms);
-    look_at_skew(median_ms, now);
+    check_skew(median_ms, now);
     std::size_t heard = 0;
     std::size_t confirming = 0;
     for (const auto& [id, s] : sessions_) {
@@ -311,16 +311,16 @@ void expiry::free_for_refused_writes() {
 
 // ---- steps
 
-void expiry::tell_outlook(const std::vector<std::string>& awaited) {
+void expiry::update_outlook(const std::vector<std::string>& awaited) {
     std::int64_t first_ms = history_.objects().expiries().first_hidden()->moment_ms;
     std::int64_t now_ms = history_.now_ms();
     auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
     std::int64_t overdue_ms = first_ms + static_cast<std::int64_t>(wait_ms);
-    outlook_.look_at_ms = overdue_ms > now_ms ? overdue_ms : now_ms + limits::expired_kept_ms;
+    outlook_.check_at_ms = overdue_ms > now_ms ? overdue_ms : now_ms + limits::expired_kept_ms;
     if (awaited.empty()) // perhaps a member of an older release agrees in an hour
-        outlook_.look_at_ms = std::min(outlook_.look_at_ms, now_ms + limits::expired_kept_ms);
+        outlook_.check_at_ms = std::min(outlook_.check_at_ms, now_ms + limits::expired_kept_ms);
     if (now_ms - first_ms < notable_wait_ms) {
-        outlook_.look_at_ms = first_ms + notable_wait_ms;
+        outlook_.check_at_ms = first_ms + notable_wait_ms;
     } else if (!awaited.empty()) {
         outlook_.why = first_names(awaited) +
                        " may have renewed them, and must first be linked, with a clock that is "
@@ -338,7 +338,7 @@ void expiry::tell_outlook(const std::vector<std::string>& awaited) {
     }
 }
 
-void expiry::look() {
+void expiry::poll() {
     outlook_ = {};
     if (initial_sync_.awaits()) return;
     find_holders();
@@ -348,18 +348,18 @@ void expiry::look() {
     std::vector<std::string> awaited;
     permit allowed = find_permit(awaited);
     if (may_write) plan_removal(std::move(allowed));
-    tell_outlook(awaited);
+    update_outlook(awaited);
     if (!may_write) outlook_.needs_link = true;
 }
 
 void expiry::tick() {
-    bool looks = step_.now >= next_look_;
-    if (looks && options_.area.empty()) look_at_clock(step_.wall_ms, step_.now);
-    look_at_skew(clocks_.median_ms(step_.wall_ms), step_.now);
+    bool polls = step_.now >= next_poll_;
+    if (polls && options_.area.empty()) check_clock(step_.wall_ms, step_.now);
+    check_skew(clocks_.median_ms(step_.wall_ms), step_.now);
     find_trusted_time();
-    if (looks) {
-        next_look_ = step_.now.after_ms(limits::expiry_look_ms);
-        if (history_.objects().may_hold_expiries()) look();
+    if (polls) {
+        next_poll_ = step_.now.after_ms(limits::expiry_poll_ms);
+        if (history_.objects().may_hold_expiries()) poll();
     }
     if (pass_) remove_some();
     free_for_refused_writes();
@@ -379,7 +379,7 @@ instant expiry::due() const {
     if (pass_ || is_freeing_ || !freed_.empty()) return step_.now.after_ms(1);
     const expiry_index& all = history_.objects().expiries();
     instant out = unconsented_ > 0 ? next_event_ : instant::never();
-    if (all.hides_any() || !outlook_.why.empty() || next_permit_) out = std::min(out, next_look_);
+    if (all.hides_any() || !outlook_.why.empty() || next_permit_) out = std::min(out, next_poll_);
     if (all.size() == 0) return out;
     std::int64_t in_ms = all.next_ms() - clocks_.shared_ms(step_.wall_ms);
     return std::min(out,

@@ -30,7 +30,7 @@ public:
 
     void start();
     // In the common area: compares the clock with the monotonic one, and with those of linked members.
-    void look_at_clock(std::uint64_t wall_ms, instant now);
+    void check_clock(std::uint64_t wall_ms, instant now);
     [[nodiscard]] const clock_standing& clock() const { return clock_; }
     // In the common area, where there is no list of members: the members that are known, and are no peers.
     [[nodiscard]] std::vector<std::string> distant_members() const;
@@ -69,10 +69,10 @@ private:
         std::optional<expiry_index::due_key> after;
     };
 
-    void look_at_skew(std::int64_t median_ms, instant now);
+    void check_skew(std::int64_t median_ms, instant now);
     void find_trusted_time();
     void find_holders();
-    void look();
+    void poll();
     void report();
     [[nodiscard]] permit find_permit(std::vector<std::string>& awaited) const;
     [[nodiscard]] bool may_decide_without(const std::vector<std::string>& awaited) const;
@@ -81,7 +81,7 @@ private:
     [[nodiscard]] bool free_one();
     void free_for_refused_writes();
     [[nodiscard]] bool is_set_since_jump(std::string_view key) const;
-    void tell_outlook(const std::vector<std::string>& awaited);
+    void update_outlook(const std::vector<std::string>& awaited);
     [[nodiscard]] bool has_what_peers_have() const;
 
     const replica_options& options_;
@@ -102,7 +102,7 @@ private:
 
     std::vector<std::string> holders_; // in the order in which they remove
     std::size_t full_holders_ = 0;     // they come first
-    instant next_look_;
+    instant next_poll_;
     instant next_report_;
     permit last_permit_;
     std::optional<std::pair<instant, permit>> next_permit_; // waits for this member's turn

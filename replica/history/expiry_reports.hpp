@@ -39,7 +39,7 @@ struct clock_standing {
 // What the expired objects of an area wait for.
 struct expiry_outlook {
     std::string why; // for people, with the remedy; empty if nothing keeps them long
-    std::int64_t look_at_ms =
+    std::int64_t check_at_ms =
         0;                   // nothing is to be done before this, unless changes or members change
     bool needs_link = false; // a new link may help
 

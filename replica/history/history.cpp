@@ -234,7 +234,7 @@ void history::notify_local(const open_change::made& change, std::vector<object_c
     what.member = options_.name;
     what.local = true;
     what.objects = object_changes(std::move(objects));
-    subscribers_.tell(step_, what);
+    subscribers_.notify(step_, what);
 }
 
 void history::seal() {
@@ -344,14 +344,14 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
 
 void history::apply_changes(decoded_run& run, const known_origin& from, bool replaying) {
     read_gate::change meanwhile(readers_);
-    bool told = !replaying && subscribers_.of_changes();
+    bool notifies = !replaying && subscribers_.of_changes();
     version_vector& seen = dependencies_.open(run.header.origin);
     formats_.hold(run.operations);
     keyspace::series left(state_, run.operations);
     for (const change_view& change : run.changes) {
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
-        std::optional<object_changes> said;
-        if (told) said = subscribers_.tell(step_, change, run.header, from.who.member);
+        std::optional<object_changes> notified;
+        if (notifies) notified = subscribers_.notify(step_, change, run.header, from.who.member);
         std::size_t entry = 0; // of `said`
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
@@ -360,8 +360,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
                 rights_came_ = true;
             note_sums(op);
             contested where = left.take(at, change.stamp, seen, nullptr);
-            if (said && (op.what == action::insert || op.what == action::erase))
-                said->show(entry, state_.shown());
+            if (notified && (op.what == action::insert || op.what == action::erase))
+                notified->show(entry, state_.shown());
             entry += op.moment > 0 ? 2 : 1;
             subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, change.stamp, where);
@@ -384,7 +384,7 @@ bool history::report_ahead(replica_id which, hlc stamp) {
     return true;
 }
 
-void history::retry_held_back(const retried& tell) {
+void history::retry_held_back(const retried& on_result) {
     retries_ = false;
     for (bool progress = true; progress;) {
         progress = false;
@@ -392,7 +392,7 @@ void history::retry_held_back(const retried& tell) {
             held_back_.drop_covered(origin_id, applied_.at(origin_id));
             const held_back::waiting* head = held_back_.find(origin_id, first);
             if (head == nullptr || !applied_.covers(head->missing)) continue;
-            if (much_to_tell()) { // subscribers are told first; this goes on in the next step
+            if (has_many_events()) { // subscribers are told first; this goes on in the next step
                 retries_ = true;
                 return;
             }
@@ -406,7 +406,7 @@ void history::retry_held_back(const retried& tell) {
                 continue;
             }
             held_back_.remove(origin_id, first);
-            tell(from, *header, taken);
+            on_result(from, *header, taken);
             progress = true;
         }
     }
@@ -418,7 +418,7 @@ void history::let_go(log_index before) {
     tail_.let_go(before);
 }
 
-bool history::much_to_tell() const {
+bool history::has_many_events() const {
     return step_.unnotified_bytes > limits::buffer_share(options_.buffer_bytes_max);
 }
 
@@ -483,17 +483,17 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     step_.store_identity_before_runs();
 }
 
-keyspace history::start_afresh(state_image&& given, const replica_identity& who) {
+keyspace history::start_afresh(state_image&& taken_state, const replica_identity& who) {
     WEFT_CHECK(own_.is_sealed() && !own_.is_open());
     read_gate::change meanwhile(readers_);
     keyspace before = state_;
-    log_index at = given.header.at;
-    clocks_.observe(given.header.newest);
+    log_index at = taken_state.header.at;
+    clocks_.observe(taken_state.header.newest);
     origins_.clear();
     held_back_.drop_orphans([](session_id) { return true; }, instant::never());
     floor_ = loaded_ = {};
     step_.drop_appends();
-    replace(std::move(given), {});
+    replace(std::move(taken_state), {});
     tail_ = log_tail(at, applied_);
     durability_.start_afresh(at, applied_);
     ids_.start(who, ids_before(who.predecessor));

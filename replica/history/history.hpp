@@ -131,7 +131,7 @@ public:
     // Takes the held-back runs whose causes have come, and tells what became of each.
     using retried =
         std::function<void(session_id from, const run_header&, const result<taken_run>&)>;
-    void retry_held_back(const retried& tell);
+    void retry_held_back(const retried& on_result);
     // The next step is to call retry_held_back.
     [[nodiscard]] bool retries() const { return retries_; }
     void retry_soon() { retries_ = retries_ || held_back_.runs() > 0; }
@@ -139,7 +139,7 @@ public:
         held_back_.drop_orphans(is_gone, since_before);
     }
     // Whether subscribers have to be told before more runs are applied.
-    [[nodiscard]] bool much_to_tell() const;
+    [[nodiscard]] bool has_many_events() const;
 
     // Whether a run with that end and hash is here, as far as the newest `runs_max` runs in memory show it.
     [[nodiscard]] finding find(const origin_state& point, std::size_t runs_max) const;
@@ -150,7 +150,7 @@ public:
     void replace(state_image&& joined, const version_vector& durable);
     // Another member's state takes the place of this one, which is returned. The log begins anew at that
     // state's index, and the replica goes on as `who`. Nothing may be open or unsealed.
-    [[nodiscard]] keyspace start_afresh(state_image&& given, const replica_identity& who);
+    [[nodiscard]] keyspace start_afresh(state_image&& taken_state, const replica_identity& who);
     // The log has lost its runs up to this vector.
     void raise_floor(const version_vector& to) { floor_.join(to); }
     // Runs before that index are in the log, and no session needs their bytes soon.

@@ -64,15 +64,16 @@ result<void> indexes::remove(std::string_view prefix, std::string_view field) {
 std::vector<index_status> indexes::status() const {
     std::vector<index_status> out;
     for (const named& one : wanted()) {
-        index_status& told = out.emplace_back(
+        index_status& reported = out.emplace_back(
             index_status{.prefix = std::string(one.prefix), .field = std::string(one.field)});
         for (const field_index& kept : history_.objects().indexes()) {
             if (one != named{kept.prefix(), kept.field()}) continue;
-            told.ready = kept.is_whole();
-            told.finds_field = !kept.keys().empty() && (kept.keys().last()->key.rank != value() ||
-                                                        kept.keys().begin()->key.rank != value());
-            told.entries = kept.keys().size();
-            told.memory_bytes = told.entries * field_index::entry_bytes;
+            reported.ready = kept.is_whole();
+            reported.finds_field =
+                !kept.keys().empty() && (kept.keys().last()->key.rank != value() ||
+                                         kept.keys().begin()->key.rank != value());
+            reported.entries = kept.keys().size();
+            reported.memory_bytes = reported.entries * field_index::entry_bytes;
         }
     }
     return out;

@@ -8,7 +8,7 @@ initial_sync::initial_sync(step_context& step) : step_(step) {}
 
 void initial_sync::meet(const std::string& peer, const version_vector& has) {
     if (std::exchange(is_put_off_, false)) step_.store_identity();
-    if (!looks_) return;
+    if (!polls_) return;
     auto known = of_peers_.find(peer);
     if (known != of_peers_.end()) {
         known->second = has; // what it lost since is awaited no more
@@ -25,12 +25,12 @@ void initial_sync::meet(const std::string& peer, const version_vector& has) {
 }
 
 void initial_sync::end_waiting() {
-    awaits_ = looks_ = false;
+    awaits_ = polls_ = false;
     of_peers_.clear();
     step_.store_identity();
 }
 
-bool initial_sync::look(const version_vector& applied, dialed_peers dialed) {
+bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
     bool lacks =
         dialed.unanswered || std::any_of(of_peers_.begin(), of_peers_.end(),
                                          [&](const auto& e) { return !applied.covers(e.second); });
@@ -46,8 +46,8 @@ bool initial_sync::look(const version_vector& applied, dialed_peers dialed) {
     }
     bool changed = std::exchange(awaits_, lacks) != lacks;
     if (changed) step_.store_identity();
-    looks_ = lacks || (of_peers_.empty() && !dialed.all_linked);
-    if (!looks_) of_peers_.clear();
+    polls_ = lacks || (of_peers_.empty() && !dialed.all_linked);
+    if (!polls_) of_peers_.clear();
     return changed;
 }
 

@@ -17,7 +17,7 @@ class initial_sync {
 public:
     explicit initial_sync(step_context& step);
 
-    void start(bool started_empty) { awaits_ = looks_ = started_empty; }
+    void start(bool started_empty) { awaits_ = polls_ = started_empty; }
     // The replica lacks a state, and was started without peers. It waits again at a start with peers.
     void put_off() { is_put_off_ = true; }
     // A peer said Hello, and has these operations.
@@ -28,9 +28,9 @@ public:
         bool unanswered = false; // one was not tried yet, or no peer at all has answered
     };
     // While this is true, each step calls `look`.
-    [[nodiscard]] bool looks() const { return looks_; }
+    [[nodiscard]] bool polls() const { return polls_; }
     // True if `awaits` changed.
-    [[nodiscard]] bool look(const version_vector& applied, dialed_peers dialed);
+    [[nodiscard]] bool poll(const version_vector& applied, dialed_peers dialed);
 
     // In an area, area_holders decides in place of `look`.
     void end_waiting();
@@ -46,7 +46,7 @@ private:
     step_context& step_;
 
     bool awaits_ = false;
-    bool looks_ = false;
+    bool polls_ = false;
     bool is_put_off_ = false;
     std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
 };

@@ -82,10 +82,10 @@ void own_ids::report_fork() {
 void own_ids::give(unsent_part& of, std::uint64_t last, std::string_view to) {
     if (last < of.at_start) return;
     if (of.now == of.at_start) {
-        of.given_to = to;
+        of.sent_to = to;
         step_.store_identity_before_runs();
-    } else if (of.given_to != to) {
-        of.given_to.clear();
+    } else if (of.sent_to != to) {
+        of.sent_to.clear();
     }
     of.now = std::max(of.now, last + 1);
 }
@@ -93,7 +93,7 @@ void own_ids::give(unsent_part& of, std::uint64_t last, std::string_view to) {
 bool own_ids::may_have_left(dot operation, std::string_view but) const {
     auto found = unsent_.find(operation.replica);
     if (found == unsent_.end() || operation.counter < found->second.at_start) return true;
-    return operation.counter < found->second.now && found->second.given_to != but;
+    return operation.counter < found->second.now && found->second.sent_to != but;
 }
 
 std::optional<std::uint64_t> own_ids::doubted_from(replica_id which) const {

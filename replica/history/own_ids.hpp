@@ -48,7 +48,7 @@ public:
     void end_withholding();
 
     // Operations up to `last` leave this replica, for that member; without a name, for anybody.
-    void note_given(dot last, std::string_view to) {
+    void note_sent(dot last, std::string_view to) {
         if (auto found = unsent_.find(last.replica); found != unsent_.end())
             give(found->second, last.counter, to);
     }
@@ -85,7 +85,7 @@ private:
     struct unsent_part {
         std::uint64_t at_start = 0; // the first op counter that was unsent when the process started
         std::uint64_t now = 0;
-        std::string given_to = {}; // who got those in between; empty if several did
+        std::string sent_to = {}; // who got those in between; empty if several did
     };
     void give(unsent_part& of, std::uint64_t last, std::string_view to);
     void report_fork();

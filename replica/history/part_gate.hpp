@@ -16,7 +16,7 @@ public:
     // Asked when all causes of the run are here. The first refusal of a run is told as `part_ready`.
     [[nodiscard]] bool passes(step_context& step, const run_header& run) {
         if (!run.joint || !closed_ || run.joint->number == passing_) return true;
-        if (told_.insert(run.joint->number).second)
+        if (reported_.insert(run.joint->number).second)
             step.ask(part_ready{*run.joint, {run.origin, run.end - 1}});
         return false;
     }
@@ -27,13 +27,13 @@ public:
         passing_ = number;
         take();
         passing_ = 0;
-        told_.erase(number);
+        reported_.erase(number);
     }
 
 private:
     bool closed_ = false;
     std::uint64_t passing_ = 0;
-    std::set<std::uint64_t> told_;
+    std::set<std::uint64_t> reported_;
 };
 
 } // namespace weft

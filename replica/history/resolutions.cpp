@@ -43,8 +43,8 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
     bool clash = seen.kind == conflict_kind::type_clash;
     std::vector<std::string_view> path = path_views(seen.path);
     history_.apply_pending();
-    auto now = arbiter_.conflicts().look(history_.objects(), path,
-                                         clash ? conflict_index::whole_name : seen.type);
+    auto now = arbiter_.conflicts().conflict_at(history_.objects(), path,
+                                                clash ? conflict_index::whole_name : seen.type);
     if (now) now = conflict_index::shown(history_.objects(), std::move(*now));
     if (!now || !same_siblings(now->what, seen)) {
         return fail(errc::outdated,
@@ -139,8 +139,9 @@ result<void> resolutions::find_content(const object& here, type_id type,
         }
     } else if (const auto* writes = here.writes()) {
         auto views = path_views(path);
-        auto open = writes->size() > 1 ? arbiter_.conflicts().look(history_.objects(), views, type)
-                                       : std::nullopt;
+        auto open = writes->size() > 1
+                        ? arbiter_.conflicts().conflict_at(history_.objects(), views, type)
+                        : std::nullopt;
         auto ruled = arbiter_.conflicts().read(views, type, *writes);
         bool several = ruled && ruled->values.size() > 1 && type.kind == type_kind::mv_register;
         if (several || (open && open->waits())) {

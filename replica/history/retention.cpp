@@ -93,20 +93,20 @@ void retention::release(log_hold which) {
     if (holds_.erase(which) > 0) cut_wanted_ = true;
 }
 
-std::optional<log_index> retention::look_for_cut(instant now) {
-    if (looking_for_cut_ || now < next_cut_) return std::nullopt;
+std::optional<log_index> retention::search_cut(instant now) {
+    if (searches_cut_ || now < next_cut_) return std::nullopt;
     next_cut_ = now.after_ms(limits::log_cut_ms);
     cut_wanted_ = false;
     if (full_ && snapshots_.size() < limits::snapshots_kept) only_newest_ = true;
     if (snapshots_.size() < kept()) return std::nullopt;
-    looking_for_cut_ = true;
+    searches_cut_ = true;
     log_index before = snapshots_.front().at;
     for (const auto& [id, one] : holds_) before = std::min(before, one.from);
     return before;
 }
 
 bool retention::cut(const run_log::droppable& found) {
-    looking_for_cut_ = false;
+    searches_cut_ = false;
     bool held_since = std::any_of(holds_.begin(), holds_.end(),
                                   [&](const auto& e) { return e.second.from < found.first; });
     cut_wanted_ = found.going_bytes > 0 || held_since; // so that status knows when that is gone

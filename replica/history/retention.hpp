@@ -59,7 +59,7 @@ public:
     [[nodiscard]] bool is_disk_full() const { return full_; }
     // If it is time to look for log that may be dropped: the run before which to look. `cut` takes the
     // answer.
-    [[nodiscard]] std::optional<log_index> look_for_cut(instant now);
+    [[nodiscard]] std::optional<log_index> search_cut(instant now);
     // True if the log begins later from here on.
     [[nodiscard]] bool cut(const run_log::droppable& found);
     [[nodiscard]] instant due() const { return cut_wanted_ ? next_cut_ : instant::never(); }
@@ -82,12 +82,12 @@ private:
     log_index log_first_{0};
     std::map<log_hold, held> holds_;
     std::uint64_t next_hold_ = 1;
-    instant next_cut_;             // when to look again what of the log may go
-    bool cut_wanted_ = false;      // there may be something since then
-    bool looking_for_cut_ = false; // an answer is to come
-    run_log::droppable found_;     // the newest answer
-    bool full_ = false;            // the disk is full
-    bool only_newest_ = false;     // dropping the log that is kept for members made too little room
+    instant next_cut_;          // when to look again what of the log may go
+    bool cut_wanted_ = false;   // there may be something since then
+    bool searches_cut_ = false; // an answer is to come
+    run_log::droppable found_;  // the newest answer
+    bool full_ = false;         // the disk is full
+    bool only_newest_ = false;  // dropping the log that is kept for members made too little room
 };
 
 } // namespace weft

@@ -36,7 +36,7 @@ void snapshots::take(callback on_taken) {
 
 void snapshots::take_for_peer(bool reads_old_only) {
     for_old_reader_ = reads_old_only;
-    if (!under_way_ && next_waiters_.empty()) take([](const result<snapshot_info>&) {});
+    if (!in_progress_ && next_waiters_.empty()) take([](const result<snapshot_info>&) {});
 }
 
 // ---- when one is taken
@@ -48,7 +48,7 @@ bool snapshots::grew_since_newest() const {
 
 // When the next snapshot is due, if nobody asks for one and nothing more is written.
 instant snapshots::next_due() const {
-    if (under_way_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
+    if (in_progress_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
     std::uint64_t most = options_.snapshot_log_bytes;
     if (!options_.area.empty()) // thousands of small areas must not each keep a long log
         most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
@@ -65,7 +65,7 @@ void snapshots::tick() {
 
 void snapshots::want_snapshot() {
     if (durability_.disk_full() && grew_since_newest()) return refuse_callers();
-    if (!under_way_) {
+    if (!in_progress_) {
         bool asked = !next_waiters_.empty();
         if (asked && !grew_since_newest()) {
             const auto& all = retention_.snapshots();
@@ -73,7 +73,7 @@ void snapshots::want_snapshot() {
             return;
         }
         if (!asked && step_.now < next_due()) return;
-        under_way_ = true;
+        in_progress_ = true;
         taken_ = history_.image();
         logged_at_taken_ = history_.logged_bytes();
         // Later callers wait for the next snapshot; this one may lack their changes.
@@ -99,14 +99,14 @@ void snapshots::refuse_callers() {
     answer_all(next_waiters_, fail(why));
     if (!taken_ || writes_joined_) return;
     taken_.reset();
-    under_way_ = false;
+    in_progress_ = false;
     answer_all(current_waiters_, fail(why));
 }
 
 void snapshots::on_written(const snapshot_written& written,
                            const retention::fetchers& fetchers_of) {
     // After a snapshot of a joined state none is taken until that state is ours.
-    under_way_ = std::exchange(writes_joined_, false);
+    in_progress_ = std::exchange(writes_joined_, false);
     if (written.failed) {
         not_before_ = step_.now.after_ms(limits::snapshot_retry_ms);
         step_.report(severity::warning, "snapshot.failed",
@@ -140,7 +140,7 @@ void snapshots::cancel(const error& why) {
 }
 
 void snapshots::begin_join() {
-    under_way_ = true;
+    in_progress_ = true;
     logged_at_taken_ = history_.logged_bytes();
 }
 
@@ -149,7 +149,7 @@ void snapshots::write_joined(const state_image& joined) {
     writes_joined_ = true;
 }
 
-void snapshots::end_join() { under_way_ = writes_joined_ = false; }
+void snapshots::end_join() { in_progress_ = writes_joined_ = false; }
 
 void snapshots::start_afresh(const snapshot_info& only) {
     end_join();
@@ -196,7 +196,7 @@ void snapshots::disk_has_space() {
 }
 
 void snapshots::want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all) {
-    if (auto before = retention_.look_for_cut(step_.now))
+    if (auto before = retention_.search_cut(step_.now))
         step_.ask(
             find_log_cut{std::min(*before, needed), seen_by_all(), retention_.is_disk_full()});
 }

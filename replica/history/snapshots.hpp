@@ -72,7 +72,7 @@ public:
     }
     void release(log_hold which) { retention_.release(which); }
     [[nodiscard]] const retention& kept() const { return retention_; }
-    [[nodiscard]] bool under_way() const { return under_way_; }
+    [[nodiscard]] bool in_progress() const { return in_progress_; }
     // Of the log since the newest snapshot.
     [[nodiscard]] std::uint64_t bytes_since() const {
         return history_.logged_bytes() - logged_at_newest_;
@@ -99,7 +99,7 @@ private:
     bool replacing_ = false;
     bool for_old_reader_ = false;    // a peer needs a snapshot in the older format
     std::set<log_index> old_format_; // the snapshots that this process wrote in that format
-    bool under_way_ = false;
+    bool in_progress_ = false;
     bool writes_joined_ = false;              // the snapshot under way is that of a joined state
     std::optional<state_image> taken_;        // waits until the log is durable up to it
     instant interval_due_ = instant::never(); // by interval

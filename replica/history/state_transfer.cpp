@@ -165,7 +165,7 @@ std::optional<state_transfer::blame> state_transfer::refuse(const error& why) {
 // The joined state is written as a snapshot. So no other snapshot may be under way, or begin, until the
 // joined state is ours.
 void state_transfer::join_when_ready() {
-    if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.under_way()) return;
+    if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.in_progress()) return;
     incoming_->at = transfer_phase::joining;
     snapshots_.begin_join();
     step_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});

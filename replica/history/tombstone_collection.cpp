@@ -39,7 +39,7 @@ void tombstone_collection::find_all(const map_store& in, place& path) {
             one.summed() != nullptr && !std::ranges::all_of(one.summed()->rows(), &sum_row::live);
         if (map == nullptr && !has_some) continue;
         path.emplace_back(child.key.name());
-        if (has_some) to_look_at_.insert(path);
+        if (has_some) to_check_.insert(path);
         if (map != nullptr) find_all(*map, path);
         path.pop_back();
     }
@@ -67,7 +67,7 @@ bool tombstone_collection::has_all_of(replica_id ended) const {
            });
 }
 
-bool tombstone_collection::look_at(const place& where, const std::set<replica_id>& ended) {
+bool tombstone_collection::check_place(const place& where, const std::set<replica_id>& ended) {
     const summed_register* sums = sums_at(history_.objects().root(), where);
     if (sums == nullptr) return true;
     std::vector<replica_id> forgotten;
@@ -88,35 +88,35 @@ bool tombstone_collection::look_at(const place& where, const std::set<replica_id
 }
 
 // The first look searches the whole state, so it does not belong to the start.
-instant tombstone_collection::next_look() const {
-    return std::max(next_look_, step_.started.after_ms(limits::leftovers_look_ms));
+instant tombstone_collection::next_poll() const {
+    return std::max(next_poll_, step_.started.after_ms(limits::tombstone_poll_ms));
 }
 
 void tombstone_collection::tick() {
-    if (!history_.objects().may_hold_sums() || step_.now < next_look()) return;
-    next_look_ = step_.now.after_ms(limits::leftovers_look_ms);
+    if (!history_.objects().may_hold_sums() || step_.now < next_poll()) return;
+    next_poll_ = step_.now.after_ms(limits::tombstone_poll_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
-    to_look_at_.merge(taken.at);
+    to_check_.merge(taken.at);
     if (std::exchange(ended_id_count_, ended.size()) != ended.size() || taken.anywhere) {
         place path;
         find_all(history_.objects().root(), path);
     }
     bool may_end = !waiting_for_links_.empty() &&
                    std::ranges::all_of(ended, [this](replica_id id) { return has_all_of(id); });
-    if (to_look_at_.empty() && may_end) to_look_at_.swap(waiting_for_links_);
-    for (std::size_t count = 0; count < forgotten_at_once && !to_look_at_.empty(); ++count) {
-        auto next = to_look_at_.extract(to_look_at_.begin());
-        if (!look_at(next.value(), ended)) waiting_for_links_.insert(std::move(next));
+    if (to_check_.empty() && may_end) to_check_.swap(waiting_for_links_);
+    for (std::size_t count = 0; count < forgotten_at_once && !to_check_.empty(); ++count) {
+        auto next = to_check_.extract(to_check_.begin());
+        if (!check_place(next.value(), ended)) waiting_for_links_.insert(std::move(next));
     }
-    if (!to_look_at_.empty()) next_look_ = step_.now.after_ms(1);
+    if (!to_check_.empty()) next_poll_ = step_.now.after_ms(1);
 }
 
 // Leftovers of ended ids wait for links, and links bring steps.
 instant tombstone_collection::due() const {
     bool waits =
-        history_.objects().may_hold_sums() && (!to_look_at_.empty() || history_.has_taken_sums());
-    return waits ? next_look() : instant::never();
+        history_.objects().may_hold_sums() && (!to_check_.empty() || history_.has_taken_sums());
+    return waits ? next_poll() : instant::never();
 }
 
 } // namespace weft

@@ -27,11 +27,11 @@ public:
 private:
     using place = std::vector<std::string>;
 
-    [[nodiscard]] instant next_look() const;
+    [[nodiscard]] instant next_poll() const;
     void find_all(const map_store& in, place& path);
     [[nodiscard]] bool has_all_of(replica_id ended) const;
     // False if leftovers of ended ids stay there for now.
-    bool look_at(const place& where, const std::set<replica_id>& ended);
+    bool check_place(const place& where, const std::set<replica_id>& ended);
     [[nodiscard]] std::set<replica_id> ended_ids() const;
 
     const replica_options& options_;
@@ -43,10 +43,10 @@ private:
     const peers& peers_;
     const sessions& sessions_;
 
-    std::set<place> to_look_at_;
+    std::set<place> to_check_;
     std::set<place> waiting_for_links_; // places with rows of ended ids
     std::size_t ended_id_count_ = 0;    // when the whole state was searched last
-    instant next_look_;
+    instant next_poll_;
 };
 
 } // namespace weft

@@ -14,14 +14,14 @@ acks::acks(const replica_options& options, const step_context& step, const own_i
 
 void acks::send(session& s) {
     bool waiting = durability_.waits_for_others();
-    if (waiting) s.acks.next_asking = step_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (waiting) s.acks.next_request = step_.now.after_ms(limits::ack_at_once_ms / 2);
     if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), waiting))
         sessions_.send(s, std::move(*ack));
 }
 
 void acks::ask_for_durable(session& s) {
-    if (step_.now < s.acks.next_asking) return;
-    s.acks.next_asking = step_.now.after_ms(limits::ack_at_once_ms / 2);
+    if (step_.now < s.acks.next_request) return;
+    s.acks.next_request = step_.now.after_ms(limits::ack_at_once_ms / 2);
     if (auto ack = s.make_ack(history_.applied(), durability_.confirmed(), true))
         sessions_.send(s, std::move(*ack));
 }
@@ -46,7 +46,7 @@ void acks::ack_at_once(session& s) {
 void acks::on_ack(session& s, const ack_message& ack) {
     if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
     s.take_ack(ack);
-    s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
+    s.interest.has_more = s.interest.has_more || !history_.applied().covers(s.their_applied);
     sessions_.note_durable(s);
     if (ack.waiting) await(s, {s.their_id});
 }
@@ -70,7 +70,7 @@ void acks::tick() {
     if (everybody) next_acks_ = instant::never();
     if (!everybody && !durability_.waits_for_others()) return;
     for (auto& [id, s] : sessions_) {
-        if (s.open && (everybody || step_.now >= s.acks.next_asking)) send(s);
+        if (s.open && (everybody || step_.now >= s.acks.next_request)) send(s);
     }
 }
 
@@ -80,7 +80,7 @@ instant acks::due() const {
     bool relaying = relays();
     for (const auto& [id, s] : sessions_) {
         if (!s.open) continue;
-        if (waiting) out = std::min(out, s.acks.next_asking);
+        if (waiting) out = std::min(out, s.acks.next_request);
         if (relaying && !s.acks.relayed.empty()) out = std::min(out, s.acks.next_relay);
     }
     return out;
@@ -93,16 +93,16 @@ bool acks::relays() const {
     return !membership_.complete_mesh() && membership_.listed().find(options_.name) != nullptr;
 }
 
-void acks::on_relay(session& s, const relay_message& said) {
+void acks::on_relay(session& s, const relay_message& incoming) {
     if (!s.open) return;
-    for (const auto& one : said.confirmed) {
+    for (const auto& one : incoming.confirmed) {
         if (one.origin == ids_.id() && one.counter <= history_.applied().at(ids_.id()))
             lags_.hear_of_unlinked(s.id, one);
     }
-    if (membership_.complete_mesh()) return answer_relay(s, said);
+    if (membership_.complete_mesh()) return answer_relay(s, incoming);
     if (!relays()) return;
     std::vector<replica_id> whose;
-    for (replica_id id : said.awaited) {
+    for (replica_id id : incoming.awaited) {
         auto known = history_.origins().find(id);
         if (id == ids_.id() || known == history_.origins().end()) continue;
         // The question goes only along the way that the changes take. Otherwise it could run in a circle.
@@ -110,7 +110,7 @@ void acks::on_relay(session& s, const relay_message& said) {
         if (way == interests_.ways().end() || way->second == s.name) whose.push_back(id);
     }
     if (!whose.empty()) await(s, whose);
-    for (const auto& one : said.confirmed) {
+    for (const auto& one : incoming.confirmed) {
         if (one.member == options_.name || one.counter > history_.applied().at(one.origin))
             continue;
         if (one.origin == ids_.id()) {
@@ -125,9 +125,9 @@ void acks::on_relay(session& s, const relay_message& said) {
 }
 
 // On a complete mesh, a peer asks only about members with which its own links are broken.
-void acks::answer_relay(session& s, const relay_message& said) {
+void acks::answer_relay(session& s, const relay_message& incoming) {
     relay_message out;
-    for (replica_id id : said.awaited) {
+    for (replica_id id : incoming.awaited) {
         for (const auto& [other_id, other] : sessions_) {
             if (other_id != s.id && other.open)
                 out.confirmed.push_back({other.name, id, other.their_durable.at(id)});
@@ -163,21 +163,21 @@ void acks::relay() {
         if (again) out.awaited = std::move(awaited);
         if (step_.now < s.acks.at_once_until) {
             any = true;
-            auto tell = [&](const std::string& member, replica_id whose, std::uint64_t counter) {
+            auto confirm = [&](const std::string& member, replica_id whose, std::uint64_t counter) {
                 if (member == s.name || counter == 0) return;
-                std::uint64_t& told = s.acks.confirmed[{whose, member}];
-                if (counter <= told) return;
-                told = counter;
+                std::uint64_t& confirmed = s.acks.confirmed[{whose, member}];
+                if (counter <= confirmed) return;
+                confirmed = counter;
                 out.confirmed.push_back({member, whose, counter});
             };
             for (replica_id whose : s.acks.awaits) {
                 for (const auto& [other_id, other] : sessions_) {
                     if (other_id != id && other.open)
-                        tell(other.name, whose, other.their_durable.at(whose));
+                        confirm(other.name, whose, other.their_durable.at(whose));
                 }
                 if (auto known = confirmed_.find(whose); known != confirmed_.end()) {
                     for (const auto& [member, counter] : known->second)
-                        tell(member, whose, counter);
+                        confirm(member, whose, counter);
                 }
             }
         }

@@ -36,7 +36,7 @@ public:
     // More is durable here: peers that wait for it are told at once.
     void on_synced();
     void on_ack(session& s, const ack_message& ack);
-    void on_relay(session& s, const relay_message& said);
+    void on_relay(session& s, const relay_message& incoming);
     // Passes on questions and answers of members without a link.
     void relay();
     // Sends the Acks that are due.
@@ -47,7 +47,7 @@ private:
     void ack_at_once(session& s);
     void await(session& s, const std::vector<replica_id>& whose);
     [[nodiscard]] bool relays() const;
-    void answer_relay(session& s, const relay_message& said);
+    void answer_relay(session& s, const relay_message& incoming);
     [[nodiscard]] std::vector<replica_id> awaited_beyond(const session& s) const;
 
     const replica_options& options_;

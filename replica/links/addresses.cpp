@@ -35,11 +35,11 @@ void addresses::ask(session& s) {
         if (own_address_.asks(s.id, !others(answers), step_.now))
             sessions_.send(s, address_message{own_address_.unknown(), {}, {}});
     } else if (!others(answers) && step_.now.ms_since(s.opened) >= limits::silence_ms_max) {
-        tell_no_address("those that it is linked with run a release that cannot say how");
+        report_no_address("those that it is linked with run a release that cannot say how");
     }
 }
 
-void addresses::tell_no_address(const std::string& why) {
+void addresses::report_no_address(const std::string& why) {
     if (!own_address_.missed()) return;
     step_.report(severity::warning, "member.no_address",
                  "other members cannot dial this one, which listens at " + own_address_.unknown() +
@@ -48,20 +48,20 @@ void addresses::tell_no_address(const std::string& why) {
                      "leads here, start it with --advertise URL");
 }
 
-void addresses::on_address(session& s, const address_message& said) {
+void addresses::on_address(session& s, const address_message& incoming) {
     if (!s.open) return;
-    if (!said.reached.empty()) {
-        if (!own_address_.learn(said.reached)) return;
+    if (!incoming.reached.empty()) {
+        if (!own_address_.learn(incoming.reached)) return;
         step_.report(severity::info, "member.address",
-                     "other members reach this one at " + said.reached + ", as '" + s.name +
+                     "other members reach this one at " + incoming.reached + ", as '" + s.name +
                          "' found");
         membership_.mark(stale::own_entry);
-    } else if (!said.failed.empty()) {
-        tell_no_address(said.failed);
+    } else if (!incoming.failed.empty()) {
+        report_no_address(incoming.failed);
     } else if (peer_entry* entry = sessions_.entry_of(s);
-               entry != nullptr && !said.listens.empty()) {
+               entry != nullptr && !incoming.listens.empty()) {
         if (entry->dialing.connecting || !entry->tries.empty()) return; // the peer asks again
-        std::string from = with_host_of(said.listens, s.url);
+        std::string from = with_host_of(incoming.listens, s.url);
         if (s.dialed && !from.empty()) from = s.url;
         const std::string stated = s.greeting.states.url.value_or("");
         for (const std::string& one : {stated, from}) {

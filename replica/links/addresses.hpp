@@ -29,14 +29,14 @@ public:
     void recall();
     // Asks that peer, if this replica does not know its address and the peer may know it.
     void ask(session& s);
-    void on_address(session& s, const address_message& said);
+    void on_address(session& s, const address_message& incoming);
     // The first URL of `p.tries` was tried. Without an error, it leads to that peer.
     void on_tried(peer_entry& p, const std::optional<error>& why);
     // An open session ended.
     void lost_link(const std::string& url);
 
 private:
-    void tell_no_address(const std::string& why);
+    void report_no_address(const std::string& why);
     void try_next(peer_entry& p);
 
     const replica_options& options_;

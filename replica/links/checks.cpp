@@ -29,8 +29,8 @@ std::string keys_in(const std::vector<range_digest>& ranges) {
     return out.empty() ? "no key: only the sums of all differ" : out;
 }
 
-void tell(step_context& step, const comparison_callback& callback,
-          const result<comparison>& outcome) {
+void answer_caller(step_context& step, const comparison_callback& callback,
+            const result<comparison>& outcome) {
     step.ask(
         answer{[callback, outcome](const result<void>&) { callback(outcome); }, result<void>{}});
 }
@@ -40,7 +40,7 @@ void send(const checks::view& here, const session& s, message what) {
 }
 
 void conclude(step_context& step, state_check& done, const result<comparison>& outcome) {
-    for (const auto& callback : done.whose) tell(step, callback, outcome);
+    for (const auto& callback : done.whose) answer_caller(step, callback, outcome);
     done.counting.reset(); // it holds the copy, too
     step.ask(release_state{std::move(done.copy.objects)});
 }
@@ -76,7 +76,7 @@ void checks::want(step_context& step, session_id with, instant deadline,
                   comparison_callback callback) {
     of_session& its = by_session_[with];
     if (its.waiting.size() >= limits::waiters_max)
-        return tell(step, callback, fail(errc::over_limit, "too many callers wait already"));
+        return answer_caller(step, callback, fail(errc::over_limit, "too many callers wait already"));
     its.waiting.push_back({deadline, std::move(callback)});
 }
 
@@ -93,7 +93,7 @@ std::optional<error> checks::cannot_check(const view& here, const session& s) {
     return std::nullopt;
 }
 
-std::size_t checks::under_way() const {
+std::size_t checks::in_progress() const {
     return static_cast<std::size_t>(
         std::count_if(by_session_.begin(), by_session_.end(),
                       [](const auto& e) { return e.second.running != nullptr; }));
@@ -121,7 +121,7 @@ void checks::begin_check(const view& here, const session& s, of_session& its) {
         whose.push_back(std::move(callback));
     its.wanted = false;
     if (auto why = cannot_check(here, s)) {
-        for (const auto& callback : whose) tell(here.step, callback, fail(*why));
+        for (const auto& callback : whose) answer_caller(here.step, callback, fail(*why));
         return;
     }
     state_check& fresh = freeze(here, s, ++newest_number_);
@@ -130,33 +130,33 @@ void checks::begin_check(const view& here, const session& s, of_session& its) {
     send(here, s, check_message{fresh.number, check_begin{fresh.copy.header.vector()}});
 }
 
-void checks::on_check(const view& here, session& s, const check_message& said) {
+void checks::on_check(const view& here, session& s, const check_message& incoming) {
     state_check* now = find(s.id);
-    if (const auto* begin = std::get_if<check_begin>(&said.step)) {
+    if (const auto* begin = std::get_if<check_begin>(&incoming.step)) {
         bool both_began = now != nullptr && now->began && !now->point;
         if (both_began && here.self < s.their_id) return; // the peer answers our check
         if (now != nullptr && !both_began)
             end_check(here, s, {errc::outdated, "the peer began another"}, false);
         auto why = cannot_check(here, s);
-        if (!why && !both_began && under_way() >= limits::checks_max)
+        if (!why && !both_began && in_progress() >= limits::checks_max)
             why = error{errc::over_limit, "it compares with as many others as it may"};
-        if (why) return send(here, s, check_message{said.number, *why});
-        state_check& its = both_began ? *now : freeze(here, s, said.number);
-        its.number = said.number;
+        if (why) return send(here, s, check_message{incoming.number, *why});
+        state_check& its = both_began ? *now : freeze(here, s, incoming.number);
+        its.number = incoming.number;
         its.began = false;
         send(here, s, check_message{its.number, check_answer{its.copy.header.vector()}});
         return meet(here, s, its, begin->applied);
     }
-    if (now == nullptr || now->number != said.number) return; // one that ended here
-    if (const auto* answered = std::get_if<check_answer>(&said.step)) {
+    if (now == nullptr || now->number != incoming.number) return; // one that ended here
+    if (const auto* answered = std::get_if<check_answer>(&incoming.step)) {
         if (now->began && !now->point) meet(here, s, *now, answered->applied);
-    } else if (const auto* digest = std::get_if<check_digest>(&said.step)) {
+    } else if (const auto* digest = std::get_if<check_digest>(&incoming.step)) {
         if (!now->point || now->theirs) return;
         if (digest->applied_hash != now->point_hash)
             return end_check(here, s, {errc::bad_message, "its digest is of another point"}, true);
         now->theirs = *digest;
         compare(here, s, *now);
-    } else if (const auto* why = std::get_if<error>(&said.step)) {
+    } else if (const auto* why = std::get_if<error>(&incoming.step)) {
         end_check(here, s, {why->code, "there: " + why->detail}, false);
     }
 }
@@ -169,10 +169,10 @@ void checks::meet(const view& here, session& s, state_check& its, const version_
 }
 
 // Ends a check early. With `tell`, the peer learns why.
-void checks::end_check(const view& here, const session& s, const error& why, bool tell) {
+void checks::end_check(const view& here, const session& s, const error& why, bool answer_caller) {
     const state_check* its = find(s.id);
     if (its == nullptr) return;
-    if (tell) send(here, s, check_message{its->number, why});
+    if (answer_caller) send(here, s, check_message{its->number, why});
     finish_check(here, s, early_outcome(*its, why));
 }
 
@@ -188,7 +188,7 @@ void checks::forget(step_context& step, session_id id, const error& why) {
     auto gone = by_session_.extract(id);
     if (gone.empty()) return;
     of_session& its = gone.mapped();
-    for (const auto& [deadline, callback] : its.waiting) tell(step, callback, fail(why));
+    for (const auto& [deadline, callback] : its.waiting) answer_caller(step, callback, fail(why));
     if (its.running) conclude(step, *its.running, early_outcome(*its.running, why));
 }
 
@@ -201,18 +201,18 @@ void checks::forget_all(step_context& step, const error& why) {
 void checks::tick(const view& here) {
     if (by_session_.empty()) return;
     bool slice = here.step.now >= next_slice_;
-    std::size_t sharing = std::max<std::size_t>(under_way(), 1);
+    std::size_t sharing = std::max<std::size_t>(in_progress(), 1);
     for (auto& [id, its] : by_session_) {
         session& s = here.sessions.at(id);
         if (its.running && here.step.now >= its.running->deadline)
             end_check(here, s, {errc::timed_out, overdue(here, *its.running)}, true);
         if (!its.running && (its.wanted || !its.waiting.empty()) &&
-            under_way() < limits::checks_max)
+            in_progress() < limits::checks_max)
             begin_check(here, s, its);
         std::erase_if(its.waiting, [&](const auto& waiter) {
             if (here.step.now < waiter.first) return false;
-            tell(here.step, waiter.second,
-                 fail(errc::timed_out, "its turn did not come: others were compared"));
+            answer_caller(here.step, waiter.second,
+                   fail(errc::timed_out, "its turn did not come: others were compared"));
             return true;
         });
         if (!its.running || !slice || !has_work(*its.running, here.log.end())) continue;
@@ -227,7 +227,7 @@ void checks::tick(const view& here) {
 
 instant checks::due(instant now, log_index log_end) const {
     instant out = instant::never();
-    bool room = under_way() < limits::checks_max;
+    bool room = in_progress() < limits::checks_max;
     for (const auto& [id, its] : by_session_) {
         if (!its.running && room) return now; // it can begin: another one has ended
         if (its.running) out = std::min(out, its.running->deadline);

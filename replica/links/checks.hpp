@@ -51,7 +51,7 @@ public:
     // Heartbeats say that the two states differ: asks for a check that finds the keys.
     void want_keys(session_id with) { by_session_[with].wanted = true; }
 
-    void on_check(const view& here, session& s, const check_message& said);
+    void on_check(const view& here, session& s, const check_message& incoming);
     void on_digests(const view& here, session& s, const digests_message& digests);
     void on_log_read(const view& here, const log_read& read);
     // Begins the checks that wait, and advances the running ones by a slice.
@@ -75,7 +75,7 @@ private:
     };
 
     [[nodiscard]] static std::optional<error> cannot_check(const view& here, const session& s);
-    [[nodiscard]] std::size_t under_way() const;
+    [[nodiscard]] std::size_t in_progress() const;
     [[nodiscard]] state_check* find(session_id id) const;
     [[nodiscard]] state_check& freeze(const view& here, const session& s, std::uint64_t number);
     void begin_check(const view& here, const session& s, of_session& its);

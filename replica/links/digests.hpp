@@ -33,11 +33,11 @@ public:
     [[nodiscard]] instant compared() const { return digest_compared_; }
 
     // As in `checks`.
-    void on_check(session& s, const check_message& said) {
-        checks_.on_check(for_checks(), s, said);
+    void on_check(session& s, const check_message& incoming) {
+        checks_.on_check(for_checks(), s, incoming);
     }
-    void on_digests(session& s, const digests_message& said) {
-        checks_.on_digests(for_checks(), s, said);
+    void on_digests(session& s, const digests_message& incoming) {
+        checks_.on_digests(for_checks(), s, incoming);
     }
     void on_log_read(const log_read& read) { checks_.on_log_read(for_checks(), read); }
     void tick() { checks_.tick(for_checks()); }

@@ -60,7 +60,7 @@ void forks::end_doubt(session& s) {
 void forks::ask_again(session& s) {
     s.state.below_floor = interests_.below_floor(s);
     sessions_.note_durable(s);
-    if (s.asking.asked_once || !s.stands_still()) interests_.refresh();
+    if (s.interest.asked_once || !s.stands_still()) interests_.refresh();
     step_.again();
 }
 
@@ -81,11 +81,11 @@ bool forks::found(session& s, replica_id which, const error& why) {
     s.fork.judged = false;
     history_.drop_orphans([&](session_id from) { return from == s.id; }, instant::never());
     ask_again(s);
-    fork_message said{fork_message::step::found};
+    fork_message evidence{fork_message::step::found};
     for (replica_id each : s.fork.origins)
-        said.verdicts.set(each, 1 + verdict_on(history_.state(), each));
-    bool has_verdict = said.verdicts.at(which) > 1;
-    if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(said));
+        evidence.verdicts.set(each, 1 + verdict_on(history_.state(), each));
+    bool has_verdict = evidence.verdicts.at(which) > 1;
+    if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(evidence));
     step_.ask(mend{s.id});
     return has_verdict || stop_spreading(which, why);
 }
@@ -112,28 +112,29 @@ bool forks::loses_to(const session& s) const {
     return newer_there;
 }
 
-void forks::on_message(session& s, const fork_message& said) {
+void forks::on_message(session& s, const fork_message& evidence) {
     using step = fork_message::step;
-    switch (said.what) {
+    switch (evidence.what) {
         case step::found:
-            s.fork.their_verdicts.join(said.verdicts);
+            s.fork.their_verdicts.join(evidence.verdicts);
             s.fork.judged = false;
             step_.ask(mend{s.id});
-            for (const auto& e : said.verdicts.entries()) {
+            for (const auto& e : evidence.verdicts.entries()) {
                 if (!found_at(s, e.replica)) return;
             }
             return;
         case step::ask:
-            return step_.ask(compare_log{s.id, said.points, compare_log::kind::question});
+            return step_.ask(compare_log{s.id, evidence.points, compare_log::kind::question});
         case step::void_runs:
             ++s.fork.compares;
             ask_again(s);
-            return step_.ask(compare_log{s.id, said.points, compare_log::kind::verdicts});
-        case step::answer: return step_.ask(mend{s.id, said});
+            return step_.ask(compare_log{s.id, evidence.points, compare_log::kind::verdicts});
+        case step::answer: return step_.ask(mend{s.id, evidence});
         case step::wants_state:
         case step::takes_state:
             history_.seal();
-            s.fork.gives_state = said.what == step::takes_state || ids_.forked() == replica_id{};
+            s.fork.gives_state =
+                evidence.what == step::takes_state || ids_.forked() == replica_id{};
             s.greeting.our_end = history_.tail().end();
             return;
     }
@@ -174,7 +175,7 @@ bool forks::check_hello(session& s, const hello_message& hello) {
         }
         if (findings[i] == finding::same) {
             // A power cut can take an area's note that these have left.
-            ids_.note_given({theirs.origin, theirs.counter}, s.name);
+            ids_.note_sent({theirs.origin, theirs.counter}, s.name);
             continue;
         }
         std::ranges::copy(void_runs_of(history_.state(), theirs.origin),

@@ -63,7 +63,7 @@ void handshake::on_link_up(const link_up& up) {
     s.certified = up.certified;
     s.opened = s.last_heard = step_.now;
     s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
-    s.asking.next_repair = step_.now.after_ms(limits::repair_ms);
+    s.interest.next_repair = step_.now.after_ms(limits::repair_ms);
     session& kept = sessions_.add(std::move(s));
     // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
@@ -111,8 +111,8 @@ hello_message handshake::make_hello() const {
 
 void handshake::greet(session& s) {
     if (std::exchange(s.greeting.greeted, true)) return;
-    s.greeting.told_floor = history_.floor();
-    s.beats.told_formats = formats_.revision();
+    s.greeting.sent_floor = history_.floor();
+    s.beats.sent_formats = formats_.revision();
     hello_message hello = make_hello();
     hello.named = sessions_.is_named_peer(s);
     sessions_.send(s, std::move(hello));
@@ -139,7 +139,7 @@ void handshake::on_hello(session& s, const hello_message& hello) {
         if (!knows_removals) return refuse(s, removal_of_member(hello.name));
         greet(s);
         s.greeting.held = hello;
-        return removals_.tell(s);
+        return removals_.notify(s);
     }
     old_members_.learn(s, hello);
     if (duplicates_.found(hello, sessions_.all(), step_.now)) return refuse_duplicate_ids(s, hello);
@@ -317,9 +317,9 @@ void handshake::open(session& s, const hello_message& hello) {
 
 // ---- URLs that lead elsewhere
 
-void handshake::hear_tried(session& s, const message& said) {
+void handshake::hear_tried(session& s, const message& incoming) {
     peer_entry* entry = sessions_.entry_of(s);
-    const auto* hello = std::get_if<hello_message>(&said);
+    const auto* hello = std::get_if<hello_message>(&incoming);
     const session* asks =
         entry != nullptr && entry->session ? sessions_.find(*entry->session) : nullptr;
     bool there =

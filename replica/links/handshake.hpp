@@ -48,7 +48,7 @@ public:
     void on_dial_failed(const dial_failed& failed);
     void on_hello(session& s, const hello_message& hello);
     // The first message on a link that was dialed only to try a URL.
-    void hear_tried(session& s, const message& said);
+    void hear_tried(session& s, const message& incoming);
 
 private:
     [[nodiscard]] hello_message make_hello() const;

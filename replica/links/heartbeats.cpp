@@ -22,7 +22,7 @@ std::int64_t beat_ms(std::size_t links) {
                               : std::int64_t{limits::heartbeat_ms};
 }
 
-version_vector said_in_answer(const session& s, const version_vector& applied, bool sparing) {
+version_vector vector_for_answer(const session& s, const version_vector& applied, bool sparing) {
     if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
     auto grown = applied.above(s.acks.reported_applied);
     version_vector out;
@@ -55,20 +55,20 @@ void heartbeats::send(session& s, std::uint64_t pong) {
     beat.clocks = {step_.wall_ms, clocks_.last(), 0, 0, {}};
     if (pong != 0)
         beat.applied =
-            said_in_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
+            vector_for_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
     if (pong == 0) {
         s.beats.pinged = step_.now;
         beat.clocks = clocks_.report();
         std::uint64_t hash = hash_of_vector(history_.applied());
-        bool told = std::exchange(s.beats.told_applied, hash) == hash;
-        if (!told || links_for_pace(s) <= few_links) beat.applied = history_.applied();
+        bool sent = std::exchange(s.beats.sent_applied, hash) == hash;
+        if (!sent || links_for_pace(s) <= few_links) beat.applied = history_.applied();
         if (history_.own().is_sealed()) {
             beat.applied_hash = hash;
             beat.digest = history_.objects().digest().words;
         }
     }
-    std::uint64_t told = std::exchange(s.beats.told_formats, formats_.revision());
-    if (told != formats_.revision()) beat.formats = formats_.stated(told);
+    std::uint64_t sent = std::exchange(s.beats.sent_formats, formats_.revision());
+    if (sent != formats_.revision()) beat.formats = formats_.stated(sent);
     sessions_.send(s, std::move(beat));
 }
 
@@ -76,7 +76,7 @@ void heartbeats::send(session& s, std::uint64_t pong) {
 // digests are compared.
 void heartbeats::tick(session& s) {
     if (s.beats.next_heartbeat == instant::never() &&
-        s.beats.told_applied != hash_of_vector(history_.applied()))
+        s.beats.sent_applied != hash_of_vector(history_.applied()))
         s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
     if (step_.now < s.beats.next_heartbeat) return;
     send(s, 0);
@@ -103,7 +103,7 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     old_members_.hear(beat.formats);
     if (beat.ping == 0) return;
     if (options_.area.empty()) clocks_.hear(s.name, beat.clocks);
-    s.asking.has_more = s.asking.has_more || !history_.applied().covers(s.their_applied);
+    s.interest.has_more = s.interest.has_more || !history_.applied().covers(s.their_applied);
     s.lag.probe_stale = true;
     send(s, beat.ping);
     if (links_for_pace(s) > few_links &&

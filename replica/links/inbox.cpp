@@ -38,23 +38,23 @@ void inbox::on_received(const received& got) {
 }
 
 template <class Message>
-void inbox::deliver(session& s, const Message& said) {
+void inbox::deliver(session& s, const Message& incoming) {
     // clang-format off
-    if constexpr (std::same_as<Message, hello_message>) handshake_.on_hello(s, said);
-    if constexpr (std::same_as<Message, interest_message>) sender_.on_interest(s, said);
-    if constexpr (std::same_as<Message, runs_message>) receiver_.on_runs(s, said);
-    if constexpr (std::same_as<Message, ack_message>) acks_.on_ack(s, said);
-    if constexpr (std::same_as<Message, relay_message>) acks_.on_relay(s, said);
-    if constexpr (std::same_as<Message, removals_message>) removals_.on_removals(s, said);
-    if constexpr (std::same_as<Message, address_message>) addresses_.on_address(s, said);
-    if constexpr (std::same_as<Message, heartbeat_message>) heartbeats_.on_heartbeat(s, said);
-    if constexpr (std::same_as<Message, notice_message>) on_notice(s, said);
-    if constexpr (std::same_as<Message, digests_message>) digests_.on_digests(s, said);
-    if constexpr (std::same_as<Message, check_message>) digests_.on_check(s, said);
-    if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, said);
-    if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, said);
-    if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, said);
-    if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, said);
+    if constexpr (std::same_as<Message, hello_message>) handshake_.on_hello(s, incoming);
+    if constexpr (std::same_as<Message, interest_message>) sender_.on_interest(s, incoming);
+    if constexpr (std::same_as<Message, runs_message>) receiver_.on_runs(s, incoming);
+    if constexpr (std::same_as<Message, ack_message>) acks_.on_ack(s, incoming);
+    if constexpr (std::same_as<Message, relay_message>) acks_.on_relay(s, incoming);
+    if constexpr (std::same_as<Message, removals_message>) removals_.on_removals(s, incoming);
+    if constexpr (std::same_as<Message, address_message>) addresses_.on_address(s, incoming);
+    if constexpr (std::same_as<Message, heartbeat_message>) heartbeats_.on_heartbeat(s, incoming);
+    if constexpr (std::same_as<Message, notice_message>) on_notice(s, incoming);
+    if constexpr (std::same_as<Message, digests_message>) digests_.on_digests(s, incoming);
+    if constexpr (std::same_as<Message, check_message>) digests_.on_check(s, incoming);
+    if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, incoming);
+    if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, incoming);
+    if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, incoming);
+    if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, incoming);
     // clang-format on
     // An unknown message of a newer peer is passed over.
 }

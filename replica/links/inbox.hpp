@@ -29,7 +29,7 @@ public:
 
 private:
     template <class Message>
-    void deliver(session& s, const Message& said);
+    void deliver(session& s, const Message& incoming);
 
     void on_notice(session& s, const notice_message& notice);
 

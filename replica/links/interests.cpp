@@ -57,7 +57,7 @@ void interests::refresh() {
         interest_message want;
         std::set<replica_id>& found_here = found_at[id];
         found_here.insert(s.their_id);
-        bool all = s.asking.repairing || takes_all_;
+        bool all = s.interest.repairing || takes_all_;
         want.only_own = !all && &s != rest && found_here.size() == 1;
         if (!all && !want.only_own) {
             std::set<replica_id> elsewhere;
@@ -76,20 +76,20 @@ void interests::refresh() {
             if (want.except.size() > limits::vector_entries_max)
                 want.except.resize(limits::vector_entries_max);
         }
-        want.resend = s.asking.ask_resend;
-        bool same = s.asking.asked_once && !want.resend &&
-                    want.only_own == s.asking.asked.only_own &&
-                    want.except == s.asking.asked.except;
+        want.resend = s.interest.ask_resend;
+        bool same = s.interest.asked_once && !want.resend &&
+                    want.only_own == s.interest.asked.only_own &&
+                    want.except == s.interest.asked.except;
         if (same) continue;
-        s.asking.ask_resend = false;
-        s.asking.asked_once = true;
-        s.asking.asked = want;
+        s.interest.ask_resend = false;
+        s.interest.asked_once = true;
+        s.interest.asked = want;
         want.applied = history_.applied();
         sessions_.send(s, std::move(want));
     }
 }
 
-bool interests::look_for_repair(session& s) {
+bool interests::check_for_repair(session& s) {
     bool changed = false;
     if (s.state.below_floor && !below_floor(s)) {
         s.state.below_floor = false;
@@ -97,25 +97,25 @@ bool interests::look_for_repair(session& s) {
     }
     bool waits = history_.held().waits_for(
         s.id, {step_.now.ns - std::int64_t{limits::repair_ms} * 1'000'000});
-    if (waits != s.asking.repairing) {
-        s.asking.repairing = waits;
+    if (waits != s.interest.repairing) {
+        s.interest.repairing = waits;
         changed = true;
     }
     // The peer had more of an origin at the last look, and nothing of that origin came since: from now on
     // this peer is asked for it.
-    for (const auto& e : s.asking.lacked.entries()) {
+    for (const auto& e : s.interest.lacked.entries()) {
         std::uint64_t have = history_.applied().at(e.replica);
-        bool stands_still = have < e.counter && have == s.asking.lacked_at.at(e.replica);
-        bool unreadable = s.asking.unreadable.contains(e.replica);
+        bool stands_still = have < e.counter && have == s.interest.lacked_at.at(e.replica);
+        bool unreadable = s.interest.unreadable.contains(e.replica);
         if (!stands_still || unreadable || s.state.below_floor || s.asked_for(e.replica)) continue;
         source_of_[e.replica] = s.id;
         changed = true;
     }
-    s.asking.has_more = false;
-    s.asking.lacked = {};
+    s.interest.has_more = false;
+    s.interest.lacked = {};
     for (const auto& e : s.their_applied.above(history_.applied()))
-        s.asking.lacked.advance(e.replica, e.counter);
-    s.asking.lacked_at = history_.applied();
+        s.interest.lacked.advance(e.replica, e.counter);
+    s.interest.lacked_at = history_.applied();
     // The peer's own changes came through another peer while it had no link. Once none of them is missing, it
     // sends them itself again.
     auto sourced = source_of_.find(s.their_id);
@@ -126,13 +126,13 @@ bool interests::look_for_repair(session& s) {
         if (!lacked) source_of_.erase(sourced);
         changed = changed || !lacked;
     }
-    return changed || (s.asking.ask_resend && !durability_.disk_full());
+    return changed || (s.interest.ask_resend && !durability_.disk_full());
 }
 
 bool interests::may_need_repair(const session& s) const {
     if (s.stands_still()) return false;
-    return s.asking.has_more || !s.asking.lacked.empty() || s.asking.repairing ||
-           s.asking.ask_resend || s.state.below_floor || history_.held().runs() > 0;
+    return s.interest.has_more || !s.interest.lacked.empty() || s.interest.repairing ||
+           s.interest.ask_resend || s.state.below_floor || history_.held().runs() > 0;
 }
 
 } // namespace weft

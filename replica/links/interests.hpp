@@ -28,8 +28,8 @@ public:
     // Sends an Interest to each peer that is to send something else than before.
     void refresh();
     // Looks whether the peer has something that does not come here. True if `refresh` is due.
-    [[nodiscard]] bool look_for_repair(session& s);
-    // Whether look_for_repair has something to look at.
+    [[nodiscard]] bool check_for_repair(session& s);
+    // Whether check_for_repair has something to look at.
     [[nodiscard]] bool may_need_repair(const session& s) const;
     // Whether we need the peer's state: it has operations that we lack and that its log no longer holds, or
     // it is to give us a whole area.

@@ -62,8 +62,8 @@ void old_members::formats_changed() {
     step_.store_identity();
     std::int64_t together_ms =
         std::max<std::int64_t>(100, std::int64_t{10} * static_cast<std::int64_t>(sessions_.size()));
-    instant at = std::max(step_.now, next_formats_told_);
-    if (at == step_.now) next_formats_told_ = step_.now.after_ms(together_ms);
+    instant at = std::max(step_.now, next_formats_at_);
+    if (at == step_.now) next_formats_at_ = step_.now.after_ms(together_ms);
     for (auto& [id, s] : sessions_) s.beats.next_heartbeat = std::min(s.beats.next_heartbeat, at);
 }
 

@@ -49,7 +49,7 @@ private:
 
     // Formats that are learned before this time are told together, at this time.
     std::uint64_t seen_news_ = 0; // membership::news
-    instant next_formats_told_;
+    instant next_formats_at_;
 };
 
 } // namespace weft

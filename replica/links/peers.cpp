@@ -121,7 +121,7 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     // Full jitter above the smallest delay, so that peers of a lost hub do not come back at once.
     constexpr std::int64_t removal_ms = 60'000;
     bool removed =
-        membership_.told_removal() && step_.now.ms_since(*membership_.told_removal()) < removal_ms;
+        membership_.removed_at() && step_.now.ms_since(*membership_.removed_at()) < removal_ms;
     // A removed member dials seldom, and is dialed seldom.
     bool seldom = removed || entry.plan.calls_until != instant{};
     std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
@@ -162,7 +162,7 @@ void peers::note_away(peer_entry& entry, bool away) {
 }
 
 void peers::check_initial_sync() {
-    if (!initial_sync_.looks()) return;
+    if (!initial_sync_.polls()) return;
     initial_sync::dialed_peers dialed;
     bool met_one = std::any_of(begin(), end(), [](auto& p) { return p.ever_open; });
     for (const peer_entry& p : *this) { // also a paused one, which may have something
@@ -171,7 +171,7 @@ void peers::check_initial_sync() {
         dialed.unanswered =
             dialed.unanswered || !met_one || (!p.session && !p.paused && !p.was_tried());
     }
-    if (initial_sync_.look(history_.applied(), dialed)) membership_.mark(stale::own_entry);
+    if (initial_sync_.poll(history_.applied(), dialed)) membership_.mark(stale::own_entry);
 }
 
 // If nobody listens at any address, this may as well be the first member of its cluster.

@@ -24,7 +24,7 @@ void progress_watch::wait_for_linked(const version_vector& here, instant now, in
 subscription_id progress_watch::subscribe(progress_callback callback) {
     subscription_id id{next_subscriber_++};
     subscribers_[id] = std::move(callback);
-    told_.clear(); // the new one is told how it stands
+    notified_.clear(); // the new one is told how it stands
     return id;
 }
 
@@ -65,7 +65,7 @@ bool progress_watch::reached(waiter& one, const std::vector<session*>& with,
     return false;
 }
 
-void progress_watch::look(step_context& step, std::map<session_id, session>& sessions,
+void progress_watch::poll(step_context& step, std::map<session_id, session>& sessions,
                           const peer_table& peers, const version_vector& applied) {
     if (!is_watched()) return;
     bool linking = std::any_of(peers.begin(), peers.end(), [](const peer_entry& p) {
@@ -97,7 +97,7 @@ void progress_watch::look(step_context& step, std::map<session_id, session>& ses
     for (const auto& [id, s] : sessions) {
         if (!s.open) continue;
         peer_progress now{s.name, s.their_applied.covers(applied), applied.covers(s.their_applied)};
-        peer_progress& before = told_[s.name];
+        peer_progress& before = notified_[s.name];
         bool news = (now.has_all && !before.has_all) || (now.gave_all && !before.gave_all);
         before = now;
         if (!news) continue;

@@ -35,7 +35,7 @@ public:
     void unsubscribe(subscription_id id) { subscribers_.erase(id); }
 
     // At the end of a step.
-    void look(step_context& step, std::map<session_id, session>& sessions, const peer_table& peers,
+    void poll(step_context& step, std::map<session_id, session>& sessions, const peer_table& peers,
               const version_vector& applied);
     [[nodiscard]] instant deadline() const;
     // Ends all waits with this error.
@@ -64,7 +64,7 @@ private:
     version_vector started_with_;
     std::list<waiter> waiting_;
     std::map<subscription_id, progress_callback> subscribers_;
-    std::map<std::string, peer_progress> told_;
+    std::map<std::string, peer_progress> notified_;
     // Starts high, so that the ids differ from those of other subscriptions.
     std::uint64_t next_subscriber_ = std::uint64_t{1} << 62U;
 };

@@ -18,9 +18,9 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         s.flow.taken_bytes += run.view.size();
         // Events for subscribers carry whole paths, which a run does not repeat. So a small frame may need
         // much memory.
-        if (durability_.disk_full() || history_.much_to_tell() || s.stands_still() ||
+        if (durability_.disk_full() || history_.has_many_events() || s.stands_still() ||
             forks_.mends()) {
-            s.asking.ask_resend = true;
+            s.interest.ask_resend = true;
             continue;
         }
         s.flow.last_run_at = step_.now;
@@ -34,13 +34,13 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         }
         s.flow.saved_bytes += header->saved_bytes(run.view.size());
         s.known.advance(header->origin, header->end - 1); // it need not come back
-        if (s.asking.unreadable.contains(header->origin)) continue;
+        if (s.interest.unreadable.contains(header->origin)) continue;
         auto taken = history_.take(*header, run);
         if (!taken) {
             if (!on_refused_run(s, header->origin, taken.error())) return;
             continue;
         }
-        if (taken->ahead) tell_clock_ahead(header->origin);
+        if (taken->ahead) notify_clock_ahead(header->origin);
         if (taken->what == run_outcome::applied) {
             if (entry != nullptr) entry->traffic.changes_in += header->changes;
             session_id link = s.id;
@@ -51,12 +51,12 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         } else {
             forks_.note_more(s, header->origin, header->end - 1);
             if (history_.hold_back(*header, {run, s.id, step_.now, taken->missing})) continue;
-            s.asking.ask_resend = true;
-            s.asking.repairing = true;
+            s.interest.ask_resend = true;
+            s.interest.repairing = true;
         }
     }
     if (step_.now < s.acks.at_once_until) durability_.ask_for_sync();
-    // interests::look_for_repair asks again for runs that were dropped. Asking at once would loop without a
+    // interests::check_for_repair asks again for runs that were dropped. Asking at once would loop without a
     // pause if the peer has more than can be held back.
     // An area that is catching up acknowledges at once, because other areas wait for it.
     bool hurries = !options_.area.empty() && !s.caught_up;
@@ -71,7 +71,7 @@ void receiver::on_runs(session& s, const runs_message& runs) {
 bool receiver::on_refused_run(session& s, replica_id origin_id, const error& why) {
     if (why.code == errc::dot_reused) return forks_.found(s, origin_id, why);
     // A run that does not decode may have been damaged by this peer: others may have it whole.
-    s.asking.unreadable.insert(origin_id);
+    s.interest.unreadable.insert(origin_id);
     bool newer = s.greeting.reads > format_level;
     sessions_.block(
         s, newer ? error{errc::incompatible, "it is of a newer release, and sends what this one "
@@ -84,7 +84,7 @@ bool receiver::on_refused_run(session& s, replica_id origin_id, const error& why
 void receiver::retry_held_back() {
     history_.retry_held_back(
         [this](session_id from, const run_header& header, const result<taken_run>& taken) {
-            if (taken && taken->ahead) tell_clock_ahead(header.origin);
+            if (taken && taken->ahead) notify_clock_ahead(header.origin);
             session* s = sessions_.find(from);
             if (s == nullptr) return;
             if (!taken) return (void)on_refused_run(*s, header.origin, taken.error());
@@ -94,7 +94,7 @@ void receiver::retry_held_back() {
         });
 }
 
-void receiver::tell_clock_ahead(replica_id whose) {
+void receiver::notify_clock_ahead(replica_id whose) {
     for (const auto& [id, s] : sessions_) {
         if (!s.open || s.their_id != whose) continue;
         sessions_.send(
@@ -107,7 +107,7 @@ void receiver::tell_clock_ahead(replica_id whose) {
 
 void receiver::on_brought(const brought_runs& brought) {
     const bundle_content& from = brought.what;
-    brought_runs::answer& out = *brought.said;
+    brought_runs::answer& out = *brought.answer_box;
     auto refuse = [&](errc code, std::string why) { out.refused = error{code, std::move(why)}; };
     if (from.cluster != options_.cluster) {
         std::string own = options_.cluster;
@@ -147,7 +147,7 @@ void receiver::on_brought(const brought_runs& brought) {
         history_.parts().let_through(header->joint ? header->joint->number : 0,
                                      [&] { taken = history_.take(*header, run); });
         if (!taken) return refuse(taken.error().code, taken.error().detail);
-        if (taken->ahead) tell_clock_ahead(header->origin);
+        if (taken->ahead) notify_clock_ahead(header->origin);
         if (taken->what == run_outcome::applied) {
             out.changes += header->changes;
             history_.retry_soon();

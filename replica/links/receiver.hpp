@@ -38,7 +38,7 @@ public:
 
 private:
     [[nodiscard]] bool on_refused_run(session& s, replica_id origin_id, const error& why);
-    void tell_clock_ahead(replica_id whose);
+    void notify_clock_ahead(replica_id whose);
 
     const replica_options& options_;
     step_context& step_;

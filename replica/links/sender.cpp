@@ -15,8 +15,8 @@ sender::sender(const replica_options& options, step_context& step, const member_
       history_(history), snapshots_(snapshots), membership_(membership), sessions_(sessions),
       forks_(forks), old_members_(old_members), heartbeats_(heartbeats) {}
 
-void sender::on_interest(session& s, const interest_message& said) {
-    s.take_interest(said);
+void sender::on_interest(session& s, const interest_message& incoming) {
+    s.take_interest(incoming);
     s.sending.cursor = std::min(s.sending.cursor, first_lacked(s));
 }
 
@@ -151,7 +151,7 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
     batch.runs.push_back(run.bytes);
     batch_bytes += run.bytes.view.size();
     s.known.advance(run.origin, run.end - 1);
-    ids_.note_given({run.origin, run.end - 1}, s.name);
+    ids_.note_sent({run.origin, run.end - 1}, s.name);
     s.flow.saved_bytes += run.saved_bytes;
     return true;
 }
@@ -160,7 +160,7 @@ void sender::send_runs(session& s, runs_message& batch, std::uint64_t changes) {
     if (batch.runs.empty()) return;
     // Tells first which formats members read. Otherwise a member whose changes come would seem to be of an
     // old release.
-    if (s.beats.told_formats != formats_.revision()) heartbeats_.send(s, 0);
+    if (s.beats.sent_formats != formats_.revision()) heartbeats_.send(s, 0);
     for (const shared_bytes& run : batch.runs) {
         sessions_.hand_to_link(s, run.view.size());
         s.flow.sent_bytes += run.view.size();

@@ -28,7 +28,7 @@ public:
            heartbeats& heartbeats);
 
     // The peer says what it wants on this link.
-    void on_interest(session& s, const interest_message& said);
+    void on_interest(session& s, const interest_message& incoming);
     // Sends what the peer lacks, as far as the link has room.
     void pump(session& s);
     // Runs that `pump` asked the log for.

@@ -18,20 +18,20 @@ bool session::wants(replica_id origin, replica_id self) const {
 }
 
 bool session::asked_for(replica_id origin) const {
-    return admitted(asking.asked, origin, their_id);
+    return admitted(interest.asked, origin, their_id);
 }
 
 std::size_t session::vector_bytes() const {
     std::size_t entries = 0;
     for (const version_vector* each :
-         {&greeting.told_floor, &greeting.their_start, &greeting.our_start, &greeting.their_floor,
-          &sending.interest.applied, &known, &asking.asked.applied, &acks.reported_applied,
-          &acks.reported_durable, &their_applied, &their_durable, &asking.lacked, &asking.lacked_at,
-          &fork.lacked_past, &lag.probe}) {
+         {&greeting.sent_floor, &greeting.their_start, &greeting.our_start, &greeting.their_floor,
+          &sending.interest.applied, &known, &interest.asked.applied, &acks.reported_applied,
+          &acks.reported_durable, &their_applied, &their_durable, &interest.lacked,
+          &interest.lacked_at, &fork.lacked_past, &lag.probe}) {
         entries += each->size();
     }
     return entries * sizeof(version_vector::entry) +
-           (sending.interest.except.size() + asking.asked.except.size() + greeting.rights.size() +
+           (sending.interest.except.size() + interest.asked.except.size() + greeting.rights.size() +
             greeting.claims.size()) *
                sizeof(replica_id);
 }

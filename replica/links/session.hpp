@@ -16,7 +16,7 @@ namespace weft {
 // The two Hellos of a session. Of `handshake`.
 struct session_greeting {
     bool greeted = false;      // our Hello was sent
-    version_vector told_floor; // the floor in our Hello
+    version_vector sent_floor; // the floor in our Hello
     version_vector our_start;  // what we had applied at the peer's Hello
     log_index our_end{};       // of our log then
     // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state
@@ -24,7 +24,7 @@ struct session_greeting {
     bool gives_whole = false;
     // The Hello of a removed member, until the member has told its own list of removals.
     std::optional<hello_message> held;
-    bool told_removals = false;
+    bool sent_removals = false;
 
     // What the peer said.
     std::uint64_t nonce = 0;
@@ -97,7 +97,7 @@ struct session_state {
 };
 
 // What the peer is asked for. Of `interests`.
-struct session_asking {
+struct session_interest {
     interest_message asked; // the Interest that we sent last
     bool asked_once = false;
     bool ask_resend = false; // a run from here was dropped
@@ -115,7 +115,7 @@ struct session_acks {
     std::uint64_t reported_bytes = 0;
     version_vector reported_applied;
     version_vector reported_durable;
-    instant next_asking; // when the peer is told again that somebody here waits for its disk
+    instant next_request; // when the peer is told again that somebody here waits for its disk
 
     // Until `at_once_until`, a caller at the peer, or behind it, waits for changes of the ids in `awaits` to
     // be durable.
@@ -136,8 +136,8 @@ struct session_beats {
     // answered that ping before it stated its vector.
     instant stated;
     std::int64_t rtt_us = 0;
-    std::uint64_t told_applied = 0; // hash of the vector that the newest heartbeat had
-    std::uint64_t told_formats = 0; // member_formats::revision when the formats were told last
+    std::uint64_t sent_applied = 0; // hash of the vector that the newest heartbeat had
+    std::uint64_t sent_formats = 0; // member_formats::revision when the formats were told last
 };
 
 // Since when the peer lacks something. Of `lags`.
@@ -180,7 +180,7 @@ struct session {
     session_sending sending;
     session_fork fork;
     session_state state;
-    session_asking asking;
+    session_interest interest;
     session_acks acks;
     session_beats beats;
     session_lag lag;

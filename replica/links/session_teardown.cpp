@@ -16,21 +16,21 @@ session_teardown::session_teardown(step_context& step, clocks& clocks, const his
     : step_(step), clocks_(clocks), history_(history), membership_(membership), peers_(peers),
       sessions_(sessions), interests_(interests), addresses_(addresses), digests_(digests) {}
 
-void session_teardown::drop(session_id id, const error& why, bool tell) {
+void session_teardown::drop(session_id id, const error& why, bool notifies_peer) {
     session* s = sessions_.find(id);
     if (s == nullptr) return;
-    if (tell) sessions_.send(*s, notice_message{why.code, why.detail, true});
+    if (notifies_peer) sessions_.send(*s, notice_message{why.code, why.detail, true});
     step_.ask(close_link{id});
     forget(id, why);
 }
 
 void session_teardown::drop_those(const std::function<bool(const session&)>& chosen,
-                                  const error& why, bool tell) {
+                                  const error& why, bool notifies_peer) {
     std::vector<session_id> all;
     for (const auto& [id, s] : sessions_) {
         if (chosen(s)) all.push_back(id);
     }
-    for (session_id id : all) drop(id, why, tell);
+    for (session_id id : all) drop(id, why, notifies_peer);
 }
 
 void session_teardown::drop_all(const error& why) {

@@ -21,9 +21,10 @@ public:
                      addresses& addresses, digests& digests);
 
     // Closes a session from this side. With `tell`, the peer learns why first.
-    void drop(session_id id, const error& why, bool tell);
+    void drop(session_id id, const error& why, bool notifies_peer);
     // Closes every session that `chosen` is true of.
-    void drop_those(const std::function<bool(const session&)>& chosen, const error& why, bool tell);
+    void drop_those(const std::function<bool(const session&)>& chosen, const error& why,
+                    bool notifies_peer);
     // Says nothing to the peers.
     void drop_all(const error& why);
     // Closes the sessions whose version vectors take most, until all fit into their budget.

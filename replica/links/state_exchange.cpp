@@ -111,7 +111,7 @@ void state_exchange::tick() {
 
 bool state_exchange::left_behind(const session& s) const {
     return s.open && !s.stands_still() && !s.known.covers(history_.floor()) &&
-           s.known.covers(s.greeting.told_floor);
+           s.known.covers(s.greeting.sent_floor);
 }
 
 // Why this peer gets no state of ours, for now or for good. A state holds the same operations as runs, so
@@ -173,7 +173,7 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     }
     if (s.state.serving != ref) {
         for (const auto& e : history_.applied().entries())
-            ids_.note_given({e.replica, e.counter}, s.name);
+            ids_.note_sent({e.replica, e.counter}, s.name);
     }
     s.state.serving = ref;
     s.state.last_served_at = step_.now;

@@ -65,15 +65,15 @@ void watchdog::tick() {
         }
         heartbeats_.tick(s);
         lags_.probe(s);
-        if (step_.now < s.asking.next_repair) continue;
-        s.asking.next_repair = step_.now.after_ms(limits::repair_ms);
+        if (step_.now < s.interest.next_repair) continue;
+        s.interest.next_repair = step_.now.after_ms(limits::repair_ms);
         if (exchange_.left_behind(s)) {
             lost.emplace_back(id, error{errc::closed,
                                         "our log does not reach back to it any more; it comes back "
                                         "and fetches the state"});
             continue;
         }
-        refresh = interests_.look_for_repair(s) || refresh;
+        refresh = interests_.check_for_repair(s) || refresh;
     }
     for (const auto& [id, why] : lost) teardown_.drop(id, why, false);
     for (session_id id : taking_nothing) {
@@ -95,7 +95,7 @@ instant watchdog::due() const {
         if (s.open) {
             out = std::min({out, s.beats.next_heartbeat, sessions_.stalls_at(s)});
             if (interests_.may_need_repair(s) || exchange_.left_behind(s))
-                out = std::min(out, s.asking.next_repair);
+                out = std::min(out, s.interest.next_repair);
         }
         out = std::min(out, s.doubted ? s.doubted->after_ms(doubt_ms) : doubted_from(s));
     }

@@ -34,7 +34,7 @@ result<subscription_id> messages::subscribe(listener callback) {
         return fail(errc::over_limit, "messages have " + std::to_string(subscribers_.size()) +
                                           " subscriptions already: end one first");
     }
-    tell(); // what was published before is for the earlier subscribers
+    notify(); // what was published before is for the earlier subscribers
     subscription_id id{next_subscriber_++};
     subscribers_[id] = std::make_shared<const listener>(std::move(callback));
     return id;
@@ -131,7 +131,7 @@ void messages::tick() {
     while (!queue_.empty() && step_.now.ms_since(queue_.front().made) >= limits::message_age_ms_max)
         drop_first();
     if (step_.now >= expects_copies_until_) expects_copies_until_ = instant::never();
-    tell();
+    notify();
 }
 
 instant messages::due() const {
@@ -139,7 +139,7 @@ instant messages::due() const {
     return queue_.front().made.after_ms(limits::message_age_ms_max);
 }
 
-void messages::tell() {
+void messages::notify() {
     if (untold_.empty()) return;
     auto all = std::make_shared<const std::vector<arrival>>(std::exchange(untold_, {}));
     for (const auto& one : subscribers_) {

@@ -93,7 +93,7 @@ private:
     void add(waiting_message fresh, bool local);
     void drop_first();
     [[nodiscard]] std::uint64_t bytes_from(position at) const;
-    void tell();
+    void notify();
 
     const replica_options& options_;
     random_generator& random_;

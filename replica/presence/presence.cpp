@@ -22,7 +22,7 @@ result<void> presence::set(presence_entries all, std::vector<earlier_write> afte
 // This member's entries are read as they are now, also before they have become a step.
 std::vector<member_presence> presence::everybody(instant now) const {
     std::vector<member_presence> out;
-    for (const auto& [member, told] : shown_) {
+    for (const auto& [member, reported] : shown_) {
         if (member == options_.name) continue;
         member_presence one = shown_as(*newest_life(member), now);
         if (one.age_ms < limits::presence_ms) out.push_back(std::move(one));
@@ -43,9 +43,10 @@ result<subscription_id> presence::subscribe(presence_callback callback, instant 
     subscription_id id{next_subscriber_++};
     subscribers_[id] = std::make_shared<const presence_callback>(std::move(callback));
     std::vector<presence_event> first;
-    for (const auto& [member, told] : shown_) first.push_back(shown_as(*newest_life(member), now));
+    for (const auto& [member, reported] : shown_)
+        first.push_back(shown_as(*newest_life(member), now));
     if (!first.empty())
-        tell(subscribers_[id], std::make_shared<const decltype(first)>(std::move(first)));
+        notify(subscribers_[id], std::make_shared<const decltype(first)>(std::move(first)));
     return id;
 }
 
@@ -136,7 +137,7 @@ void presence::tick() {
     if (step_.now >= next_vanishing_) let_vanish();
     if (untold_.empty()) return;
     auto events = std::make_shared<const decltype(untold_)>(std::exchange(untold_, {}));
-    for (const auto& [id, callback] : subscribers_) tell(callback, events);
+    for (const auto& [id, callback] : subscribers_) notify(callback, events);
 }
 
 // ---- what is shown
@@ -163,14 +164,14 @@ void presence::show(const std::string& member) {
             untold_.push_back({member, {}, member == options_.name});
         return;
     }
-    std::shared_ptr<const presence_step>& told = shown_[member];
-    if (told && told->entries == newest->step->entries) return;
-    told = newest->step;
+    std::shared_ptr<const presence_step>& reported = shown_[member];
+    if (reported && reported->entries == newest->step->entries) return;
+    reported = newest->step;
     if (is_watched()) untold_.push_back(shown_as(*newest, step_.now));
 }
 
-void presence::tell(std::shared_ptr<const presence_callback> callback,
-                    std::shared_ptr<const std::vector<presence_event>> events) {
+void presence::notify(std::shared_ptr<const presence_callback> callback,
+                      std::shared_ptr<const std::vector<presence_event>> events) {
     auto call = [callback = std::move(callback),
                  events = std::move(events)](const result<void>& runs) {
         if (!runs) return;

@@ -87,8 +87,8 @@ private:
     void show(const std::string& member);
     [[nodiscard]] const held_step* newest_life(const std::string& member) const;
     [[nodiscard]] member_presence shown_as(const held_step& held, instant now) const;
-    void tell(std::shared_ptr<const presence_callback> callback,
-              std::shared_ptr<const std::vector<presence_event>> events);
+    void notify(std::shared_ptr<const presence_callback> callback,
+                std::shared_ptr<const std::vector<presence_event>> events);
 
     const replica_options& options_;
     random_generator& random_;

@@ -85,25 +85,25 @@ void presence_channel::write_links(peer_link& to, messages::position from, byte_
     }
     std::sort(now.begin(), now.end());
     link_news news;
-    std::ranges::set_difference(now, to.told_links, std::back_inserter(news.linked));
-    std::ranges::set_difference(to.told_links, now, std::back_inserter(news.unlinked));
-    to.told_links = std::move(now);
+    std::ranges::set_difference(now, to.sent_links, std::back_inserter(news.linked));
+    std::ranges::set_difference(to.sent_links, now, std::back_inserter(news.unlinked));
+    to.sent_links = std::move(now);
     if (news != link_news{}) write_record(out, news);
 }
 
 // ---- frames that come
 
-void presence_channel::on_presence(session& s, const presence_message& said) {
+void presence_channel::on_presence(session& s, const presence_message& incoming) {
     follow_sessions();
     auto found = links_.find(s.id);
     if (found == links_.end()) return; // its Hello did not announce presence
     peer_link& from = found->second;
     bool was_full = from.sent - from.sent_taken >= limits::presence_credit_bytes;
-    from.sent_taken = std::clamp(said.taken, from.sent_taken, from.sent);
+    from.sent_taken = std::clamp(incoming.taken, from.sent_taken, from.sent);
     some_link_is_behind_ = some_link_is_behind_ || was_full;
-    if (said.sent <= from.taken) return; // it only returns credit, or came twice
+    if (incoming.sent <= from.taken) return; // it only returns credit, or came twice
 
-    auto records = decode_presence_records(said.records.view);
+    auto records = decode_presence_records(incoming.records.view);
     if (records) {
         for (std::uint64_t nonce : records->news.unlinked) from.their_links.erase(nonce);
         from.their_links.insert(records->news.linked.begin(), records->news.linked.end());
@@ -118,9 +118,9 @@ void presence_channel::on_presence(session& s, const presence_message& said) {
     for (auto& [step, age_ms] : records->steps) waiting_.take(std::move(step), age_ms, onward);
     for (auto& [what, age_ms] : records->published) waiting_.take(std::move(what), age_ms, onward);
 
-    from.taken = said.sent;
-    if (from.taken - from.taken_told < limits::presence_credit_bytes / 2) return;
-    from.taken_told = from.taken;
+    from.taken = incoming.sent;
+    if (from.taken - from.taken_reported < limits::presence_credit_bytes / 2) return;
+    from.taken_reported = from.taken;
     sessions_.send(s, presence_message{{}, from.sent, from.taken});
 }
 
@@ -181,15 +181,15 @@ bool presence_channel::send_frame(session_id id, peer_link& to) {
     byte_writer out;
     messages::position from = to.next_message;
     presence_.write(id, to.steps, out, limits::presence_batch_bytes);
-    std::size_t under_way = to.sent - to.sent_taken;
-    std::size_t room = under_way < limits::presence_credit_bytes
-                           ? limits::presence_credit_bytes - under_way
+    std::size_t in_progress = to.sent - to.sent_taken;
+    std::size_t room = in_progress < limits::presence_credit_bytes
+                           ? limits::presence_credit_bytes - in_progress
                            : limits::presence_batch_bytes; // the replica closes
     messages_.write(id, to.linked_at, to.next_message, out, out.size() + room);
     if (out.size() == 0) return false;
     write_links(to, from, out);
     to.sent += out.size() + limits::presence_frame_cost_bytes;
-    to.taken_told = to.taken;
+    to.taken_reported = to.taken;
     step_.ask(send_message{id, presence_message{shared_bytes(out.take()), to.sent, to.taken}});
     return true;
 }

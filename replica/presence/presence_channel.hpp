@@ -32,7 +32,7 @@ public:
                      const history& history, const membership& membership, sessions& sessions,
                      session_teardown& session_teardown);
 
-    void on_presence(session& s, const presence_message& said);
+    void on_presence(session& s, const presence_message& incoming);
     // In an area: a channel to that member is about to open, in a link that has been up since `linked_since`.
     void expect(const std::string& member, instant linked_since);
     void tick();
@@ -63,10 +63,10 @@ private:
         std::uint64_t sent = 0;
         std::uint64_t sent_taken = 0;
         std::uint64_t taken = 0;
-        std::uint64_t taken_told = 0;
+        std::uint64_t taken_reported = 0;
 
-        std::vector<std::uint64_t> told_links; // our peers as this peer knows them; sorted
-        bool knows_links = false;              // `told_links` are all of them
+        std::vector<std::uint64_t> sent_links; // our peers as this peer knows them; sorted
+        bool knows_links = false;              // `sent_links` are all of them
         std::set<std::uint64_t> their_links;
         std::optional<onward_links> onward; // for what comes from this peer; nothing if stale
     };

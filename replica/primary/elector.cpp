@@ -66,11 +66,11 @@ void elector::look() {
     if (stopped_ || !timer_) return; // or it has not started
     of_.on_loop([this] {
         core& c = of_.unlocked_core();
-        seen_.links = c.links.election_state.linked(clock());
-        seen_.copy = c.links.election_state.primary();
+        seen_.links = c.common->election_state.linked(clock());
+        seen_.copy = c.common->election_state.primary();
         seen_.wishes = read_wishes(c.state());
         seen_.consents = read_consents(c.state());
-        seen_.electorate = c.links.election_state.electorate();
+        seen_.electorate = c.common->election_state.electorate();
         seen_.last_operation = c.data.history.last_operation();
         seen_.applied = c.applied();
         seen_.removed = c.links.membership.is_removed();

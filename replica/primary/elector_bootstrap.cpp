@@ -50,7 +50,8 @@ void elector::enable(const primary_settings& how, bool again, answer done) {
                          "the voters are not lost: they have a leader, which is heard here. 'weft "
                          "primary transfer' moves the role"));
     }
-    auto possible = of_.with_core([](core& c) { return c.links.election_state.check_may_found(); });
+    auto possible =
+        of_.with_core([](core& c) { return c.common->election_state.check_may_found(); });
     if (!possible) return done(possible);
     consents others =
         again ? without_lost(seen_.consents, lost_founders(true), true) : seen_.consents;
@@ -71,7 +72,7 @@ void elector::enable(const primary_settings& how, bool again, answer done) {
         founding{{self, attempt, again}, how, clock(), clock().after_ms(founding_ms), false, {},
                  std::move(done)};
     auto stated = of_.with_core([&](core& c) {
-        return c.links.election_state.state_consent(founding_->attempt, of_.wall_ms());
+        return c.common->election_state.state_consent(founding_->attempt, of_.wall_ms());
     });
     if (!stated) return std::exchange(founding_, std::nullopt)->whom(stated);
     seen_.consents[self] = founding_->attempt;
@@ -222,7 +223,7 @@ void elector::consent_to_others() {
         consent_again_at_ = {};
     } else if (clock() >= consent_again_at_) {
         instant from;
-        of_.on_loop([&] { from = of_.unlocked_core().links.member_registration.writes_from(); });
+        of_.on_loop([&] { from = of_.unlocked_core().common->member_registration.writes_from(); });
         if (clock() >= from) return state_consent(next);
         consent_again_at_ = clock().after_ms(consent_again_ms);
     }
@@ -230,7 +231,7 @@ void elector::consent_to_others() {
 
 void elector::state_consent(const std::optional<consent>& to) {
     auto done = of_.with_core(
-        [&](core& c) { return c.links.election_state.state_consent(to, of_.wall_ms()); });
+        [&](core& c) { return c.common->election_state.state_consent(to, of_.wall_ms()); });
     if (!done) {
         consent_again_at_ = clock().after_ms(consent_again_ms);
         return;

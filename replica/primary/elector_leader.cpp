@@ -172,7 +172,7 @@ bool elector::change_record() {
     if (clock() < reign_.next_look || entry_.off) return false;
     reign_.next_look = clock().after_ms(reign_.target ? soon_ms : look_ms);
     of_.on_loop([this] {
-        seen_.links = of_.unlocked_core().links.election_state.linked(clock());
+        seen_.links = of_.unlocked_core().common->election_state.linked(clock());
         seen_.applied = of_.unlocked_core().applied();
     });
     measure_load();
@@ -240,7 +240,7 @@ void elector::take_wishes(primary_record& next) {
     for (const auto& [who, wish] : std::exchange(seen_.wishes, {})) {
         of_.with_core([&](core& c) {
             // If this fails, the wish is taken back the next time.
-            (void)c.links.election_state.wish_of_primary(who, std::nullopt, of_.wall_ms());
+            (void)c.common->election_state.wish_of_primary(who, std::nullopt, of_.wall_ms());
         });
         if (wish.token != next.token) continue; // the wish was for another primary
         if (wish.settings) next.settings = *wish.settings;
@@ -326,7 +326,7 @@ void elector::copy_record() {
     copy.voting.clear();
     for (const voter& one : raft_.state().newest.voters) copy.voting.push_back(one.member);
     auto done = of_.with_core(
-        [&](core& c) { return c.links.election_state.write_primary(copy, of_.wall_ms()); });
+        [&](core& c) { return c.common->election_state.write_primary(copy, of_.wall_ms()); });
     if (!done) {
         reign_.copy_again_at = clock().after_ms(copy_again_ms);
         if (founding_) founding_->hindered = to_string(done.error());
@@ -390,7 +390,7 @@ void elector::wish(primary_request what, std::int64_t timeout_ms, answer done) {
     }
     what.token = now.token;
     auto written = of_.with_core([&](core& c) {
-        return c.links.election_state.wish_of_primary(of_.options().name, what, of_.wall_ms());
+        return c.common->election_state.wish_of_primary(of_.options().name, what, of_.wall_ms());
     });
     if (!written) return done(written);
     waiters_.push_back({std::move(what), clock().after_ms(timeout_ms), std::move(done)});
@@ -447,8 +447,8 @@ void elector::answer_wishes() {
         } else if (!late && !what.to.empty() && !now.holder.empty()) {
             what.token = now.token; // the primary died meanwhile: the next one is asked
             (void)of_.with_core([&](core& c) {
-                return c.links.election_state.wish_of_primary(of_.options().name, what,
-                                                              of_.wall_ms());
+                return c.common->election_state.wish_of_primary(of_.options().name, what,
+                                                                of_.wall_ms());
             });
             return false;
         } else if (now.token != what.token && !now.holder.empty()) {

@@ -193,7 +193,7 @@ void driver::happened(decltype(event::what) what) {
             std::exchange(spare_, {}));
         writers_.set_unlogged_bytes(core_->unlogged_bytes());
         if (common_) common_->note_news(core_->links.membership.news());
-        drain_bytes_ = core_->basics.subscribers.waits_for_calm();
+        drain_bytes_ = core_->basics.subscribers.waits_for_drain();
         glance = glance_at(*core_);
         return std::pair(std::move(asked), core_->deadline());
     });

@@ -23,9 +23,9 @@
 
 namespace weft {
 
-class member_services;
 class core;
 class elector;
+class member_services;
 
 // Owns a core and the outside that it uses. Gives the core its events, and hands each effect to the class
 // that performs it:

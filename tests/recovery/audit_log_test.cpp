@@ -287,7 +287,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_clock_makes_nothing_old) {
 // Without another decision, and without a restart.
 BOOST_AUTO_TEST_CASE(what_is_too_old_goes_within_a_bounded_time) {
     trail_world w;
-    w.options = {.age_ms_max = 10 * limits::audit_look_ms};
+    w.options = {.age_ms_max = 10 * limits::audit_poll_ms};
     w.open();
     std::uint64_t last_ms = 0;
     for (int i = 0; i < 25; ++i) {
@@ -301,7 +301,7 @@ BOOST_AUTO_TEST_CASE(what_is_too_old_goes_within_a_bounded_time) {
     BOOST_TEST(left.back() == "k24");
     w.loop.run();
     BOOST_TEST(w.keys().empty());
-    BOOST_TEST(w.loop.wall_ms() - last_ms <= w.options.age_ms_max + 2 * limits::audit_look_ms);
+    BOOST_TEST(w.loop.wall_ms() - last_ms <= w.options.age_ms_max + 2 * limits::audit_poll_ms);
     // What is left says where the trail goes on, also after a power cut.
     BOOST_TEST(w.directory.names().size() == 1U);
     BOOST_REQUIRE(w.sync());
@@ -318,7 +318,7 @@ BOOST_AUTO_TEST_CASE(what_is_too_old_goes_within_a_bounded_time) {
 
 BOOST_AUTO_TEST_CASE(what_cannot_be_read_does_not_keep_what_is_behind_it) {
     trail_world w;
-    w.options.age_ms_max = 2 * limits::audit_look_ms;
+    w.options.age_ms_max = 2 * limits::audit_poll_ms;
     w.add(12);
     BOOST_REQUIRE(w.sync());
     std::string name = w.directory.names().front();

@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(it_is_said_again_only_after_a_while) {
     watched_world w;
     for (int i = 0; i < 5; ++i) (void)w.decides(50);
     BOOST_TEST(w.events.all.size() == 1U);
-    w.time.at = w.time.at.after_ms(limits::strategy_slow_said_ms);
+    w.time.at = w.time.at.after_ms(limits::strategy_slow_report_ms);
     (void)w.decides(50);
     BOOST_TEST(w.events.all.size() == 2U);
 }
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(so_is_a_slow_check) {
     BOOST_TEST(w.events.all.front() ==
                "conflict.slow_strategy: the check late took 20 ms for a value of 'c:*'");
     w.throws = true;
-    w.time.at = w.time.at.after_ms(limits::strategy_slow_said_ms);
+    w.time.at = w.time.at.after_ms(limits::strategy_slow_report_ms);
     BOOST_TEST(says(60) == "late: the check threw: no idea");
     BOOST_TEST(w.events.all.size() == 2U);
 }

@@ -81,9 +81,9 @@ struct engine {
     void lists(const std::vector<catalogue_write>& entries) {
         auto done = transacts([&](transaction&) {
             std::vector<catalogue_write> all =
-                decisions.links.member_registration.missing_entries(true);
+                decisions.common->member_registration.missing_entries(true);
             all.insert(all.end(), entries.begin(), entries.end());
-            return decisions.links.member_registration.write_catalogue(all);
+            return decisions.common->member_registration.write_catalogue(all);
         });
         BOOST_REQUIRE_MESSAGE(done, (done ? "" : to_string(done.error())));
     }

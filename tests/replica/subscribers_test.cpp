@@ -38,7 +38,7 @@ std::vector<std::string> hear(step_context& step, std::vector<std::string>& hear
 
 // Three runs of so many operations each, of which subscribers are told much more than is in them: the key is
 // once in a run, however often it is written.
-runs_message much_to_tell(std::uint64_t operations, const version_vector& dependencies) {
+runs_message has_many_events(std::uint64_t operations, const version_vector& dependencies) {
     std::string key(limits::key_bytes_max, 'k');
     std::string_view name = key;
     runs_message frame;
@@ -108,16 +108,16 @@ BOOST_AUTO_TEST_CASE(keys_of_a_joined_state_come_in_slices_with_a_pause_behind_e
     empty_state nothing;
     std::vector<std::string> heard;
     BOOST_TEST((all.due() == instant::never()));
-    all.add_state("b", std::vector<std::string>(limits::state_keys_told_max + 1, "key"));
-    all.tell_states(step, nothing.view);
-    all.tell_states(step, nothing.view); // at the same time
+    all.add_state("b", std::vector<std::string>(limits::state_keys_per_event_max + 1, "key"));
+    all.notify_states(step, nothing.view);
+    all.notify_states(step, nothing.view); // at the same time
     hear(step, heard);
-    BOOST_TEST(keys == limits::state_keys_told_max);
+    BOOST_TEST(keys == limits::state_keys_per_event_max);
 
     step.now = all.due();
-    all.tell_states(step, nothing.view);
+    all.notify_states(step, nothing.view);
     hear(step, heard);
-    BOOST_TEST(keys == limits::state_keys_told_max + 1);
+    BOOST_TEST(keys == limits::state_keys_per_event_max + 1);
     BOOST_TEST((all.due() == instant::never()));
 }
 
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(without_a_list_all_keys_of_a_joined_state_are_told) {
     };
     BOOST_REQUIRE(all.add({"", true}, hears));
     empty_state now;
-    std::size_t count = limits::state_keys_told_max + 1;
+    std::size_t count = limits::state_keys_per_event_max + 1;
     for (std::size_t i = 0; i < count; ++i) {
         object flag = object::of_type(type_kind::enable_wins_flag);
         flag.as<flag_store>().insert({{replica_id{1}, i + 1}, true});
@@ -140,11 +140,11 @@ BOOST_AUTO_TEST_CASE(without_a_list_all_keys_of_a_joined_state_are_told) {
     }
     all.add_state("b", std::nullopt);
     std::vector<std::string> unused;
-    all.tell_states(step, now.view);
+    all.notify_states(step, now.view);
     hear(step, unused);
-    BOOST_TEST(heard.size() == limits::state_keys_told_max);
+    BOOST_TEST(heard.size() == limits::state_keys_per_event_max);
     step.now = all.due();
-    all.tell_states(step, now.view);
+    all.notify_states(step, now.view);
     hear(step, unused);
     BOOST_TEST(std::set<std::string>(heard.begin(), heard.end()).size() == count);
     BOOST_TEST((all.due() == instant::never()));
@@ -178,17 +178,17 @@ BOOST_AUTO_TEST_CASE(beyond_the_bound_subscribers_are_told_later_which_keys_chan
     all.tell(step, change_of({"a2"}));
     all.tell(step, change_of({"a1", "b"}));
     all.tell(step, change_of({"a2"}));
-    all.tell_states(step, nothing.view);
+    all.notify_states(step, nothing.view);
     BOOST_TEST(hear(step, heard).empty());
     BOOST_TEST((all.due() == instant::never()));
-    BOOST_REQUIRE(all.waits_for_calm().has_value());
+    BOOST_REQUIRE(all.waits_for_drain().has_value());
 
-    all.count_waiting(*all.waits_for_calm(), 100);
-    all.tell_states(step, nothing.view);
+    all.count_waiting(*all.waits_for_drain(), 100);
+    all.notify_states(step, nothing.view);
     all.tell(step, change_of({"a3"}));
     std::vector<std::string> expected{"state a1", "state a2", " a3"};
     BOOST_TEST(hear(step, heard) == expected, boost::test_tools::per_element());
-    BOOST_TEST(!all.waits_for_calm().has_value());
+    BOOST_TEST(!all.waits_for_drain().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(of_very_many_keys_the_removed_ones_are_named_and_all_others_told) {
@@ -209,12 +209,12 @@ BOOST_AUTO_TEST_CASE(of_very_many_keys_the_removed_ones_are_named_and_all_others
     all.tell(step, change_of({"there"}));
     for (std::size_t i = 0; i < count; ++i)
         all.tell(step, change_of({long_name + std::to_string(i)}));
-    all.tell_states(step, now.view);
+    all.notify_states(step, now.view);
     all.count_waiting(0, 100);
     std::vector<std::string> unused;
-    for (all.tell_states(step, now.view); all.due() != instant::never();) {
+    for (all.notify_states(step, now.view); all.due() != instant::never();) {
         step.now = all.due();
-        all.tell_states(step, now.view);
+        all.notify_states(step, now.view);
     }
     hear(step, unused);
     BOOST_TEST(heard.size() == count + 1);
@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(of_each_conflict_the_newest_event_waits_for_an_application_
     BOOST_TEST(step.end().empty());
     all.count_waiting(0, 100);
     empty_state nothing;
-    all.tell_states(step, nothing.view);
+    all.notify_states(step, nothing.view);
     for (effect& e : step.end()) {
         if (auto* told = std::get_if<notify_conflict>(&e)) (*told->callback)(told->what);
     }
@@ -258,7 +258,7 @@ BOOST_AUTO_TEST_CASE(what_subscribers_are_told_of_what_was_held_back_is_bounded_
     std::uint64_t operations =
         limits::buffer_share(options.buffer_bytes_max) / limits::key_bytes_max;
     a.meets("b", replica_id{20});
-    a.happens(received{wire, much_to_tell(operations, {{replica_id{30}, 1}}), 100});
+    a.happens(received{wire, has_many_events(operations, {{replica_id{30}, 1}}), 100});
     BOOST_TEST(a.decisions.status(a.now).held_back_runs == 3U);
     a.receives(run_of(replica_id{30}));
     for (std::uint64_t n = 1; n <= 3; ++n) {
@@ -277,7 +277,7 @@ BOOST_AUTO_TEST_CASE(what_subscribers_are_told_of_one_frame_is_bounded_and_the_r
     BOOST_REQUIRE(a.decisions.subscribe({"", true}, [](const change_event&) {}));
     std::uint64_t operations =
         limits::buffer_share(options.buffer_bytes_max) / limits::key_bytes_max;
-    runs_message frame = much_to_tell(operations, {});
+    runs_message frame = has_many_events(operations, {});
     a.meets("b", replica_id{20});
     for (std::uint64_t n = 1; n <= 3; ++n) {
         a.happens(received{wire, frame, 100});

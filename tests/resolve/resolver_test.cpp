@@ -65,12 +65,12 @@ BOOST_AUTO_TEST_CASE(a_message_is_made_presentable) {
             .detail;
     };
     BOOST_TEST(says("a gr\xc3") == "mine: it threw: a gr?");
-    BOOST_TEST(says(std::string(5'000, 'x')).size() == limits::strategy_says_bytes_max);
+    BOOST_TEST(says(std::string(5'000, 'x')).size() == limits::strategy_reason_bytes_max);
     rule one{.key = "k"};
     one.check = {"mine", [](const value&) { return std::string("a gr\xc3"); }};
     BOOST_TEST(one.outside(value(1)) == "mine: a gr?");
     one.check->violated = [](const value&) { return std::string(5'000, 'x'); };
-    BOOST_TEST(one.outside(value(1)).size() == limits::strategy_says_bytes_max);
+    BOOST_TEST(one.outside(value(1)).size() == limits::strategy_reason_bytes_max);
 }
 
 BOOST_AUTO_TEST_CASE(a_name_is_utf8) {

@@ -308,7 +308,7 @@ void value_world::run() {
 
     jumped_ms_ = limits::expired_kept_ms + 5 * minute_ms;
     for (const auto& one : world_.all()) one->set_skew_ms(jumped_ms_);
-    world_.run_ms(20 * limits::expiry_look_ms);
+    world_.run_ms(20 * limits::expiry_poll_ms);
     expect_quiet();
     for (const auto& one : world_.all()) {
         (void)(*one)->read([&](const keyspace& state) {

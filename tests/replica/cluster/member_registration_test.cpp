@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(an_entry_is_written_again_only_when_it_changes) {
     a.opens(wire, recent_hello_of("b", replica_id{20}));
     a.lists_member("b");
     for (std::size_t appends : {1U, 0U}) {
-        a.decisions.links.member_registration.is_served_at("http://a.test:7400");
+        a.decisions.common->member_registration.is_served_at("http://a.test:7400");
         BOOST_TEST(a.decisions.wants_step());
         a.happens(woken{});
         BOOST_TEST(a.count<append_log>() == appends);
@@ -44,28 +44,28 @@ BOOST_AUTO_TEST_CASE(a_replica_that_wrote_before_its_start_writes_by_itself_only
     BOOST_REQUIRE(again.data.history.replay(run, wall_ms));
     engine a(again);
     again.start({replica_id{10}}, {}, a.now);
-    BOOST_TEST((again.links.member_registration.writes_from() == instant::never()),
+    BOOST_TEST((again.common->member_registration.writes_from() == instant::never()),
                "it has no link");
     hello_message hello = recent_hello_of("b", replica_id{20});
     hello.applied = {{replica_id{10}, 1, hash_of(run.view)}};
     a.opens(wire, hello, peer_id{0});
-    instant from = again.links.member_registration.writes_from();
+    instant from = again.common->member_registration.writes_from();
     BOOST_TEST((from > a.now.after_ms(limits::backoff_ms_max) && from != instant::never()));
     (void)a.writes();
-    BOOST_TEST((again.links.member_registration.writes_from() <= a.now),
+    BOOST_TEST((again.common->member_registration.writes_from() <= a.now),
                "a caller has written anyway");
 }
 
 BOOST_AUTO_TEST_CASE(who_joins_writes_no_list_before_it_has_reached_its_cluster) {
     engine a({.name = "a", .join = {"test:b"}});
     auto done = a.transacts([&](transaction&) {
-        return a.decisions.links.member_registration.write_catalogue(writes_of(plan_shape{}));
+        return a.decisions.common->member_registration.write_catalogue(writes_of(plan_shape{}));
     });
     BOOST_REQUIRE(!done);
     BOOST_TEST((done.error().code == errc::outdated));
     BOOST_TEST(!a.decisions.links.membership.listed().exists);
     a.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
-    BOOST_TEST(a.decisions.links.member_registration.check_joined().has_value());
+    BOOST_TEST(a.decisions.common->member_registration.check_joined().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(who_loses_the_hub_of_a_star_dials_the_next_best) {
     lists_star(z);
     BOOST_TEST(urls_dialed(z) == std::vector<std::string>{"test:b"});
     BOOST_TEST(!z.decisions.links.peers.named("c").has_value());
-    BOOST_TEST((z.decisions.links.neighbours.relays() == std::set<std::string>{"b"}));
+    BOOST_TEST((z.decisions.common->neighbours.relays() == std::set<std::string>{"b"}));
     z.opens(wire, recent_hello_of("b", replica_id{20}), z.decisions.links.peers.named("b"));
     z.happens(link_down{wire, {errc::link_lost, ""}});
     BOOST_TEST(urls_dialed(z) == std::vector<std::string>{"test:c"});

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(a_claim_takes_effect_once_every_member_has_read_it_on_a_new
     a.happens(received{wire, interest_message{}, 100});
     BOOST_TEST(a.answered());
     BOOST_TEST(a.spends_earlier());
-    BOOST_TEST(!a.decisions.links.claims.under_way());
+    BOOST_TEST(!a.decisions.links.claims.in_progress());
 }
 
 BOOST_AUTO_TEST_CASE(a_claim_does_not_take_what_another_member_spends) {
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_claim_does_not_take_what_another_member_spends) {
     hello_message hello = hello_of("b", replica_id{20});
     hello.rights = {claiming_engine::earlier};
     a.opens(wire, hello);
-    BOOST_TEST(!a.decisions.links.claims.under_way());
+    BOOST_TEST(!a.decisions.links.claims.in_progress());
     BOOST_TEST(!a.spends_earlier());
 }
 
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_claim_waits_for_a_silent_member_until_its_deadline_and_ad
     a.claims();
     BOOST_TEST(a.answered(errc::over_limit));
     a.passes(a.decisions.links.claims.due().ms_since(a.now) - 1);
-    BOOST_TEST(a.decisions.links.claims.under_way());
+    BOOST_TEST(a.decisions.links.claims.in_progress());
     a.passes(1);
     BOOST_TEST(a.answered(errc::timed_out));
     BOOST_TEST(!a.spends_earlier());

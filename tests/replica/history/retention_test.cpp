@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(the_log_stays_from_a_held_run_on_until_it_is_released) {
     auto hold = kept.hold(log_index{5}, "backup 'nightly'");
     BOOST_REQUIRE(hold);
     instant now{1'000'000'000};
-    BOOST_TEST((kept.look_for_cut(now) == log_index{5}));
+    BOOST_TEST((kept.search_cut(now) == log_index{5}));
     BOOST_TEST(kept.cut(up_to(log_index{5})));
     BOOST_TEST((kept.log_first() == log_index{5}));
     auto parts = kept.held_log_parts(log_index{30}, no_member);
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_log_stays_from_a_held_run_on_until_it_is_released) {
 
     kept.release(*hold);
     BOOST_TEST((kept.due() == now.after_ms(limits::log_cut_ms)));
-    BOOST_TEST((kept.look_for_cut(kept.due()) == log_index{10}));
+    BOOST_TEST((kept.search_cut(kept.due()) == log_index{10}));
     BOOST_TEST(kept.held_log_parts(log_index{30}, no_member).back().why ==
                "what follows the oldest snapshot");
 }
@@ -50,16 +50,16 @@ BOOST_AUTO_TEST_CASE(the_log_stays_from_a_held_run_on_until_it_is_released) {
 BOOST_AUTO_TEST_CASE(a_hold_that_comes_while_a_cut_is_looked_for_prevents_it) {
     retention kept = with_two_snapshots();
     instant now{1'000'000'000};
-    BOOST_TEST((kept.look_for_cut(now) == log_index{10}));
+    BOOST_TEST((kept.search_cut(now) == log_index{10}));
     BOOST_REQUIRE(kept.hold(log_index{3}, "backup 'nightly'"));
     BOOST_TEST(!kept.cut(up_to(log_index{10})));
     BOOST_TEST((kept.log_first() == log_index{0}));
-    BOOST_TEST((kept.look_for_cut(kept.due()) == log_index{3}));
+    BOOST_TEST((kept.search_cut(kept.due()) == log_index{3}));
 }
 
 BOOST_AUTO_TEST_CASE(runs_that_are_gone_cannot_be_held) {
     retention kept = with_two_snapshots();
-    BOOST_REQUIRE(kept.look_for_cut(instant{1'000'000'000}));
+    BOOST_REQUIRE(kept.search_cut(instant{1'000'000'000}));
     BOOST_TEST(kept.cut(up_to(log_index{8})));
     auto late = kept.hold(log_index{7}, "backup 'nightly'");
     BOOST_REQUIRE(!late);

@@ -94,8 +94,8 @@ BUGS = [
      "next_dial = PLANTED && entry.dialing.failures > 2 ? instant::never()\n"
      "    : step_.now.after_ms(static_cast<std::int64_t>(delay));"),
     ("passed_over_is_forgotten", "replica/links/sender.cpp",
-     "    s.take_interest(said);\n",
-     "    s.take_interest(said);\n"
+     "    s.take_interest(incoming);\n",
+     "    s.take_interest(incoming);\n"
      "    if (PLANTED && s.caught_up) return;\n"),
     ("silence_is_not_noticed", "replica/links/watchdog.cpp",
      "    if (silent_ms < limits::silence_ms_max) return std::nullopt;",
