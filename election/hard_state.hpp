@@ -15,10 +15,12 @@ namespace weft {
 // another voter. So nobody votes twice in one term.
 enum class voter_id : std::uint64_t {};
 
+// A voter, and the member that it belongs to.
 struct voter {
     voter_id id{};
-    std::string member; // its name
+    std::string member; // the member's name
 
+    // Orders by id, then by member.
     auto operator<=>(const voter&) const = default;
 };
 
@@ -28,6 +30,7 @@ struct entry_place {
     std::uint64_t term = 0;
     std::uint64_t index = 0;
 
+    // The newer place is the greater one.
     auto operator<=>(const entry_place&) const = default;
 };
 
@@ -38,31 +41,38 @@ struct raft_entry {
     std::vector<voter> voters;
     std::string content; // not read by Raft: election/primary_record.hpp
 
+    // Whether the entry lists that voter.
     [[nodiscard]] bool has(voter_id id) const;
+    // How many of its voters are a majority.
     [[nodiscard]] std::size_t majority() const { return voters.size() / 2 + 1; }
+    // Compares all fields.
     bool operator==(const raft_entry&) const = default;
 };
 
 // What a voter has on its disk before it answers.
 struct hard_state {
-    // Names the group of voters: the term in which it was founded. 0: this is no voter yet.
+    // Names the group of voters: the term in which it was bootstrapped. 0: this is no voter yet.
     std::uint64_t group = 0;
     voter_id self{};
     std::uint64_t term = 0;
     voter_id voted_for{}; // in that term
     raft_entry newest;
 
+    // Compares all fields.
     bool operator==(const hard_state&) const = default;
 };
 
+// The kind of a raft_message.
 enum class raft_step : std::uint8_t {
-    announce,  // "I am this voter": to everybody who may take it into the group
-    ask,       // would you vote for me? Changes nothing
-    vote,      // vote for me
-    append,    // the leader lives, and this is the newest entry
-    take_over, // the leader asks the reader to be elected at once
+    announce,       // names the sender's voter to a member that may add it to the group
+    pre_vote,       // asks whether the receiver would vote for the sender; changes no state
+    vote,           // requests the receiver's vote
+    append,         // the leader's heartbeat, with the newest entry if the receiver lacks it
+    take_over,      // the leader asks the receiver to begin an election at once
+    ask = pre_vote, // the name that pre_vote had in 0.2.0
 };
 
+// A request from one voter to another, or the answer to it.
 struct raft_message {
     raft_step what{};
     bool answer = false;
@@ -73,21 +83,25 @@ struct raft_message {
     voter_id to{};
     std::uint64_t term = 0;
     entry_place newest;          // the sender's newest entry; of an answer, as it is on its disk
-    std::uint64_t committed = 0; // of append: the index up to which entries hold for ever
+    std::uint64_t committed = 0; // of append: the index up to which entries are committed
     std::uint64_t ping = 0;      // of append: the sender's clock, which its answer gives back
-    bytes entry;                 // of append: as encode_entry makes it; empty: the reader has it
+    bytes entry;                 // of append: as encode_entry makes it; empty: the receiver has it
     std::vector<voter_id> successors; // of append: who is to lead next, in this order
     dot operation;                    // the sender's own newest operation
     std::uint32_t load = 0; // of the sender: how much of its time the loop is busy, in thousandths
 
+    // Compares all fields.
     bool operator==(const raft_message&) const = default;
 };
 
+// The bytes of an entry, as an `append` message carries them.
 [[nodiscard]] bytes encode_entry(const raft_entry& what);
+// Reads what encode_entry wrote. An error if the bytes are damaged.
 [[nodiscard]] result<raft_entry> decode_entry(byte_view from);
 
 // The body of a vote file.
 [[nodiscard]] bytes encode_hard_state(const hard_state& what);
+// Reads what encode_hard_state wrote. An error if the bytes are damaged.
 [[nodiscard]] result<hard_state> decode_hard_state(byte_view from);
 
 // The name that hard_state had in 0.2.0.

@@ -13,7 +13,7 @@ namespace weft {
 // data. From that every member knows the highest token, and which members are to vote: the plan links these
 // directly.
 struct primary_record {
-    std::uint64_t group = 0;         // as in ballot; 0: there never was one
+    std::uint64_t group = 0;         // as in hard_state; 0: there never was one
     entry_place at;                  // the place of the entry; only in the replicated copy
     std::vector<std::string> wanted; // members that are to vote, best first
     std::vector<std::string> voting; // members that do vote; only in the replicated copy
@@ -22,14 +22,14 @@ struct primary_record {
     std::uint64_t token = 0;         // the term in which the last primary was elected
     std::uint64_t since_ms = 0;
     std::string why;       // why the holder is the primary, or why nobody is
-    std::string next;      // whom somebody named as the next primary
-    bool released = false; // what ran only on the last primary has ended
+    std::string next;      // the member that was named as the next primary
+    bool released = false; // the last primary's jobs have ended
     bool off = false;      // no primary is wanted any more
     primary_settings settings;
     // How long jobs of a lost primary may go on: the longest time of all settings that it may have had.
     std::int64_t runs_on_ms = 0;
     std::vector<failover> past;  // newest first
-    std::uint64_t elections = 0; // how often somebody became the primary
+    std::uint64_t elections = 0; // how often a member became the primary
     // The runbook that the primary works through, or worked through last, with its progress.
     std::string runbook;
     bool runbook_runs = false;

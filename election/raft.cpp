@@ -16,10 +16,10 @@ constexpr std::int64_t patience_max = 4;
 
 void raft::start(hard_state on_disk, instant now) {
     mine_ = std::move(on_disk);
-    now_ = heard_ = missed_at_ = now; // whoever leads has time to say so
+    now_ = heard_ = missed_at_ = now; // a leader gets time to be heard
 }
 
-void raft::found(std::uint64_t term, const std::string& member, instant now) {
+void raft::bootstrap(std::uint64_t term, const std::string& member, instant now) {
     WEFT_CHECK(term > mine_.term);
     now_ = now;
     mine_.group = mine_.term = term;
@@ -45,22 +45,22 @@ void raft::leave(instant now) {
 
 // ---- messages
 
-raft_message raft::to(voter_id whom, raft_step what) const {
+raft_message raft::to(voter_id target, raft_step what) const {
     raft_message out;
     out.what = what;
     out.group = mine_.group;
     out.from = mine_.self;
-    out.to = whom;
+    out.to = target;
     out.term = mine_.term;
     out.newest = mine_.newest.at;
     return out;
 }
 
-raft_message raft::answer_to(const raft_message& said, bool granted) const {
-    raft_message out = to(said.from, said.what);
+raft_message raft::answer_to(const raft_message& received, bool granted) const {
+    raft_message out = to(received.from, received.what);
     out.answer = true;
     out.granted = granted;
-    out.ping = said.ping;
+    out.ping = received.ping;
     return out;
 }
 
@@ -106,39 +106,40 @@ void raft::stored(std::uint64_t version, instant now) {
     commit(now);
 }
 
-void raft::take(const raft_message& said, instant now) {
+void raft::take(const raft_message& received, instant now) {
     now_ = now;
-    if (said.to != mine_.self) return; // it is for an earlier vote file of this member
-    if (said.group != mine_.group) {
+    if (received.to != mine_.self) return; // it is for an earlier vote file of this member
+    if (received.group != mine_.group) {
         // A newer group takes this voter in, also from an older one that was given up.
-        if (said.what != raft_step::append || said.answer ||
-            said.group < std::max(mine_.group, left_group_ + 1))
+        if (received.what != raft_step::append || received.answer ||
+            received.group < std::max(mine_.group, left_group_ + 1))
             return;
-        auto entry = decode_entry(said.entry);
+        auto entry = decode_entry(received.entry);
         if (!entry || !entry->has(mine_.self)) return;
-        mine_ = {said.group, mine_.self, said.term, {}, {}};
+        mine_ = {received.group, mine_.self, received.term, {}, {}};
         committed_ = {};
         held_.clear();
         changed();
         follow({}, now);
     }
-    linked_.insert(said.from);
-    if (said.answer) {
-        bool would_vote = said.what == raft_step::ask && said.granted; // in the next term
-        if (said.term > mine_.term && !would_vote) return see_term(said.term);
-        if (said.what == raft_step::append) return on_appended(said, now);
-        return on_granted(said, now);
+    linked_.insert(received.from);
+    if (received.answer) {
+        bool would_vote =
+            received.what == raft_step::pre_vote && received.granted; // in the next term
+        if (received.term > mine_.term && !would_vote) return see_term(received.term);
+        if (received.what == raft_step::append) return on_appended(received, now);
+        return on_granted(received, now);
     }
-    switch (said.what) {
-        case raft_step::announce: break; // the owner's business
-        case raft_step::ask: return on_ask(said, now);
-        case raft_step::vote: return on_vote(said, now);
-        case raft_step::append: return on_append(said, now);
-        case raft_step::take_over: return on_take_over(said, now);
+    switch (received.what) {
+        case raft_step::announce: break; // the voter's owner handles it
+        case raft_step::pre_vote: return on_pre_vote(received, now);
+        case raft_step::vote: return on_vote(received, now);
+        case raft_step::append: return on_append(received, now);
+        case raft_step::take_over: return on_take_over(received, now);
     }
 }
 
-// Whoever sees a higher term becomes a follower.
+// A voter that sees a higher term becomes a follower.
 void raft::see_term(std::uint64_t term) {
     if (term <= mine_.term) return;
     mine_.term = term;
@@ -169,61 +170,63 @@ std::int64_t raft::patience_ms() const {
                       patience_max * times_.silence_ms);
 }
 
-void raft::on_ask(const raft_message& said, instant now) {
-    bool good = said.term > mine_.term && said.newest >= mine_.newest.at && !hears_leader(now);
-    raft_message answer = answer_to(said, good);
-    if (good) answer.term = said.term; // nothing is promised
+void raft::on_pre_vote(const raft_message& received, instant now) {
+    bool good =
+        received.term > mine_.term && received.newest >= mine_.newest.at && !hears_leader(now);
+    raft_message answer = answer_to(received, good);
+    if (good) answer.term = received.term; // nothing is promised
     out_.push_back(answer);
 }
 
-void raft::on_vote(const raft_message& said, instant now) {
-    if (!said.handed_over && hears_leader(now)) return out_.push_back(answer_to(said, false));
-    see_term(said.term);
-    bool free = mine_.voted_for == voter_id{} || mine_.voted_for == said.from;
-    bool good = said.term == mine_.term && free && said.newest >= mine_.newest.at;
-    if (good && mine_.voted_for != said.from) {
-        mine_.voted_for = said.from;
+void raft::on_vote(const raft_message& received, instant now) {
+    if (!received.handed_over && hears_leader(now))
+        return out_.push_back(answer_to(received, false));
+    see_term(received.term);
+    bool free = mine_.voted_for == voter_id{} || mine_.voted_for == received.from;
+    bool good = received.term == mine_.term && free && received.newest >= mine_.newest.at;
+    if (good && mine_.voted_for != received.from) {
+        mine_.voted_for = received.from;
         changed();
         follow({}, now); // gives the candidate time
     }
-    once_stored(answer_to(said, good));
+    once_stored(answer_to(received, good));
 }
 
-void raft::on_granted(const raft_message& said, instant now) {
-    bool asking = role_ == role::asking && said.what == raft_step::ask;
-    bool running = role_ == role::candidate && said.what == raft_step::vote;
-    std::uint64_t wanted = mine_.term + (asking ? 1 : 0);
-    if (!said.granted || said.term != wanted || !(asking || running)) return;
-    granted_.insert(said.from);
+void raft::on_granted(const raft_message& received, instant now) {
+    bool in_pre_vote = role_ == role::pre_candidate && received.what == raft_step::pre_vote;
+    bool in_campaign = role_ == role::candidate && received.what == raft_step::vote;
+    std::uint64_t wanted = mine_.term + (in_pre_vote ? 1 : 0);
+    if (!received.granted || received.term != wanted || !(in_pre_vote || in_campaign)) return;
+    granted_.insert(received.from);
     count_votes(now);
 }
 
 void raft::count_votes(instant now) {
-    if (role_ != role::asking && role_ != role::candidate) return;
-    bool own = role_ == role::asking || stored_ >= own_vote_;
+    if (role_ != role::pre_candidate && role_ != role::candidate) return;
+    bool own = role_ == role::pre_candidate || stored_ >= own_vote_;
     std::size_t votes = own ? 1 : 0;
     for (const voter& one : mine_.newest.voters)
         votes += one.id != mine_.self && granted_.contains(one.id) ? 1 : 0;
     if (votes < mine_.newest.majority()) return;
-    if (role_ == role::asking) {
-        run(false, now);
+    if (role_ == role::pre_candidate) {
+        campaign(false, now);
     } else {
         lead(now);
     }
 }
 
-void raft::ask_for_votes(instant now) {
+void raft::begin_pre_vote(instant now) {
     if (leader_ != voter_id{}) missed_at_ = is_linked(leader_) ? heard_ : link_lost_;
-    role_ = role::asking;
+    role_ = role::pre_candidate;
     granted_.clear();
     retry_at_ = now.after_ms(retry_ms());
-    raft_message ask = to({}, raft_step::ask);
+    raft_message ask = to({}, raft_step::pre_vote);
     ask.term = mine_.term + 1;
     to_others(ask);
     count_votes(now);
 }
 
-void raft::run(bool handed_over, instant now) {
+void raft::campaign(bool handed_over, instant now) {
     ++mine_.term;
     mine_.voted_for = mine_.self;
     changed();
@@ -238,10 +241,10 @@ void raft::run(bool handed_over, instant now) {
     count_votes(now);
 }
 
-void raft::on_take_over(const raft_message& said, instant now) {
-    if (said.term != mine_.term || !votes() || said.newest != mine_.newest.at) return;
+void raft::on_take_over(const raft_message& received, instant now) {
+    if (received.term != mine_.term || !votes() || received.newest != mine_.newest.at) return;
     missed_at_ = now;
-    run(true, now);
+    campaign(true, now);
 }
 
 // When a follower asks for votes, if it hears nothing of a leader until then.
@@ -277,7 +280,7 @@ void raft::propose(std::string content, std::vector<voter> voters, instant now) 
     now_ = now;
     std::sort(voters.begin(), voters.end());
     if (voters != mine_.newest.voters) {
-        WEFT_CHECK(reigns());
+        WEFT_CHECK(has_lease());
         std::vector<voter> differ;
         std::set_symmetric_difference(voters.begin(), voters.end(), mine_.newest.voters.begin(),
                                       mine_.newest.voters.end(), std::back_inserter(differ));
@@ -294,48 +297,49 @@ void raft::propose(std::string content, std::vector<voter> voters, instant now) 
 
 void raft::beat(instant now) {
     next_beat_ = now.after_ms(times_.heartbeat_ms);
-    for (const auto& [whom, unused] : followers_) append_to(whom, now);
+    for (const auto& [target, unused] : followers_) append_to(target, now);
 }
 
-void raft::append_to(voter_id whom, instant now) {
-    raft_message beat = to(whom, raft_step::append);
+void raft::append_to(voter_id target, instant now) {
+    raft_message beat = to(target, raft_step::append);
     beat.committed = committed_.term == mine_.term ? committed_.index : 0;
     beat.ping = static_cast<std::uint64_t>(now.ns);
     beat.successors = successors_;
-    if (followers_.at(whom).has != mine_.newest.at) beat.entry = encode_entry(mine_.newest);
+    if (followers_.at(target).has != mine_.newest.at) beat.entry = encode_entry(mine_.newest);
     out_.push_back(std::move(beat));
 }
 
-void raft::on_append(const raft_message& said, instant now) {
-    if (said.term < mine_.term) return out_.push_back(answer_to(said, false));
-    see_term(said.term);
+void raft::on_append(const raft_message& received, instant now) {
+    if (received.term < mine_.term) return out_.push_back(answer_to(received, false));
+    see_term(received.term);
     if (leads()) return; // its own message, which came back
-    if (leader_ == said.from && is_linked(leader_)) {
+    if (leader_ == received.from && is_linked(leader_)) {
         constexpr std::int64_t kept_permille = 999;
         std::int64_t gap_us = (now.ns - heard_.ns) / 1'000;
         longest_gap_us_ = std::max(gap_us, longest_gap_us_ * kept_permille / 1'000);
     }
-    follow(said.from, now);
-    successors_ = said.successors;
-    last_operation_ = said.operation;
-    if (!said.entry.empty() && said.newest > mine_.newest.at) {
-        auto entry = decode_entry(said.entry);
-        if (!entry || entry->at != said.newest || entry->at.term != said.term) return;
+    follow(received.from, now);
+    successors_ = received.successors;
+    last_operation_ = received.operation;
+    if (!received.entry.empty() && received.newest > mine_.newest.at) {
+        auto entry = decode_entry(received.entry);
+        if (!entry || entry->at != received.newest || entry->at.term != received.term) return;
         mine_.newest = std::move(*entry);
         changed();
     }
-    if (said.newest == mine_.newest.at && said.committed == said.newest.index)
+    if (received.newest == mine_.newest.at && received.committed == received.newest.index)
         committed_ = mine_.newest.at;
-    once_stored(answer_to(said, true));
+    once_stored(answer_to(received, true));
 }
 
-void raft::on_appended(const raft_message& said, instant now) {
-    auto found = followers_.find(said.from);
-    if (!leads() || said.term != mine_.term || !said.granted || found == followers_.end()) return;
+void raft::on_appended(const raft_message& received, instant now) {
+    auto found = followers_.find(received.from);
+    if (!leads() || received.term != mine_.term || !received.granted || found == followers_.end())
+        return;
     follower& one = found->second;
-    one.has = std::max(one.has, said.newest);
-    one.heard = std::max(one.heard, instant{static_cast<std::int64_t>(said.ping)});
-    one.load = said.load;
+    one.has = std::max(one.has, received.newest);
+    one.heard = std::max(one.heard, instant{static_cast<std::int64_t>(received.ping)});
+    one.load = received.load;
     commit(now);
     let_take_over();
 }
@@ -344,7 +348,7 @@ void raft::commit(instant now) {
     const raft_entry& newest = mine_.newest;
     if (!leads() || newest.at.term != mine_.term || committed()) return;
     std::size_t have = stored_ >= entry_version_ ? 1 : 0;
-    for (const auto& [whom, one] : followers_) have += one.has == newest.at ? 1 : 0;
+    for (const auto& [target, one] : followers_) have += one.has == newest.at ? 1 : 0;
     if (have < newest.majority()) return;
     committed_ = newest.at;
     beat(now);
@@ -353,13 +357,13 @@ void raft::commit(instant now) {
 // A majority of the voters, with this one, was heard at that time or later.
 instant raft::majority_heard() const {
     std::vector<instant> heard{now_};
-    for (const auto& [whom, one] : followers_) heard.push_back(one.heard);
+    for (const auto& [target, one] : followers_) heard.push_back(one.heard);
     std::sort(heard.rbegin(), heard.rend());
     return heard.at(mine_.newest.majority() - 1);
 }
 
-instant raft::reigns_until() const {
-    return reigns() ? majority_heard().after_ms(times_.lease_ms()) : instant{};
+instant raft::lease_end() const {
+    return has_lease() ? majority_heard().after_ms(times_.lease_ms()) : instant{};
 }
 
 void raft::hand_over(voter_id to, instant now) {
@@ -390,8 +394,8 @@ void raft::resign(instant now) {
 void raft::linked_with(std::set<voter_id> others, instant now) {
     now_ = now;
     if (is_linked(leader_) && !others.contains(leader_)) link_lost_ = now;
-    for (auto& [whom, one] : followers_) {
-        if (others.contains(whom) && !is_linked(whom)) one.linked = now;
+    for (auto& [target, one] : followers_) {
+        if (others.contains(target) && !is_linked(target)) one.linked = now;
     }
     linked_ = std::move(others);
 }
@@ -411,7 +415,7 @@ void raft::tick(instant now) {
         not_before_ = now.after_ms(2 * times_.heartbeat_ms);
         return;
     }
-    ask_for_votes(now);
+    begin_pre_vote(now);
 }
 
 instant raft::deadline() const {

@@ -38,7 +38,7 @@ std::vector<voter_id> order_of(const primary_record& now, std::vector<successor>
 }
 
 std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priority,
-                                std::uint32_t load, std::int64_t reigned_ms,
+                                std::uint32_t load, std::int64_t led_ms,
                                 const std::vector<successor>& all) {
     const primary_settings& how = now.settings;
     if (how.failback_ms < 0) return std::nullopt;
@@ -47,7 +47,7 @@ std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priorit
         bool fits = one.ready && one.lag_ms < small_lag_ms && one.linked_ms >= how.failback_ms &&
                     may_follow(now, one);
         bool preferred = how.by == promotion::priority && one.priority > priority;
-        bool idle = how.by == promotion::load && reigned_ms >= how.failback_ms &&
+        bool idle = how.by == promotion::load && led_ms >= how.failback_ms &&
                     one.load + much_less_load < load;
         if (!fits || !(preferred || idle)) continue;
         bool better = best == nullptr || one.priority > best->priority ||

@@ -24,9 +24,10 @@ struct successor {
 [[nodiscard]] std::vector<voter_id> order_of(const primary_record& now, std::vector<successor> all);
 
 // The voter that the leader should hand the role to: one of a higher priority that is back, or one that is
-// much less busy. Nothing if the leader stays the primary. `load` and `priority` are the leader's own.
+// much less busy. Nothing if the leader stays the primary. `load` and `priority` are the leader's own, and
+// `led_ms` is the time since its election.
 [[nodiscard]] std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priority,
-                                              std::uint32_t load, std::int64_t reigned_ms,
+                                              std::uint32_t load, std::int64_t led_ms,
                                               const std::vector<successor>& all);
 
 // A leader that begins its term.

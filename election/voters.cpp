@@ -12,17 +12,17 @@ std::vector<std::string> choose_voters(std::vector<eligible_member> all) {
     std::sort(all.begin(), all.end(), [](const eligible_member& x, const eligible_member& y) {
         return std::tie(y.votes, y.priority, x.name) < std::tie(x.votes, x.priority, y.name);
     });
-    // Regions take turns: the first member of every region comes before all second ones.
+    // Round-robin over the regions: the first member of every region comes before all second ones.
     std::map<std::string, std::size_t> seen;
-    std::vector<std::pair<std::size_t, const eligible_member*>> in_turn;
+    std::vector<std::pair<std::size_t, const eligible_member*>> by_round;
     for (const eligible_member& one : all) {
-        std::size_t turn = seen[one.region]++;
-        in_turn.emplace_back(one.votes ? 0 : turn + 1, &one);
+        std::size_t round = seen[one.region]++;
+        by_round.emplace_back(one.votes ? 0 : round + 1, &one);
     }
-    std::stable_sort(in_turn.begin(), in_turn.end(),
+    std::stable_sort(by_round.begin(), by_round.end(),
                      [](const auto& x, const auto& y) { return x.first < y.first; });
     std::vector<std::string> out;
-    for (const auto& [turn, one] : in_turn) {
+    for (const auto& [round, one] : by_round) {
         if (out.size() < limits::voters_max) out.push_back(one->name);
     }
     return out;

@@ -11,13 +11,13 @@ namespace weft {
 struct eligible_member {
     std::string name;
     std::string region;
-    std::uint32_t priority = 100; // higher is rather the primary
+    std::uint32_t priority = 100; // a higher one is preferred as the primary
     bool votes = false;           // it was chosen before
 };
 
 // The members that are to vote, best first, at most limits::voters_max. Members that were chosen before stay.
-// Then the regions take turns, so that most voters are left if a region is lost. Within a region the priority
-// counts, then the name.
+// The others are picked round-robin by region, so that most voters are left if a region is lost. Within a
+// region the priority counts, then the name.
 [[nodiscard]] std::vector<std::string> choose_voters(std::vector<eligible_member> all);
 
 // The next list of voters on the way from `now` to those members of `wanted` that are `here`; nothing if

@@ -292,7 +292,7 @@ void replica::request_primary(primary_request what, std::function<void(result<vo
     constexpr std::int64_t patience_ms = 15'000;
     ask_primary(
         [=](elector& all, elector::answer to) {
-            all.wish(what, what.drain_ms + patience_ms, std::move(to));
+            all.request(what, what.drain_ms + patience_ms, std::move(to));
         },
         std::move(done));
 }

@@ -42,7 +42,7 @@ result<void> election_state::write_primary(const primary_record& what, std::uint
             done = changes_.write_reserved(
                 primary_key, {{record_of_primary}, value::of_bytes(as_bytes(encode_record(what)))});
         // The consents go in the same change. So a member that sees them gone also sees the new group.
-        for (const auto& [name, given] : read_consents(history_.state())) {
+        for (const auto& [name, stated] : read_consents(history_.state())) {
             if (done && there.group != what.group)
                 done = changes_.write_reserved(primary_key,
                                                {{consents_of_members, name}, std::nullopt});
@@ -51,15 +51,15 @@ result<void> election_state::write_primary(const primary_record& what, std::uint
     });
 }
 
-result<void> election_state::wish_of_primary(const std::string& who,
-                                             const std::optional<primary_request>& what,
-                                             std::uint64_t wall_ms) {
-    catalogue_write write{{wishes_of_members, who}, std::nullopt};
-    if (what) write.content = value::of_bytes(as_bytes(encode_wish(*what)));
+result<void> election_state::put_request(const std::string& member,
+                                         const std::optional<primary_request>& what,
+                                         std::uint64_t wall_ms) {
+    catalogue_write write{{requests_of_members, member}, std::nullopt};
+    if (what) write.content = value::of_bytes(as_bytes(encode_primary_request(*what)));
     return changes_.make(wall_ms, [&] { return changes_.write_reserved(primary_key, write); });
 }
 
-result<void> election_state::check_may_found() const {
+result<void> election_state::check_may_bootstrap() const {
     if (auto joined = registration_.check_joined(); !joined) return joined;
     return registration_.check_catalogue_readable();
 }

@@ -18,27 +18,28 @@
 namespace weft {
 
 // Owns nothing. Reads and writes what the election of a primary (replica/primary/elector) keeps in the
-// replicated state. Decides who has a say in the founding of a group of voters.
+// replicated state. Decides whose consent counts in the bootstrap of a group of voters.
 class election_state {
 public:
     election_state(const replica_options& options, history& history, local_changes& changes,
                    const membership& membership, const peers& peers, const sessions& sessions,
                    const lags& lags, member_registration& member_registration);
 
+    // The members that this replica has a session with.
     [[nodiscard]] std::vector<linked_member> linked(instant now) const;
-    // As it is replicated.
+    // The record of the primary, as it is replicated.
     [[nodiscard]] primary_record primary() const;
     // Writes the record as a change of its own, unless the state has one that is as new.
     [[nodiscard]] result<void> write_primary(const primary_record& what, std::uint64_t wall_ms);
-    // Asks the primary for something, or takes the wish back.
-    [[nodiscard]] result<void> wish_of_primary(const std::string& who,
-                                               const std::optional<primary_request>& what,
-                                               std::uint64_t wall_ms);
-    // An error unless a group of voters can be founded here. The links between voters need the list of
+    // Writes a member's request to the primary, or removes it.
+    [[nodiscard]] result<void> put_request(const std::string& member,
+                                           const std::optional<primary_request>& what,
+                                           std::uint64_t wall_ms);
+    // An error unless a group of voters can be bootstrapped here. The links between voters need the list of
     // members.
-    [[nodiscard]] result<void> check_may_found() const;
-    // The members whose consent counts when a group is founded: all except observers, including members that
-    // are not listed yet.
+    [[nodiscard]] result<void> check_may_bootstrap() const;
+    // The members whose consent counts when a group is bootstrapped: all except observers, including members
+    // that are not listed yet.
     [[nodiscard]] std::vector<std::string> electorate() const;
     // States what this replica consents to, or takes that back.
     [[nodiscard]] result<void> state_consent(const std::optional<consent>& to,

@@ -8,10 +8,10 @@
 namespace weft {
 
 // What the cluster remembers of a job that runs once, on the primary, whichever members ask for it. The name
-// tells one run from the next: "nightly-2026-12-24".
+// distinguishes one execution from the next: "nightly-2026-12-24".
 struct named_job {
     std::string member;         // the primary that began it last
-    std::uint64_t token = 0;    // of that primary
+    std::uint64_t token = 0;    // the fencing token of that primary
     std::string run;            // drawn anew by each process that begins it
     std::uint32_t tries = 0;    // how often it was begun
     std::uint64_t begun_ms = 0; // Unix milliseconds, as is `ended_ms`

@@ -17,7 +17,7 @@ const map_store* primary_map_in(const keyspace& state) {
     return all == nullptr ? nullptr : &all->as<map_store>();
 }
 
-std::optional<primary_request> decode_wish(byte_view from) {
+std::optional<primary_request> decode_primary_request(byte_view from) {
     byte_reader in(from);
     primary_request out;
     out.token = in.u64();
@@ -75,8 +75,8 @@ primary_record read_primary(const keyspace& state) {
     return out;
 }
 
-std::map<std::string, primary_request> read_wishes(const keyspace& state) {
-    return read_by_member<primary_request>(state, wishes_of_members, decode_wish);
+std::map<std::string, primary_request> read_primary_requests(const keyspace& state) {
+    return read_by_member<primary_request>(state, requests_of_members, decode_primary_request);
 }
 
 consents read_consents(const keyspace& state) {
@@ -91,7 +91,7 @@ std::string encode_consent(const consent& what) {
     return std::string(as_text(out.view()));
 }
 
-std::string encode_wish(const primary_request& what) {
+std::string encode_primary_request(const primary_request& what) {
     byte_writer out;
     out.u64(what.token);
     out.text(what.to);

@@ -7,7 +7,7 @@ namespace weft {
 
 void primary_jobs::start(entry& one) const {
     one.runs = true;
-    one.told_to_stop = false;
+    one.stop_requested = false;
     one.what.start(token_);
 }
 
@@ -18,12 +18,12 @@ primary_jobs::job_id primary_jobs::add(primary_job what) {
     return id;
 }
 
-// A job that stopped because it was told to starts again with the next turn as the primary. That turn may
+// A job that stopped on request starts again with this replica's next term as the primary. That term may
 // have begun already.
 void primary_jobs::ended(job_id which) {
     auto found = jobs_.find(which);
     if (found == jobs_.end() || !std::exchange(found->second.runs, false)) return;
-    if (allowed() && found->second.told_to_stop) start(found->second);
+    if (allowed() && found->second.stop_requested) start(found->second);
 }
 
 void primary_jobs::remove(job_id which) { jobs_.erase(which); }
@@ -40,7 +40,7 @@ void primary_jobs::allow(std::uint64_t token) {
 void primary_jobs::forbid(std::int64_t within_ms) {
     if (std::exchange(token_, 0) == 0) return;
     for (auto& [id, one] : jobs_) {
-        if (one.runs && !std::exchange(one.told_to_stop, true)) one.what.stop(within_ms);
+        if (one.runs && !std::exchange(one.stop_requested, true)) one.what.stop(within_ms);
     }
 }
 

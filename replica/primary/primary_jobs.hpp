@@ -15,7 +15,7 @@ public:
 
     job_id add(primary_job what);
     void ended(job_id which);  // the job stopped; it starts again when the role comes back
-    void remove(job_id which); // it has ended, and wants no other turn
+    void remove(job_id which); // the job has ended, and never starts again
 
     void allow(std::uint64_t token);
     void forbid(std::int64_t within_ms);
@@ -28,13 +28,13 @@ private:
     struct entry {
         primary_job what;
         bool runs = false;
-        bool told_to_stop = false;
+        bool stop_requested = false;
     };
     void start(entry& one) const;
 
     std::map<job_id, entry> jobs_;
     job_id next_ = 1;
-    std::uint64_t token_ = 0; // 0: none may run
+    std::uint64_t token_ = 0; // 0: no job may run
 };
 
 } // namespace weft

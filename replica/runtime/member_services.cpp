@@ -54,7 +54,7 @@ bool member_services::take(const received& frame) {
 }
 
 void member_services::notify_elector() {
-    if (std::exchange(notified_news_, member_news_) != member_news_) elector_->look();
+    if (std::exchange(notified_news_, member_news_) != member_news_) elector_->refresh_cluster();
 }
 
 void member_services::unsubscribe(subscription_id id) {

@@ -7,16 +7,16 @@
 #include <map>
 #include <set>
 
-// Several members want to found the group of voters at once: at most one of them may, whatever arrives where
-// and when.
+// Several members want to bootstrap the group of voters at once: at most one of them may, whatever arrives
+// where and when.
 using namespace weft;
 
 namespace {
 
 const std::vector<std::string> three = {"a", "b", "c"};
 
-consent to(const std::string& founder, std::uint64_t attempt = 1, bool again = false) {
-    return {founder, attempt, again};
+consent to(const std::string& initiator, std::uint64_t attempt = 1, bool again = false) {
+    return {initiator, attempt, again};
 }
 
 // Members whose statements reach each other one by one, late and in any order between members.
@@ -25,15 +25,15 @@ struct undecided {
         for (std::size_t i = 0; i < count; ++i) members.push_back(std::string(1, char('a' + i)));
     }
     void state(const std::string& who, const std::optional<consent>& what) {
-        said[who].push_back(what);
-        learn(who, who, said[who].size());
+        statements[who].push_back(what);
+        learn(who, who, statements[who].size());
     }
-    // `at` learns what `of` has said so far, up to that many statements.
+    // `at` learns what `of` has stated so far, up to that many statements.
     void learn(const std::string& at, const std::string& of, std::size_t upto) {
         std::size_t& known = heard[{at, of}];
         if (upto <= known) return;
         known = upto;
-        const std::optional<consent>& newest = said[of][upto - 1];
+        const std::optional<consent>& newest = statements[of][upto - 1];
         if (newest) {
             views[at][of] = *newest;
         } else {
@@ -42,13 +42,13 @@ struct undecided {
     }
     // One member reacts to what it knows, as the elector does.
     void react(const std::string& who) {
-        if (founded.contains(who)) return;
+        if (bootstrapped.contains(who)) return;
         consents& known = views[who];
         auto own = known.find(who);
         bool tries = own != known.end() && own->second.to == who;
         std::optional<consent> next = next_consent(known, who, members);
         if (tries && next->to == who) {
-            if (lacking(known, who, members).size() * 2 < members.size()) founded.insert(who);
+            if (lacking(known, who, members).size() * 2 < members.size()) bootstrapped.insert(who);
             return;
         }
         std::optional<consent> now = own == known.end() ? std::nullopt : std::optional(own->second);
@@ -58,17 +58,17 @@ struct undecided {
 
     random_generator random;
     std::vector<std::string> members;
-    std::map<std::string, std::vector<std::optional<consent>>> said;
+    std::map<std::string, std::vector<std::optional<consent>>> statements;
     std::map<std::pair<std::string, std::string>, std::size_t> heard;
     std::map<std::string, consents> views;
-    std::set<std::string> founded;
+    std::set<std::string> bootstrapped;
 };
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(founding)
+BOOST_AUTO_TEST_SUITE(bootstrap_consents)
 
-BOOST_AUTO_TEST_CASE(a_member_consents_to_one_founder_as_long_as_that_one_tries) {
+BOOST_AUTO_TEST_CASE(a_member_consents_to_one_initiator_as_long_as_that_one_tries) {
     consents all{{"b", to("b", 2)}};
     BOOST_TEST((next_consent(all, "c", three) == to("b", 2)));
     all["c"] = to("b", 2);
@@ -82,13 +82,13 @@ BOOST_AUTO_TEST_CASE(a_member_consents_to_one_founder_as_long_as_that_one_tries)
     BOOST_TEST(!next_consent({{"x", to("x")}}, "c", three).has_value(), "x is no member");
 }
 
-BOOST_AUTO_TEST_CASE(a_founder_that_begins_again_is_preferred) {
+BOOST_AUTO_TEST_CASE(an_initiator_that_begins_again_is_preferred) {
     consents all{{"a", to("a", 1)}, {"b", to("a", 1)}, {"c", to("c", 9, true)}};
     BOOST_TEST((next_consent(all, "b", three) == to("c", 9, true)));
     BOOST_TEST((next_consent(all, "a", three) == to("c", 9, true)));
 }
 
-BOOST_AUTO_TEST_CASE(a_lost_founder_gives_way_only_to_another_that_begins_anew) {
+BOOST_AUTO_TEST_CASE(a_lost_initiator_gives_way_only_to_another_that_begins_anew) {
     consents all{{"b", to("b", 1, true)}, {"c", to("b", 1, true)}};
     BOOST_TEST((without_lost(all, {"b"}) == all), "it may have founded its group");
     BOOST_TEST((without_lost(all, {}, true) == all), "it is linked");
@@ -108,8 +108,8 @@ BOOST_AUTO_TEST_CASE(most_members_are_more_than_half) {
     BOOST_TEST(lacking({}, "a", three).size() == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(no_two_found_whatever_comes_late) {
-    std::size_t founded = 0;
+BOOST_AUTO_TEST_CASE(no_two_bootstrap_whatever_comes_late) {
+    std::size_t bootstrapped = 0;
     for (std::uint64_t seed = 1; seed <= 5'000; ++seed) {
         undecided all(seed, 2 + seed % 4);
         std::uint64_t attempts = 0;
@@ -120,21 +120,21 @@ BOOST_AUTO_TEST_CASE(no_two_found_whatever_comes_late) {
             if (what == 0 && !next_consent(all.views[who], who, all.members)) {
                 ++attempts;
                 all.state(who, to(who, attempts % 5 * 1'000 + attempts)); // clocks differ
-            } else if (what == 1 && !all.founded.contains(who)) {
+            } else if (what == 1 && !all.bootstrapped.contains(who)) {
                 auto own = all.views[who].find(who);
                 if (own != all.views[who].end() && own->second.to == who)
                     all.state(who, std::nullopt); // it gives up
             } else if (what < 12) {
-                std::size_t there = all.said[other].size();
+                std::size_t there = all.statements[other].size();
                 all.learn(who, other, there - all.random.below(there + 1));
             } else {
                 all.react(who);
             }
         }
-        BOOST_REQUIRE_MESSAGE(all.founded.size() <= 1, "seed " << seed);
-        founded += all.founded.size();
+        BOOST_REQUIRE_MESSAGE(all.bootstrapped.size() <= 1, "seed " << seed);
+        bootstrapped += all.bootstrapped.size();
     }
-    BOOST_TEST(founded > 500U);
+    BOOST_TEST(bootstrapped > 500U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -45,20 +45,20 @@ bool raft_group::linked(std::size_t one, std::size_t other) const {
            !closed_.contains({std::min(one, other), std::max(one, other)});
 }
 
-void raft_group::tell_links(std::size_t which) {
+void raft_group::notify_links(std::size_t which) {
     if (!nodes_[which].voter) return;
     std::set<voter_id> there;
     for (std::size_t i = 0; i < size(); ++i) {
         if (i != which && linked(which, i)) there.insert(id(i));
     }
-    auto tell = [this, which, there] {
+    auto notify_voter = [this, which, there] {
         nodes_[which].voter->linked_with(there, now_);
         act(which);
     };
     if (nodes_[which].paused) {
-        nodes_[which].later.emplace_back(tell);
+        nodes_[which].later.emplace_back(notify_voter);
     } else {
-        tell();
+        notify_voter();
     }
 }
 
@@ -73,15 +73,15 @@ void raft_group::start(std::size_t which) {
     if (one.disk.term < one.promised_term)
         problems_.push_back("a voter forgot the term " + std::to_string(one.promised_term));
     one.voter->start(one.disk, now_);
-    for (std::size_t i = 0; i < size(); ++i) tell_links(i);
+    for (std::size_t i = 0; i < size(); ++i) notify_links(i);
 }
 
-// Without power nobody is told that the links are gone, until their silence is noticed.
+// Without power nobody is notified that the links are gone, until their silence is noticed.
 void raft_group::kill(std::size_t which, bool power_lost) {
     if (!nodes_[which].voter) return;
     nodes_[which].voter.reset();
     at_us(power_lost ? 5'000'000 : 200, [this] {
-        for (std::size_t i = 0; i < size(); ++i) tell_links(i);
+        for (std::size_t i = 0; i < size(); ++i) notify_links(i);
     });
 }
 
@@ -105,12 +105,12 @@ void raft_group::cut(std::size_t from, std::size_t to, bool cut) {
 void raft_group::close_link(std::size_t one, std::size_t other) {
     std::pair link{std::min(one, other), std::max(one, other)};
     closed_.insert(link);
-    tell_links(one);
-    tell_links(other);
+    notify_links(one);
+    notify_links(other);
     at_us(random_.between(1'000, 300'000), [this, link] {
         closed_.erase(link);
-        tell_links(link.first);
-        tell_links(link.second);
+        notify_links(link.first);
+        notify_links(link.second);
     });
 }
 
@@ -123,18 +123,18 @@ void raft_group::hang_disk(std::size_t which, bool hangs) {
     }
 }
 
-void raft_group::deliver(std::size_t from, const raft_message& said) {
-    auto to = static_cast<std::size_t>(said.to) - 1;
+void raft_group::deliver(std::size_t from, const raft_message& sent) {
+    auto to = static_cast<std::size_t>(sent.to) - 1;
     if (!linked(from, to)) return;
     std::uint64_t life = nodes_[to].life;
     std::uint64_t sender = nodes_[from].life;
-    auto arrive = [this, from, to, life, sender, said] {
+    auto arrive = [this, from, to, life, sender, sent] {
         bool lost = !linked(from, to) || nodes_[to].life != life || nodes_[from].life != sender ||
                     cuts_.contains({from, to});
         if (lost) return;
-        auto take = [this, to, life, said] {
+        auto take = [this, to, life, sent] {
             if (nodes_[to].life != life || !nodes_[to].voter) return;
-            nodes_[to].voter->take(said, now_);
+            nodes_[to].voter->take(sent, now_);
             act(to);
         };
         if (nodes_[to].paused) {
@@ -177,10 +177,10 @@ void raft_group::act(std::size_t which) {
     one.voter->tick(now_);
     for (bool more = true; more;) {
         raft::output out = one.voter->take_output();
-        for (const raft_message& said : out.send) {
-            bool promises = said.granted && said.what != raft_step::ask;
-            if (promises) one.promised_term = std::max(one.promised_term, said.term);
-            deliver(which, said);
+        for (const raft_message& sent : out.send) {
+            bool promises = sent.granted && sent.what != raft_step::pre_vote;
+            if (promises) one.promised_term = std::max(one.promised_term, sent.term);
+            deliver(which, sent);
         }
         if (out.store) store(which, out.store->first, out.store->second);
         check(which);
@@ -252,7 +252,7 @@ void raft_group::check(std::size_t which) {
 std::optional<std::size_t> raft_group::leader() const {
     std::optional<std::size_t> out;
     for (std::size_t i = 0; i < size(); ++i) {
-        if (!up(i) || !at(i).reigns()) continue;
+        if (!up(i) || !at(i).has_lease()) continue;
         if (!out || at(i).state().term > at(*out).state().term) out = i;
     }
     return out;

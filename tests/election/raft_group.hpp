@@ -29,7 +29,7 @@ public:
     void start(std::size_t which);
     void pause(std::size_t which, bool paused);
     void cut(std::size_t from, std::size_t to, bool cut); // one way
-    void close_link(std::size_t one, std::size_t other);  // both are told, and it opens again
+    void close_link(std::size_t one, std::size_t other);  // both are notified, and it opens again
     void hang_disk(std::size_t which, bool hangs);
     // One thing after the other goes wrong, and then all is healed.
     void run_with_faults(std::int64_t ms);
@@ -65,9 +65,9 @@ private:
     };
 
     void at_us(std::int64_t delay_us, std::function<void()> then);
-    void tell_links(std::size_t which);
+    void notify_links(std::size_t which);
     void propose(std::size_t which);
-    void deliver(std::size_t from, const raft_message& said);
+    void deliver(std::size_t from, const raft_message& sent);
     void store(std::size_t which, std::uint64_t version, const hard_state& what);
     void check(std::size_t which);
     void one_fault();

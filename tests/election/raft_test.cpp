@@ -147,8 +147,8 @@ struct one_voter {
         voter = raft(2);
         voter.start(disk, now);
     }
-    // What it says, once its disk has what it wants to keep.
-    std::vector<raft_message> said() {
+    // What it sends, once its disk has what it wants to keep.
+    std::vector<raft_message> sent() {
         std::vector<raft_message> out;
         for (;;) {
             raft::output next = voter.take_output();
@@ -172,7 +172,7 @@ struct one_voter {
 
 } // namespace
 
-BOOST_AUTO_TEST_CASE(a_ballot_is_read_as_it_was_written) {
+BOOST_AUTO_TEST_CASE(a_hard_state_is_read_as_it_was_written) {
     hard_state mine = one_voter().disk;
     mine.newest.content = std::string("\0\xff\xfe", 3); // any bytes
     auto read = decode_hard_state(encode_hard_state(mine));
@@ -186,12 +186,12 @@ BOOST_AUTO_TEST_CASE(a_ballot_is_read_as_it_was_written) {
 BOOST_AUTO_TEST_CASE(a_vote_outlives_a_restart) {
     one_voter a;
     a.voter.take(a.from(2, raft_step::vote, 101), a.now);
-    auto first = a.said();
+    auto first = a.sent();
     BOOST_REQUIRE(first.size() == 1);
     BOOST_TEST(first.front().granted);
     a.restart();
     a.voter.take(a.from(3, raft_step::vote, 101), a.now);
-    auto second = a.said();
+    auto second = a.sent();
     BOOST_REQUIRE(second.size() == 1);
     BOOST_TEST(!second.front().granted);
 }
@@ -200,19 +200,19 @@ BOOST_AUTO_TEST_CASE(
     a_new_leader_commits_nothing_before_an_entry_of_its_own_term) { // Raft, figure 8
     one_voter a;
     a.voter.take(a.from(2, raft_step::take_over, 100), a.now);
-    (void)a.said();
+    (void)a.sent();
     raft_message vote = a.from(3, raft_step::vote, 101);
     vote.answer = vote.granted = true;
     a.voter.take(vote, a.now);
     BOOST_REQUIRE(a.voter.leads());
     BOOST_TEST(!a.voter.committed());
     a.voter.propose("xy", a.disk.newest.voters, a.now);
-    (void)a.said();
-    BOOST_TEST(!a.voter.reigns());
+    (void)a.sent();
+    BOOST_TEST(!a.voter.has_lease());
     raft_message has = a.from(3, raft_step::append, 101);
     has.answer = has.granted = true;
     a.voter.take(has, a.now);
-    BOOST_TEST(a.voter.reigns());
+    BOOST_TEST(a.voter.has_lease());
 }
 
 BOOST_DATA_TEST_CASE(whatever_goes_wrong_there_is_one_leader_and_nothing_agreed_on_is_lost,

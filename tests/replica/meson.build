@@ -72,6 +72,9 @@ replica_tests = {
   'replica/presence': files(
     'presence/presence_test.cpp',
   ),
+  'replica/primary': files(
+    'primary/election_core_test.cpp',
+  ),
   'replica/runtime': files(
     'runtime/connections_test.cpp',
     'runtime/loop_first_mutex_test.cpp',

@@ -30,7 +30,7 @@ void remember_older(host& at, const std::string& older) {
     BOOST_REQUIRE(store_identity(files, **who));
 }
 
-struct founders : electing {
+struct initiators : electing {
     using electing::electing;
 
     struct asked {
@@ -75,11 +75,11 @@ struct founders : electing {
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(simulated_founding)
+BOOST_AUTO_TEST_SUITE(simulated_bootstrap)
 
 BOOST_DATA_TEST_CASE(never_two_primaries_wherever_they_are_enabled,
                      boost::unit_test::data::make(worlds), seed) {
-    founders s(seed);
+    initiators s(seed);
     std::vector<std::string> names = {"a", "b", "c", "d", "e"};
     names.resize(2 + static_cast<std::size_t>(s.random.below(4)));
     bool listed =
@@ -116,10 +116,10 @@ BOOST_DATA_TEST_CASE(never_two_primaries_wherever_they_are_enabled,
         if (one.up()) s.ask(one);
         s.watch_ms(s.random.chance(0.5) ? s.random.between(0, 20) : s.random.between(0, 4'000));
     }
-    if (s.random.chance(0.3)) { // a founder dies on the way
+    if (s.random.chance(0.3)) { // an initiator dies on the way
         host& one = s.at(s.all_asked.empty() ? names.front() : s.all_asked.front().where);
         if (one.up()) one.kill(true);
-        for (founders::asked& its : s.all_asked) {
+        for (initiators::asked& its : s.all_asked) {
             if (its.where == one.name() && !its.answer) its.answer = fail(errc::closed, "it died");
         }
         s.watch_ms(s.random.between(0, 3'000));
@@ -147,7 +147,7 @@ BOOST_DATA_TEST_CASE(never_two_primaries_wherever_they_are_enabled,
 
 BOOST_AUTO_TEST_CASE(of_two_that_enable_it_at_once_one_succeeds) {
     for (std::size_t count : {2U, 3U, 5U}) {
-        founders s;
+        initiators s;
         std::vector<std::string> names = {"a", "b", "c", "d", "e"};
         names.resize(count);
         s.join_all(names);
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(of_two_that_enable_it_at_once_one_succeeds) {
 }
 
 BOOST_AUTO_TEST_CASE(it_is_refused_while_a_member_was_never_started) {
-    founders s;
+    initiators s;
     s.open("a", {"b", "c"});
     s.open("b", {"a", "c"});
     s.run_ms(5'000);
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(it_is_refused_while_a_member_was_never_started) {
 }
 
 BOOST_AUTO_TEST_CASE(most_members_have_to_consent) {
-    founders s;
+    initiators s;
     s.join_all({"a", "b", "c"});
     s.run_ms(2'000);
     std::vector<std::string> alone{"a"};
@@ -205,7 +205,7 @@ BOOST_AUTO_TEST_CASE(most_members_have_to_consent) {
 }
 
 BOOST_AUTO_TEST_CASE(of_two_survivors_that_begin_anew_at_once_one_succeeds) {
-    founders s;
+    initiators s;
     s.elect({"a", "b", "c", "d", "e"}, 5);
     auto& needless = s.ask(s.at("b"), true);
     s.watch_ms(1'000);
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(of_two_survivors_that_begin_anew_at_once_one_succeeds) {
 BOOST_AUTO_TEST_CASE(another_survivor_begins_anew_when_the_first_died_on_the_way) {
     std::size_t bound = 0;
     for (std::int64_t after_ms = 1; after_ms <= 12; ++after_ms) {
-        founders s;
+        initiators s;
         s.elect({"a", "b", "c", "d", "e"}, 5);
         for (const char* name : {"a", "b", "c"}) s.at(name).kill(true);
         s.run_ms(10'000);
@@ -235,7 +235,7 @@ BOOST_AUTO_TEST_CASE(another_survivor_begins_anew_when_the_first_died_on_the_way
         for (const char* name : {"b", "c"}) s.start(s.at(name));
         s.watch_ms(30'000);
         if (!s.primaries().empty())
-            continue; // nobody had consented yet, or d had founded its group
+            continue; // nobody had consented yet, or d had created its group
         ++bound;
         auto& second = s.ask(s.at("c"), true);
         s.watch_ms(10'000);
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(another_survivor_begins_anew_when_the_first_died_on_the_way
 }
 
 BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_written_makes_no_primary) {
-    founders s;
+    initiators s;
     s.join_all({"a", "b", "c"});
     s.run_ms(2'000);
     s.at("a").set_sync_ms(60'000, 60'000); // its disk hangs

@@ -55,9 +55,9 @@ struct electing : member_story {
 
     struct program {
         std::int64_t until_ms = 0; // it goes on so long without hearing more
-        std::int64_t ends_ms = 0;  // once it was told to stop
+        std::int64_t ends_ms = 0;  // once it was asked to stop
         bool runs = false;
-        std::int64_t stop_ms = 0; // so long it may take then, by what it was told last
+        std::int64_t stop_ms = 0; // how long it may take then, by the settings that it saw last
     };
     // The program sees that its node is gone, and ends.
     void kill(host& one, bool power_lost) {

@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(where_nothing_happens_a_primary_leaves_its_disk_alone) { //
     s.run_ms(minutes * 60'000);
     for (const auto& one : s.all()) {
         std::uint64_t most =
-            one.get() == s.primary() ? 3 * minutes : 0; // a ballot twice, and a sync
+            one.get() == s.primary() ? 3 * minutes : 0; // the vote file twice, and a sync
         BOOST_TEST_CONTEXT(one->name())
         BOOST_TEST(one->directory().operations() - before[one->name()] <= most);
     }
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(one_broken_link_among_three_changes_nothing_for_the_primary
     BOOST_TEST(s.at("a")->primary().token == token);
 }
 
-BOOST_AUTO_TEST_CASE(a_priority_is_a_wish_and_no_veto) { // NuRaft 30
+BOOST_AUTO_TEST_CASE(a_priority_is_a_preference_and_no_veto) { // NuRaft 30
     electing s;
     for (const std::string& name : three) {
         host& fresh = s.add(name, {});

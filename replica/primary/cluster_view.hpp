@@ -1,0 +1,41 @@
+#pragma once
+#include "election/bootstrap.hpp"
+#include "election/primary_record.hpp"
+#include "election/voters.hpp"
+#include "replica/primary/linked_member.hpp"
+#include "replica/primary/primary_copy.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What the election knows of the cluster. The elector reads it from the replica's core whenever the links,
+// the list of members or the replicated data about the primary may have changed.
+struct cluster_view {
+    std::vector<linked_member> links;
+    bool all_linked = true;                          // the plan links every two members
+    bool removed = false;                            // this replica was removed from the cluster
+    std::map<std::string, eligible_member> members;  // all except observers
+    primary_record copy;                             // the record as it is replicated
+    std::map<std::string, primary_request> requests; // by the member that made each
+    dot last_operation;                              // of this replica
+    version_vector applied;
+    weft::consents consents;
+    std::vector<std::string> electorate; // the members whose consent counts
+
+    // Null if there is no link with that member.
+    [[nodiscard]] const linked_member* link_with(const std::string& member) const;
+    [[nodiscard]] bool is_linked(const std::string& member) const {
+        return link_with(member) != nullptr;
+    }
+    // Whether the replicated record wants that member to vote.
+    [[nodiscard]] bool wants_as_voter(const std::string& member) const;
+    // Whether most voters of the record's group were removed from the cluster for good.
+    [[nodiscard]] bool voters_removed(const primary_record& record) const;
+    // Whether the record is of a group that exists, is enabled, and can still elect.
+    [[nodiscard]] bool is_in_force(const primary_record& record) const;
+};
+
+} // namespace weft

@@ -1,0 +1,37 @@
+#pragma once
+#include "replica/api/options.hpp"
+#include "replica/primary/election_events.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace weft {
+
+// What all parts of election_core share during a step: the replica's options, the readings that came with the
+// event, and the effects so far. It decides nothing.
+struct election_context {
+    const replica_options& options;
+    election_readings readings = {};
+    std::vector<election_effect> effects = {};
+
+    // The name of this member.
+    [[nodiscard]] const std::string& self() const { return options.name; }
+    [[nodiscard]] instant now() const { return readings.now; }
+
+    template <class Effect>
+    void add(Effect what) {
+        effects.emplace_back(std::move(what));
+    }
+    void log(severity level, std::string what, std::string text) {
+        add(log_event{level, std::move(what), std::move(text)});
+    }
+    void reply(election_callback callback, result<void> outcome) {
+        add(answer_caller{std::move(callback), std::move(outcome)});
+    }
+    void reply_closed(election_callback callback) {
+        reply(std::move(callback), fail(errc::closed, "the replica is closed"));
+    }
+};
+
+} // namespace weft
