@@ -126,7 +126,7 @@ result<bytes> decompress(codec which, byte_view data, std::uint64_t raw_bytes, b
                                           std::to_string(limits::run_bytes_max));
     }
     if (data.size() > limits::frame_bytes_max)
-        return fail(errc::over_limit, "compressed data over a frame");
+        return fail(errc::over_limit, "the compressed data is larger than a frame");
     bytes out = std::move(into);
     out.resize(static_cast<std::size_t>(raw_bytes));
     bool whole = false;

@@ -96,7 +96,7 @@ std::string remedy_of_denied(const std::string& path, const std::string& whole) 
             auto facts = facts_of(subject);
             return "; " + subject +
                    (facts ? " belongs to '" + name_of_user(facts->st_uid) + "' and" : "") +
-                   " is closed to '" + self + "', as whom this process runs: use another place";
+                   " is closed to '" + self + "', the user of this process: use another path";
         }
     }
     auto facts = facts_of(subject);
@@ -131,8 +131,8 @@ std::string remedy_of_denied(const std::string& path, const std::string& whole) 
     std::string command = "chown " + std::string(for_all ? "-R " : "") + word_for_shell(self) + " ";
     if (begins) command = "install -d -o " + word_for_shell(self) + " ";
     return "; " + subject + " belongs to '" + name_of_user(facts->st_uid) +
-           "', and this process runs as '" + self + "'. This gives it to '" + self +
-           "', as root: " + command +
+           "', and this process runs as '" + self + "'. To give it to '" + self +
+           "', run as root: " + command +
            word_for_shell(!begins         ? place
                           : whole.empty() ? path
                                           : whole);

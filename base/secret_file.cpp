@@ -35,10 +35,11 @@ std::optional<log_event> exposed_secret(const std::string& file) {
                        " this secret";
     struct statvfs mounted{};
     if (::statvfs(file.c_str(), &mounted) == 0 && (mounted.f_flag & ST_RDONLY) != 0)
-        return log_event{severity::info, "secret.exposed",
-                         text + ", as whoever mounted it there chose"};
+        return log_event{
+            severity::info, "secret.exposed",
+            text + "; it is on a read-only mount, so change the mode in the mount's configuration"};
     return log_event{severity::warning, "secret.exposed",
-                     text + "; this ends it: " + command_for(file, found)};
+                     text + "; to fix it, run: " + command_for(file, found)};
 }
 
 } // namespace weft

@@ -132,10 +132,10 @@ result<std::uint64_t> parse_time(std::string_view text, std::uint64_t now_ms) {
     }
     auto offset = date ? read_offset_s(date->rest) : std::nullopt;
     if (!offset || date->seconds < *offset) {
-        return fail(errc::invalid_argument,
-                    "'" + std::string(text) +
-                        "' is no time; write 2026-11-22T22:40:11Z, or an age: "
-                        "90s, 30m, 2h, 7d");
+        return fail(
+            errc::invalid_argument,
+            "'" + std::string(text) +
+                "' is not a valid time; write 2026-11-22T22:40:11Z, or an age: 90s, 30m, 2h, 7d");
     }
     return static_cast<std::uint64_t>(date->seconds - *offset) * 1'000 + date->ms;
 }

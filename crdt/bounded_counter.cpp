@@ -119,7 +119,7 @@ result<void> bounded_store::check_add(std::span<const replica_id> self, const bo
         }
         __int128 moved = exact_value(*here) + by;
         if (moved < INT64_MIN || moved > INT64_MAX) {
-            return fail(errc::over_limit, "bounded counter beyond 64 bits");
+            return fail(errc::over_limit, "the bounded counter overflows int64");
         }
         return {};
     }

@@ -68,9 +68,9 @@ public:
                 continue;
             }
             if (next == expected::name || (next == expected::first && named)) {
-                if (!take_string()) return wrong("a name in quotes belongs there");
+                if (!take_string()) return wrong("expected a name in quotes");
                 skip_space();
-                if (peek() != ':') return wrong("a colon belongs there");
+                if (peek() != ':') return wrong("expected a colon");
                 take(1);
                 next = expected::value;
                 continue;
@@ -86,12 +86,12 @@ public:
                 next = expected::first;
                 continue;
             }
-            if (open.empty()) return wrong("an array or object belongs there");
+            if (open.empty()) return wrong("expected an array or object");
             if (!take_scalar()) return wrong("no JSON value");
             next = expected::more;
         } while (!open.empty());
         skip_space();
-        if (at_ < text_.size()) return wrong("something follows the end");
+        if (at_ < text_.size()) return wrong("unexpected text after the value");
         return std::nullopt;
     }
 

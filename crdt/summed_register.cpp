@@ -78,7 +78,7 @@ number_sum decode_sum(byte_reader& in) {
     if (has_fraction == 0) return out;
     out.fraction = std::bit_cast<double>(in.u64());
     if (has_fraction != 1 || out.fraction == 0 || !std::isfinite(out.fraction))
-        in.reject("a fraction that is none");
+        in.reject("invalid fraction");
     return out;
 }
 

@@ -67,7 +67,7 @@ result<void> shared_sequence::take(byte_view edits) {
         std::uint64_t clock = in.varint();
         insertion fresh = decode_insertion(in, by);
         if (static_cast<std::uint64_t>(by) > author_id_max || clock >= UINT32_MAX)
-            in.reject("no item of a text or list");
+            in.reject("invalid item of a text or list");
         if (!in.good()) break;
         std::uint64_t next = items_.next_clock(by);
         if (next > clock) continue; // it came before
@@ -75,7 +75,8 @@ result<void> shared_sequence::take(byte_view edits) {
         if (next < clock || items_.lacks(run))
             return fail(errc::not_found, "an edit comes before the edits that it builds on");
         if (run.items() >= UINT32_MAX - clock)
-            return fail(errc::over_limit, "an author has written 4 billion items");
+            return fail(errc::over_limit,
+                        "one author has reached the limit of 4 billion items in this text or list");
         if (run.items() > 0) items_.insert(run);
     }
     if (!in.good()) return fail(errc::bad_message, "edit of a text or list: " + in.problem());

@@ -236,7 +236,7 @@ value decode_content(byte_reader& in, value_kind kind) {
         case value_kind::object: {
             std::string_view name = in.text(limits::field_bytes_max);
             if (is_object_name(name)) return value::of_object(name);
-            in.reject("no name of an object in a list");
+            in.reject("invalid name of an object in a list");
             return {};
         }
         case value_kind::absent: break;

@@ -60,12 +60,12 @@ result<void> check(const primary_settings& what) {
     auto refuse = [](const char* why) { return fail(errc::invalid_argument, why); };
     const raft_times& times = what.times;
     if (times.heartbeat_ms < 5 || times.heartbeat_ms > 10'000)
-        return refuse("a heartbeat comes every 0.005 to 10 seconds");
+        return refuse("the heartbeat interval must be 0.005 to 10 seconds");
     if (times.silence_ms < 4 * times.heartbeat_ms || times.silence_ms > 60'000)
-        return refuse("a primary may be silent for 4 heartbeats at least, and 60 seconds at most");
+        return refuse("the silence timeout must be 4 heartbeats at least, and 60 seconds at most");
     if (what.stop_ms < 0 || what.stop_ms > day_ms)
-        return refuse("what runs on the primary ends within 0 seconds to a day");
-    if (what.failback_ms > 365 * day_ms) return refuse("a return waits for a year at most");
+        return refuse("the time for work on the primary to stop must be 0 seconds to a day");
+    if (what.failback_ms > 365 * day_ms) return refuse("the failback delay must be a year at most");
     return {};
 }
 
@@ -83,12 +83,12 @@ primary_settings read_settings(byte_reader& in) {
     out.times.heartbeat_ms = in.zigzag();
     out.times.silence_ms = in.zigzag();
     std::uint8_t by = in.u8();
-    if (by >= promotion_names.size()) in.reject("no such promotion");
+    if (by >= promotion_names.size()) in.reject("unknown promotion policy");
     out.by = promotion{by};
     out.failback_ms = in.zigzag();
     out.stop_ms = in.zigzag();
     out.stays_in_region = in.u8() != 0;
-    if (in.good() && !check(out)) in.reject("times that are not possible");
+    if (in.good() && !check(out)) in.reject("invalid election timeouts");
     return out;
 }
 

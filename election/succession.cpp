@@ -67,10 +67,11 @@ primary_record take_office(primary_record last, const new_leader& who) {
     bool by_hand = last.settings.by == promotion::hand;
     last.next.clear();
     if (!asked_for && last.holder != who.name && (by_hand || elsewhere)) {
-        last.why = "'" + before + "' is not heard" +
-                   (elsewhere ? ", nor anybody of region '" + last.region + "' who could follow"
-                              : ", and the next one is chosen by hand") +
-                   "; 'weft primary transfer NAME' says who is the primary";
+        last.why =
+            "'" + before + "' is not heard" +
+            (elsewhere ? ", nor any member of region '" + last.region + "' that could take over"
+                       : ", and the next one is chosen by hand") +
+            "; choose the primary with 'weft primary transfer NAME'";
         last.holder.clear();
         last.since_ms = who.missed_ms;
         return last;

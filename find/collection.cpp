@@ -54,7 +54,7 @@ public:
         if (!open) return fail(open.error());
         if (touch_feed::is_inside_call(**open)) {
             return fail(errc::nested_transaction,
-                        "a live result holds whole changes only: read it outside of the "
+                        "a live result cannot be read in a transaction: read it outside of the "
                         "transaction, or use `find` inside");
         }
         std::lock_guard hold(mutex_);

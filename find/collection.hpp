@@ -116,7 +116,7 @@ private:
 
     [[nodiscard]] result<void> check(std::string_view key) const {
         if (key.starts_with(prefix_)) return {};
-        return fail(errc::invalid_argument, "the keys of this collection begin with '" + prefix_ +
+        return fail(errc::invalid_argument, "the key lacks this collection's prefix '" + prefix_ +
                                                 "': give '" + prefix_ + std::string(key) + "'");
     }
     [[nodiscard]] map_handle map_at(std::string_view key) const {

@@ -46,7 +46,8 @@ template <has_fields Struct, keepable T>
     };
     std::apply([&](const auto&... all) { (take_name(all), ...); }, fields<Struct>::list);
     if (out.field.empty())
-        throw std::invalid_argument("where and order_by take a member that weft::fields lists");
+        throw std::invalid_argument(
+            "where and order_by need a struct member that weft::fields lists");
     out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(Struct{}.*member));
     out.is_exact = is_exact_member<T>;
     out.read = [name = out.field, absent = out.absent](const frozen_object& of) {

@@ -119,7 +119,8 @@ health_report health::report_of(const health_facts& now) const {
     health_report out;
     auto lives = alive();
     out.findings.push_back({"loop", lives ? health_level::pass : health_level::fail, true,
-                            lives ? "it turns" : lives.error().detail, std::nullopt, ""});
+                            lives ? "the event loop responds" : lives.error().detail, std::nullopt,
+                            ""});
     for (health_finding& one : findings_of(now)) out.findings.push_back(std::move(one));
     for (health_finding& one : own_.findings()) out.findings.push_back(std::move(one));
     return out;

@@ -82,13 +82,15 @@ void add_peers(text_format& out, const std::vector<peer_status>& peers) {
         bool linked = p.state == peer_state::active || p.state == peer_state::catching_up;
         return linked && p.silent_ms < std::int64_t{3} * limits::heartbeat_ms ? 1 : 0;
     });
-    out.gauge("peer_lag_seconds", "For how long a peer has lacked something that is here.");
+    out.gauge("peer_lag_seconds",
+              "Replication lag: for how long a peer has lacked a change that this node has.");
     each([](const peer_status& p) { return seconds(p.lag_ms); });
-    out.gauge("peer_lag_operations", "Operations that are here and a peer has not confirmed.");
+    out.gauge("peer_lag_operations",
+              "Operations of this node's log that a peer has not confirmed.");
     each([](const peer_status& p) { return whole(p.lag_ops); });
-    out.gauge("peer_lag_bytes", "The same in bytes of the log.");
+    out.gauge("peer_lag_bytes", "Bytes of this node's log that a peer has not confirmed.");
     each([](const peer_status& p) { return whole(p.lag_bytes); });
-    out.gauge("peer_round_trip_seconds", "Of the last heartbeat.");
+    out.gauge("peer_round_trip_seconds", "Round-trip time of the last heartbeat.");
     each([](const peer_status& p) { return static_cast<double>(p.rtt_us) / 1e6; });
     out.gauge("peer_state_differs",
               "Whether a peer holds another state though it saw the same changes.");
@@ -97,7 +99,7 @@ void add_peers(text_format& out, const std::vector<peer_status>& peers) {
     each([](const peer_status& p) { return whole(p.bytes_in); });
     out.counter("peer_sent_bytes_total", "Bytes of frames to a peer.");
     each([](const peer_status& p) { return whole(p.bytes_out); });
-    out.counter("peer_received_changes_total", "Changes that a peer brought.");
+    out.counter("peer_received_changes_total", "Changes that were received from a peer.");
     each([](const peer_status& p) { return whole(p.changes_in); });
     out.counter("peer_sent_changes_total", "Changes that were sent to a peer.");
     each([](const peer_status& p) { return whole(p.changes_out); });
@@ -105,22 +107,22 @@ void add_peers(text_format& out, const std::vector<peer_status>& peers) {
 
 void add_storage(text_format& out, const health_facts& now) {
     const replica_status& status = now.status;
-    out.gauge("objects", "Objects of users.", whole(status.objects));
+    out.gauge("objects", "Objects, not counting weft's internal ones.", whole(status.objects));
     out.gauge("objects_expired", "Objects that have expired, and are not removed yet.",
               whole(status.expired_objects));
     out.gauge("state_bytes", "Memory of the state.", whole(status.state_bytes));
-    out.gauge("state_limit_bytes", "Its budget.", whole(status.state_bytes_max));
+    out.gauge("state_limit_bytes", "Limit of the state's memory.", whole(status.state_bytes_max));
     out.gauge("memory_bytes", "Memory of the states of all areas.", whole(status.memory_bytes));
-    out.gauge("memory_limit_bytes", "Their budget; 0 if there is none.",
+    out.gauge("memory_limit_bytes", "Limit of the memory of all areas; 0 if there is none.",
               whole(status.memory_bytes_max));
     out.gauge("log_bytes", "The log on disk.", whole(status.log_bytes));
-    out.gauge("log_limit_bytes", "What is kept for members that are away.",
+    out.gauge("log_limit_bytes", "Limit of the log that is kept for members that are away.",
               whole(status.log_bytes_max));
     out.gauge("log_since_snapshot_bytes", "Log since the newest snapshot.",
               whole(status.log_bytes_since_snapshot));
-    out.gauge("buffer_limit_bytes", "The budget for what is on its way.",
+    out.gauge("buffer_limit_bytes", "Limit of the memory for buffers.",
               whole(status.buffer_bytes_max));
-    out.gauge("buffer_bytes", "What is on its way, by where it is.");
+    out.gauge("buffer_bytes", "Memory in buffers, by kind of buffer.");
     for (auto [place, bytes] : {std::pair{"log", status.log_tail_bytes},
                                 {"held_back", status.held_back_bytes},
                                 {"sending", status.sending_bytes},
@@ -128,9 +130,9 @@ void add_storage(text_format& out, const health_facts& now) {
                                 {"vectors", status.vector_bytes}})
         out.sample(whole(bytes), {{"place", place}});
     if (now.disk_bytes > 0) {
-        out.gauge("disk_free_bytes", "Of the file system of the directory.",
+        out.gauge("disk_free_bytes", "Free space on the data directory's file system.",
                   whole(now.disk_free_bytes));
-        out.gauge("disk_bytes", "The size of that file system.", whole(now.disk_bytes));
+        out.gauge("disk_bytes", "Size of the data directory's file system.", whole(now.disk_bytes));
     }
     out.gauge("disk_full", "Whether writes are refused for lack of space.",
               status.disk_full ? 1 : 0);
@@ -140,15 +142,18 @@ void add_storage(text_format& out, const health_facts& now) {
     if (status.archive) {
         const archive_status& archive = *status.archive;
         out.gauge("archive_complete_timestamp_seconds",
-                  "Up to when the archive has all that was here.", seconds(archive.complete_ms));
-        out.gauge("archive_waiting_bytes", "What is not there yet.", whole(archive.waiting.bytes));
-        out.gauge("archive_failing", "Whether the last try failed.", archive.error.empty() ? 0 : 1);
+                  "Time up to which the archive has all changes of this node.",
+                  seconds(archive.complete_ms));
+        out.gauge("archive_waiting_bytes", "Bytes of changes that are not archived yet.",
+                  whole(archive.waiting.bytes));
+        out.gauge("archive_failing", "Whether the last attempt to archive failed.",
+                  archive.error.empty() ? 0 : 1);
     }
     if (status.backup) {
         const backup_status& backup = *status.backup;
         bool good = !backup.under_way && backup.error.empty();
         out.gauge("backup_under_way", "Whether a backup is being made.", backup.under_way ? 1 : 0);
-        out.gauge("backup_failed", "Whether the last one failed.", backup.error.empty() ? 0 : 1);
+        out.gauge("backup_failed", "Whether the last backup failed.", backup.error.empty() ? 0 : 1);
         if (good)
             out.gauge("backup_last_success_timestamp_seconds", "When the last backup ended.",
                       seconds(backup.ended_ms));
@@ -159,16 +164,16 @@ void add_storage(text_format& out, const health_facts& now) {
 void add_areas(text_format& out, const area_totals& areas) {
     out.gauge("partial", "Whether this member holds only the areas that it names.",
               areas.partial ? 1 : 0);
-    out.gauge("areas_held", "Areas beside the common one.", whole(areas.held));
+    out.gauge("areas_held", "Held areas, not counting the common area.", whole(areas.held));
     out.gauge("areas_open", "Held areas that are in memory.", whole(areas.open));
     out.gauge("areas_not_here_yet", "Held areas whose state has not come.",
               whole(areas.not_here_yet));
     out.gauge("areas_stopped", "Held areas that an error has stopped.", whole(areas.stopped));
     out.gauge("areas_objects", "Objects in the held areas.", whole(areas.objects));
     out.gauge("areas_objects_expired",
-              "Objects in them that have expired, and are not removed yet.",
+              "Objects in the held areas that have expired, and are not removed yet.",
               whole(areas.expired_objects));
-    out.gauge("areas_largest_state_bytes", "Memory of the state of the largest one.",
+    out.gauge("areas_largest_state_bytes", "Memory of the state of the largest held area.",
               whole(areas.largest_state_bytes));
     out.gauge("areas_disk_bytes", "What the held areas take on the disk.", whole(areas.disk_bytes));
     out.gauge("areas_only_here_operations",
@@ -181,11 +186,13 @@ void add_areas(text_format& out, const area_totals& areas) {
 void add_primary(text_format& out, const primary_status& primary) {
     if (!primary.enabled) return;
     out.gauge("primary", "Whether this node is the primary.", primary.here ? 1 : 0);
-    out.gauge("primary_known", "Whether there is one.", primary.name.empty() ? 0 : 1);
+    out.gauge("primary_known", "Whether this node knows of a primary.",
+              primary.name.empty() ? 0 : 1);
     out.gauge("primary_token", "The highest fencing token.", whole(primary.token));
-    out.gauge("primary_since_timestamp_seconds", "Since when.", seconds(primary.since_ms));
+    out.gauge("primary_since_timestamp_seconds", "When the current primary took the role.",
+              seconds(primary.since_ms));
     out.gauge("voters", "Members that elect the primary.", whole(primary.voters.size()));
-    out.gauge("voters_linked", "Those of them that this node is linked with, and itself.",
+    out.gauge("voters_linked", "Voters that this node is linked with, including itself.",
               whole(static_cast<std::uint64_t>(
                   std::count_if(primary.voters.begin(), primary.voters.end(),
                                 [](const voter_status& one) { return one.linked; }))));
@@ -195,9 +202,11 @@ void add_primary(text_format& out, const primary_status& primary) {
     const failover& last = primary.past.front();
     out.gauge("last_failover_timestamp_seconds", "When the newest primary was elected.",
               seconds(last.elected_ms));
-    out.gauge("last_failover_duration_seconds", "How long nobody was the primary before.",
+    out.gauge("last_failover_duration_seconds",
+              "How long there was no primary during the last failover.",
               seconds(last.elected_ms - std::min(last.missed_ms, last.elected_ms)));
-    out.gauge("last_failover_missing_operations", "Of the old primary, when the new one began.",
+    out.gauge("last_failover_missing_operations",
+              "Operations of the old primary that the new one lacked when it took over.",
               whole(last.missing));
 }
 
@@ -207,24 +216,26 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
                        bool alive) {
     const replica_status& status = now.status;
     text_format out;
-    out.gauge("info", "Who this is.");
+    out.gauge("info", "Identity of this node, in the labels.");
     out.sample(1, {{"name", status.name},
                    {"cluster", status.cluster},
                    {"region", status.region},
                    {"replica_id", to_string(status.id)}});
-    out.gauge("alive", "Whether the loop turns and the log is usable.", alive ? 1 : 0);
+    out.gauge("alive", "Whether the event loop responds and the log is usable.", alive ? 1 : 0);
     out.gauge("ready", "Whether clients may be sent here.", report.ready() ? 1 : 0);
     out.gauge("time_seconds", "This machine's clock.", seconds(now_ms));
-    out.gauge("clock_behind_seconds", "How far it is behind those of most others.",
+    out.gauge("clock_behind_seconds",
+              "How far this machine's clock is behind those of most other members.",
               seconds(status.clock_behind_ms));
-    out.gauge("health", "0 pass, 1 warn, 2 fail, by what was looked at.");
+    out.gauge("health", "Result of each health check: 0 pass, 1 warn, 2 fail.");
     for (const health_finding& one : report.findings)
         out.sample(static_cast<double>(one.level), {{"check", one.name}});
     add_storage(out, now);
     add_areas(out, status.areas);
     add_peers(out, status.peers);
-    out.gauge("conflicts", "Concurrent writes that are there.", whole(status.conflicts));
-    out.gauge("conflicts_waiting", "Those that wait for a person.",
+    out.gauge("conflicts", "Conflicts between concurrent writes in the current state.",
+              whole(status.conflicts));
+    out.gauge("conflicts_waiting", "Conflicts that wait for a person.",
               whole(status.conflicts_waiting));
     out.gauge("known_ids", "Replica ids that are known.", whole(status.known_ids));
     add_primary(out, now.primary);

@@ -40,8 +40,9 @@ struct own_checks::runner {
 
     [[nodiscard]] health_finding finding() {
         std::lock_guard hold(lock);
-        health_finding out{check.name, health_level::pass, check.needed, "it is well", std::nullopt,
-                           "s",        check.group};
+        health_finding out{check.name,         health_level::pass, check.needed,
+                           "the check passed", std::nullopt,       "s",
+                           check.group};
         auto wrong = [&](std::string text) {
             out.level = check.needed ? health_level::fail : health_level::warn;
             out.text = std::move(text);
@@ -51,7 +52,7 @@ struct own_checks::runner {
             out.observed = since(steady::now() - *began);
             wrong("no answer for " + std::to_string(static_cast<int>(*out.observed)) + " s");
         } else if (!last) {
-            out.text = "it is being looked at for the first time";
+            out.text = "the first check is in progress";
         } else {
             out.observed = since(took);
             if (!*last) wrong(last->error().detail);

@@ -84,9 +84,9 @@ health_finding log_of(const replica_status& status) {
     double share = share_of(status.log_bytes, status.log_bytes_max);
     if (share < much_log_share) return out;
     out.level = health_level::warn;
-    out.text = "it takes " + percent(share) +
-               " of --log-bytes-max, for others do not confirm it: 'weft status' names them. "
-               "Beyond the limit they need the whole state";
+    out.text = "the log takes " + percent(share) +
+               " of --log-bytes-max, because other members have not confirmed it: 'weft status' "
+               "names them. Beyond the limit they need the whole state";
     return out;
 }
 
@@ -97,7 +97,11 @@ health_finding state_of(const replica_status& status) {
             true,         "this replica started empty, and the state of its peers is not here yet",
             std::nullopt, ""};
     }
-    return {"state",  health_level::pass, true, "it is here", static_cast<double>(status.objects),
+    return {"state",
+            health_level::pass,
+            true,
+            "the state is loaded",
+            static_cast<double>(status.objects),
             "objects"};
 }
 
@@ -147,14 +151,15 @@ health_finding archive_of(const archive_status& status) {
     };
     add(status.only_there, "; it has more than this member: ");
     add(status.missing, "; it lacks ");
-    add(status.gaps, "; a backup stands for ");
+    add(status.gaps, "; only a backup covers ");
     if (!status.only_there.empty() || !status.missing.empty()) out.level = health_level::warn;
     return out;
 }
 
 health_finding clock_of(const replica_status& status) {
-    health_finding out{
-        "clock", health_level::pass, false, "it agrees with those of others", std::nullopt, "s"};
+    health_finding out{"clock",      health_level::pass,
+                       false,        "the clock agrees with those of the other members",
+                       std::nullopt, "s"};
     auto warn = [&](std::uint64_t ms, std::string text) {
         out.level = health_level::warn;
         out.observed = static_cast<double>(ms) / 1'000;
@@ -167,7 +172,7 @@ health_finding clock_of(const replica_status& status) {
         warn(first.ahead_ms,
              "the clock of " + first.member + " is ahead: set it, and restart the node there");
     } else if (!status.clocks_differ.empty()) {
-        warn(0, "it and that of " + status.clocks_differ.front().member +
+        warn(0, "this machine's clock and that of " + status.clocks_differ.front().member +
                     " differ: check which one is right");
     }
     return out;
@@ -175,9 +180,12 @@ health_finding clock_of(const replica_status& status) {
 
 // Never a failure: the member serves its other areas.
 health_finding areas_of(const area_totals& areas) {
-    health_finding out{
-        "areas", health_level::pass, true, "all are here", static_cast<double>(areas.held),
-        "areas"};
+    health_finding out{"areas",
+                       health_level::pass,
+                       true,
+                       "all held areas are here",
+                       static_cast<double>(areas.held),
+                       "areas"};
     if (areas.stopped + areas.not_here_yet == 0) return out;
     out.level = health_level::warn;
     out.text = "of " + std::to_string(areas.held) + " held";

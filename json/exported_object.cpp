@@ -106,8 +106,9 @@ result<std::vector<text_part>> text_parts_of(const json::value& from) {
         out.push_back(std::move(fresh));
     }
     if (all == nullptr || out.size() != all->size())
-        return fail(errc::invalid_argument, "\"parts\" of a text is an array of objects, each with "
-                                            "\"text\" or \"embedded\", and perhaps \"attributes\"");
+        return fail(errc::invalid_argument,
+                    "\"parts\" of a text must be an array of objects, each with \"text\" or "
+                    "\"embedded\", and perhaps \"attributes\"");
     return out;
 }
 
@@ -228,7 +229,7 @@ public:
         }
         auto all = elements_of(*content);
         if (!all || (type.kind == type_kind::mv_register && all->empty()))
-            return unfit(at.place() + ": \"value\" of a " + to_string(type) + " is an array");
+            return unfit(at.place() + ": \"value\" of a " + to_string(type) + " must be an array");
         return type.kind == type_kind::mv_register ? target.set(all->front()) : target.add(*all);
     }
 
@@ -247,7 +248,7 @@ private:
             const json::object* field = one.if_object();
             const json::value* name = field == nullptr ? nullptr : field->if_contains("field");
             if (name == nullptr || !name->is_string())
-                return unfit(at.place() + ": each of \"fields\" names its \"field\"");
+                return unfit(at.place() + ": an entry of \"fields\" lacks \"field\"");
             std::string_view input = name->get_string();
             names_.push_back(are_members ? member_name(input) : std::string(input));
             if (auto done = write(at.field(names_.back()), *field); !done) return done;
@@ -259,11 +260,11 @@ private:
     // What the list held before goes.
     result<void> write_elements(const untyped_handle& list, const json::value& from) {
         const json::array* all = from.if_array();
-        if (all == nullptr) return unfit(list.place() + ": \"elements\" is an array");
+        if (all == nullptr) return unfit(list.place() + ": \"elements\" must be an array");
         if (auto done = list.add({}); !done) return done;
         for (const json::value& one : *all) {
             const json::object* element = one.if_object();
-            if (element == nullptr) return unfit(list.place() + ": each element is an object");
+            if (element == nullptr) return unfit(list.place() + ": each element must be an object");
             const json::value* type = element->if_contains("type");
             const json::value* content = element->if_contains("value");
             if (type == nullptr && content != nullptr) {
@@ -273,7 +274,7 @@ private:
                 continue;
             }
             auto named = type_named_by(type);
-            if (!named) return unfit(list.place() + ": an element has \"value\" or a \"type\"");
+            if (!named) return unfit(list.place() + ": an element needs \"value\" or a \"type\"");
             auto object = list.insert_object({}, named->kind);
             if (!object) return fail(object.error());
             if (is_register(named->kind) && content == nullptr) continue; // never written
@@ -299,14 +300,15 @@ private:
     // Increments a counter by the difference to its exported value.
     result<void> count(const untyped_handle& target, type_id type, const json::object& from,
                        const json::value& content) {
-        if (!content.is_int64()) return unfit(target.place() + ": a counter holds a whole number");
+        if (!content.is_int64())
+            return unfit(target.place() + ": the value of a counter must be a whole number");
         std::int64_t wanted = content.get_int64();
         if (type.kind == type_kind::bounded_counter) return count_bounded(from, wanted);
         auto now = read(type.kind);
         if (!now) return fail(now.error());
         std::int64_t by = 0;
         if (__builtin_sub_overflow(wanted, *now, &by))
-            return fail(errc::over_limit, target.place() + ": the sum would leave 64 bits");
+            return fail(errc::over_limit, target.place() + ": the sum would overflow 64 bits");
         auto done = target.increment(by);
         return done ? result<void>() : fail(done.error());
     }
@@ -316,7 +318,7 @@ private:
         const json::value* bound = from.if_contains(at_most ? "at_most" : "at_least");
         if (bound == nullptr || !bound->is_int64())
             return unfit("'" + names_.front() +
-                         R"(': a bounded counter has "at_least" or "at_most")");
+                         R"(': a bounded counter needs "at_least" or "at_most")");
         auto counter = to_.bounded_counter(names_.front());
         auto there = counter.exists();
         if (!there) return fail(there.error());
@@ -329,7 +331,7 @@ private:
         std::int64_t by = 0;
         if (__builtin_sub_overflow(wanted, *now, &by))
             return fail(errc::over_limit,
-                        "'" + names_.front() + "': the difference would leave 64 bits");
+                        "'" + names_.front() + "': the difference would overflow 64 bits");
         // Refused if it has another bound.
         auto done =
             to_.untyped(names_.front()).increment(by, counter_bound{bound->get_int64(), at_most});
@@ -436,7 +438,7 @@ result<void> write_exported(transaction& to, const std::string& key, const json:
     }
     const json::value* moment = from.if_contains("expires_at_ms");
     if (moment != nullptr && !moment->is_int64())
-        return unfit("\"expires_at_ms\" is a whole number");
+        return unfit("\"expires_at_ms\" must be a whole number");
     auto written = writer(to, key).write(to.untyped(key), from);
     return written && moment != nullptr ? to.untyped(key).expire_at(moment->get_int64()) : written;
 }

@@ -6,13 +6,13 @@ namespace weft {
 namespace json = boost::json;
 
 error wrong_field(std::string_view field, const char* wanted) {
-    return {errc::invalid_argument, "'" + std::string(field) + "' is " + wanted};
+    return {errc::invalid_argument, "'" + std::string(field) + "' must be " + wanted};
 }
 
 result<void> read_fields(const json::value& input,
                          const std::map<std::string_view, field_reader>& readers) {
     const json::object* all = input.if_object();
-    if (all == nullptr) return fail(errc::invalid_argument, "a JSON object belongs there");
+    if (all == nullptr) return fail(errc::invalid_argument, "expected a JSON object");
     std::vector<std::string_view> names;
     for (const auto& [name, unused] : readers) names.push_back(name);
     if (auto known = check_fields(*all, names); !known) return known;
@@ -35,10 +35,10 @@ field_reader texts(std::string_view name, std::vector<std::string>& into) {
         const json::array* all = input.if_array();
         for (const json::value& one : all == nullptr ? json::array() : *all) {
             auto found = string_in(one);
-            if (!found) return fail(wrong_field(name, "an array of texts"));
+            if (!found) return fail(wrong_field(name, "an array of strings"));
             into.emplace_back(*found);
         }
-        if (all == nullptr) return fail(wrong_field(name, "an array of texts"));
+        if (all == nullptr) return fail(wrong_field(name, "an array of strings"));
         return {};
     };
 }

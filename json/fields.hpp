@@ -20,7 +20,7 @@ using field_reader = std::function<result<void>(const boost::json::value&)>;
 [[nodiscard]] result<void> read_fields(std::string_view body,
                                        const std::map<std::string_view, field_reader>& readers);
 
-// The error for a field of the wrong kind, such as "'name' is text".
+// The error for a field of the wrong kind, such as "'name' must be text".
 [[nodiscard]] error wrong_field(std::string_view field, const char* wanted);
 
 template <class Text> // a string, or an optional one

@@ -109,7 +109,7 @@ result<value> scalar_of(const json::value& content) {
         case json::kind::array:
         case json::kind::object: break;
     }
-    return fail(errc::invalid_argument, "an array or object where a single value belongs");
+    return fail(errc::invalid_argument, "expected a single value, not an array or object");
 }
 
 namespace {
@@ -130,10 +130,10 @@ std::optional<error> misspelt_tagged_value(std::string_view compact) {
     if (only(hex, "0123456789abcdefABCDEF") && hex.size() % 2 == 1) return slip(not_hex_pairs);
     std::string_view name = between(R"({"real":")", R"("})");
     if (only(name, "nNaAiIfF-") && name != "nan" && name != "inf" && name != "-inf")
-        return slip(R"("real" is "nan", "inf" or "-inf")");
+        return slip(R"("real" must be "nan", "inf" or "-inf")");
     std::string_view time = between(R"({"time":)", "}");
     if (only(time, "0123456789+-.eE") && time.find_first_of(".eE") != time.npos)
-        return slip("a time that is no whole number of Unix milliseconds");
+        return slip("a time must be a whole number of Unix milliseconds");
     return std::nullopt;
 }
 

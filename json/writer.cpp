@@ -52,7 +52,7 @@ result<std::optional<std::uint64_t>> position_in(const untyped_handle& at,
     std::uint64_t out = 0;
     auto read = std::from_chars(digits.data(), digits.data() + digits.size(), out);
     if (digits.empty() || read.ec != std::errc() || read.ptr != digits.data() + digits.size())
-        return bad(at.place() + " is a list: below it comes a position, counted from 0");
+        return bad(at.place() + " is a list: expected a position, counted from 0");
     return std::optional(out);
 }
 
@@ -114,7 +114,7 @@ result<std::vector<value>> scalars_of(const untyped_handle& of, const json::arra
         bool number = fields != nullptr && fields->size() == 1 && fields->contains("real");
         return v.is_array() || (fields != nullptr && !number);
     });
-    if (!scalars) return bad(of.place() + ": a set holds no arrays and no objects");
+    if (!scalars) return bad(of.place() + ": a set cannot hold arrays or objects");
     return members_of(of, named);
 }
 
@@ -178,7 +178,8 @@ result<value> increment(const untyped_handle& target, const json::object& operat
     const json::value* input = operation.if_contains("by");
     bool at_most = operation.contains("at_most");
     bool at_least = operation.contains("at_least");
-    if (at_most && at_least) return bad("a counter has one bound: \"at_least\" or \"at_most\"");
+    if (at_most && at_least)
+        return bad("a counter can have only one bound: \"at_least\" or \"at_most\"");
     bool is_bounded = at_most || at_least;
     if (input != nullptr && input->is_double() && !is_bounded)
         return target.add_number(input->get_double());
@@ -196,7 +197,7 @@ result<void> write_expiry(const untyped_handle& key, std::string_view what,
                           const json::object& operation) {
     bool is_own = what == "expire" || what == "persist";
     if (is_own && operation.contains("field"))
-        return bad("only a whole object expires, and no \"field\" of it");
+        return bad("a \"field\" cannot expire, only a whole object");
     if (what == "persist") return key.persist();
     bool at = operation.contains("expires_at_ms");
     if (is_own && at == operation.contains("expire_ms"))
@@ -205,7 +206,7 @@ result<void> write_expiry(const untyped_handle& key, std::string_view what,
     auto ms = integer_at(operation, at ? "expires_at_ms" : "expire_ms", 0);
     if (!ms) return fail(ms.error());
     if (*ms < 1)
-        return bad(std::string(at ? "\"expires_at_ms\"" : "\"expire_ms\"") + " is 1 or more");
+        return bad(std::string(at ? "\"expires_at_ms\"" : "\"expire_ms\"") + " must be 1 or more");
     return at ? key.expire_at(*ms) : key.expire_after(std::chrono::milliseconds(*ms));
 }
 
@@ -213,7 +214,8 @@ result<void> write_expiry(const untyped_handle& key, std::string_view what,
 result<void> expect_document(const untyped_handle& key, const json::value* which) {
     auto name = which == nullptr ? std::nullopt : string_in(*which);
     if (which != nullptr && !name && !which->is_bool())
-        return bad("\"document\" is true, or what the object was read with under that name");
+        return bad(
+            "\"document\" must be true, or the \"document\" that a read of the object returned");
     bool is_there = false;
     auto was_read = key.look([&](const state_view& now, std::span<const std::string_view> path) {
         const creation_store* made = now.objects.creations_of(path.front());
@@ -259,7 +261,7 @@ result<place_below> find_below(const object_scope& in, std::string_view key,
     for (const json::value& part : parts) {
         if (out.is_value)
             return bad("element " + std::to_string(*out.position) + " of " + out.at.place() +
-                       " is a value: nothing lies below it");
+                       " is a value: it has no fields or elements");
         auto position = position_in(out.at, part);
         if (!position) return fail(position.error());
         out.position = *position;
@@ -299,17 +301,18 @@ result<void> fill(const untyped_handle& fresh, type_kind kind, const json::value
     if (kind == type_kind::map) {
         auto parsed = parse_json(to_text(from), verbatim::arrays);
         if (!parsed || !parsed->is_object())
-            return bad(fresh.place() + ": a map is given as an object, {\"field\": value}");
+            return bad(fresh.place() + ": a map must be given as an object, {\"field\": value}");
         auto fields = content_of(fresh, parsed->get_object(), false);
         return fields ? fresh.put(std::move(*fields)) : fail(fields.error());
     }
     if (kind == type_kind::counter || kind == type_kind::grow_counter) {
-        if (!from.is_int64()) return bad(fresh.place() + ": a counter holds a whole number");
+        if (!from.is_int64())
+            return bad(fresh.place() + ": the value of a counter must be a whole number");
         auto counted = fresh.as(type_id{kind}).increment(from.get_int64());
         return counted ? result<void>() : fail(counted.error());
     }
     if (is_set(kind)) {
-        if (!from.is_array()) return bad(fresh.place() + ": a set is given as an array");
+        if (!from.is_array()) return bad(fresh.place() + ": a set must be given as an array");
         auto members = scalars_of(fresh, from.get_array());
         return members ? fresh.as(type_id{kind}).add(*members) : fail(members.error());
     }
@@ -323,13 +326,14 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
     if (input == nullptr || !input->is_array()) return bad("\"insert\" needs \"values\", an array");
     auto at = integer_at(operation, "at", -1);
     if (!at) return fail(at.error());
-    if (*at < 0 && operation.contains("at")) return bad("\"at\" counts from 0");
+    if (*at < 0 && operation.contains("at"))
+        return bad("\"at\" must not be negative: it counts from 0");
     std::optional<std::uint64_t> place;
     if (*at >= 0) place = static_cast<std::uint64_t>(*at);
     if (operation.contains("as")) {
         auto name = text_at(operation, "as");
         auto type = name ? parse_type(*name) : std::nullopt;
-        if (!type) return bad("\"as\" names the type of the new objects: map, text, counter …");
+        if (!type) return bad("\"as\" must name the type of the new objects: map, text, counter …");
         for (const json::value& one : input->get_array()) {
             auto fresh = target.insert_object(place, type->kind);
             if (!fresh) return fail(fresh.error());
@@ -353,11 +357,12 @@ result<void> merge_changes(const untyped_handle& target, const json::object& ope
     const json::value* changes = operation.if_contains("changes");
     auto shown = items ? shown_items_of(*items) : std::nullopt;
     if (!shown || changes == nullptr || !changes->is_array())
-        return bad("\"edit\" needs \"items\", as a text was read with, and \"changes\", an array");
+        return bad("\"edit\" needs \"items\", as a read of the text returned them, and "
+                   "\"changes\", an array");
     std::vector<older_edit> edits;
     for (const json::value& one : changes->get_array()) {
         const json::object* edit = one.if_object();
-        if (edit == nullptr) return bad("each of \"changes\" is an object");
+        if (edit == nullptr) return bad("each of \"changes\" must be an object");
         if (auto good = check_fields(*edit, {"at", "count", "text"}); !good) return good;
         auto at = integer_at(*edit, "at", 0);
         auto count = integer_at(*edit, "count", 0);
@@ -365,7 +370,7 @@ result<void> merge_changes(const untyped_handle& target, const json::object& ope
         auto fresh = text == nullptr ? std::optional<std::string_view>("") : string_in(*text);
         if (!at || !count || *at < 0 || *count < 0 || !fresh)
             return bad(
-                "each of \"changes\" has \"at\" and \"count\", in UTF-16 units, and \"text\"");
+                "each of \"changes\" needs \"at\" and \"count\", in UTF-16 units, and \"text\"");
         edits.push_back({static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count),
                          std::string(*fresh)});
     }
@@ -376,8 +381,9 @@ result<void> erase_at(const untyped_handle& target, const json::object& operatio
     auto at = integer_at(operation, "at", 0);
     auto count = integer_at(operation, "count", 1);
     if (!at || !count) return fail(at ? count.error() : at.error());
-    if (*at < 0 || *count < 0) return bad("\"at\" and \"count\" are not negative");
-    if (operation.contains("members")) return bad("\"remove\" has \"members\" or \"at\", not both");
+    if (*at < 0 || *count < 0) return bad("\"at\" and \"count\" must not be negative");
+    if (operation.contains("members"))
+        return bad("\"remove\" takes \"members\" or \"at\", not both");
     return target.erase(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count));
 }
 
@@ -445,8 +451,11 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
     });
     if (!was_read) return was_read;
     if (read_bytes_ > limits::http_answer_bytes_max)
-        return fail(errc::over_limit, target.place() + ": what one request expects is more than " +
-                                          std::to_string(limits::http_answer_bytes_max) + " bytes");
+        return fail(
+            errc::over_limit,
+            target.place() +
+                ": the objects that one request compares with expected values take more than " +
+                std::to_string(limits::http_answer_bytes_max) + " bytes");
     auto same = [](const json::value& a, const json::value& b) {
         return parse_json(to_text(a)) == parse_json(to_text(b));
     };
@@ -493,7 +502,7 @@ result<json::value> json_writer::apply(const json::value& input) {
 result<void> json_writer::put_document(std::string_view key, const json::value& content) {
     auto parsed = parse_json(to_text(content), verbatim::arrays);
     if (!parsed || !parsed->is_object())
-        return bad("a remove_wins_map is given as an object, {\"field\": value}");
+        return bad("a remove_wins_map must be given as an object, {\"field\": value}");
     auto put = put_fields(key, parsed->get_object(), false, true);
     return put ? result<void>() : fail(put.error());
 }

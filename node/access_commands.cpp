@@ -19,7 +19,7 @@ void add_tls_options(CLI::App& serve, tls_files& into) {
     file("--tls-key", into.key, "the certificate's key, if that is not in the same file")
         ->needs(cert);
     file("--tls-ca", into.ca,
-         "the authorities that sign members, perhaps with their lists of revoked certificates")
+         "the CA certificates that sign members' certificates, optionally with revocation lists")
         ->needs(cert);
 }
 
@@ -30,7 +30,7 @@ void add_log_options(CLI::App& serve, log_settings& into) {
             [&into](const std::string& name) {
                 into.least = parse_severity(name).value_or(into.least);
             },
-            "the least important events that are told: debug, info (default), warning, error")
+            "the lowest severity of events that are logged: debug, info (default), warning, error")
         ->type_name("LEVEL")
         ->check(CLI::IsMember({"debug", "info", "warning", "error"}).description(""));
     serve
@@ -43,7 +43,8 @@ void add_log_options(CLI::App& serve, log_settings& into) {
 
 void describe_bundles(CLI::App& app, const chosen_command& chosen) {
     auto [bundle, made] = new_command<bundle_command>(
-        app, chosen, "bundle", "write changes into a file, for a courier or a queue");
+        app, chosen, "bundle",
+        "write changes into a file, to carry them to a member without a link");
     bundle.footer("Example:\n  weft bundle for-oslo.bundle --since oslo\n"
                   "  weft bundle answer.bundle --since from-oslo.bundle");
     node_and_area(bundle, made.dir, made.area);
@@ -65,7 +66,7 @@ void describe_bundles(CLI::App& app, const chosen_command& chosen) {
 
 void describe_access(CLI::App& app, const chosen_command& chosen) {
     CLI::App& secret =
-        *app.add_subcommand("secret", "make the secret by which members know each other");
+        *app.add_subcommand("secret", "make the secret with which members authenticate each other");
     secret.require_subcommand(1);
     secret.footer("Example:\n  weft secret new cluster.secret\n"
                   "  weft serve --dir a --secret cluster.secret --listen tls://0.0.0.0:7411");
@@ -75,7 +76,7 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
 
     using what = token_command::what;
     CLI::App& token =
-        *app.add_subcommand("token", "make and revoke tokens for HTTP from other machines");
+        *app.add_subcommand("token", "make and revoke access tokens for HTTP from other machines");
     token.require_subcommand(1);
     token.footer(
         "Example:\n  weft token create laptop --role write --prefix user: --file laptop.token\n"
@@ -85,25 +86,27 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
         auto [one, to] = new_command<token_command>(token, chosen, name, does);
         to.asked = asked;
         node_options(one, to.dir);
-        if (asked != what::list) one.add_option("NAME", to.name, "of the token")->required();
+        if (asked != what::list)
+            one.add_option("NAME", to.name, "the access token's name")->required();
         return {one, to};
     };
-    auto [create, wanted] = sub(what::create, "create",
-                                "make a token for all nodes of the cluster; only its hash is kept");
+    auto [create, wanted] =
+        sub(what::create, "create",
+            "make an access token for all nodes of the cluster; only its hash is kept");
     create
         .add_option("--role", wanted.role,
                     "read (default); write: change objects, too; operate: everything")
         ->type_name("ROLE")
         ->check(CLI::IsMember({"read", "write", "operate"}).description(""));
-    create.add_option("--prefix", wanted.prefix, "only for objects whose keys begin so")
+    create.add_option("--prefix", wanted.prefix, "only for objects whose keys have this prefix")
         ->type_name("P");
     create
         .add_option("--file", wanted.file,
                     "a new file for the token; without it the token is printed")
         ->type_name("FILE");
-    auto [list, shown] = sub(what::list, "list", "list the tokens");
+    auto [list, shown] = sub(what::list, "list", "list the access tokens");
     list.add_flag("--json", shown.json, "one JSON object");
-    (void)sub(what::revoke, "revoke", "end a token, at every node");
+    (void)sub(what::revoke, "revoke", "revoke an access token, at every node");
 }
 
 } // namespace weft

@@ -15,8 +15,8 @@ void repository_url(CLI::App& to, std::string& url) {
 }
 
 void describe_backup(CLI::App& app, const chosen_command& chosen) {
-    auto [backup, args] =
-        new_command<backup_command>(app, chosen, "backup", "make a backup, while everybody writes");
+    auto [backup, args] = new_command<backup_command>(app, chosen, "backup",
+                                                      "make a backup, without stopping writes");
     backup_command& to = args;
     backup.footer(
         "Example:\n  weft backup /backups/shop\n  weft backup s3://backups/shop --incremental");
@@ -25,14 +25,16 @@ void describe_backup(CLI::App& app, const chosen_command& chosen) {
     auto kind = [&](const char* name, backup_kind which, const char* what) {
         return backup.add_flag_callback(name, [&to, which] { to.options.kind = which; }, what);
     };
-    CLI::Option* full = kind("--full", backup_kind::full, "all that is there now; the default");
+    CLI::Option* full = kind("--full", backup_kind::full, "the whole current state; the default");
     CLI::Option* differential = kind("--differential", backup_kind::differential,
                                      "what changed since the last full backup");
     CLI::Option* incremental =
         kind("--incremental", backup_kind::incremental, "what changed since the last backup");
     full->excludes(differential)->excludes(incremental);
     differential->excludes(incremental);
-    backup.add_option("--name", to.options.name, "of the backup; by default the time and the kind")
+    backup
+        .add_option("--name", to.options.name,
+                    "the backup's name; by default the time and the kind")
         ->type_name("NAME");
     backup
         .add_option_function<std::string>(
@@ -80,12 +82,13 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
             "restore backups in memory, and compare digests with those of the members", true);
     verify.add_option("NAME", verified.name, "only that backup; else all, and the newest moment");
     verify.add_flag("--fast", verified.fast, "only read every object, and check its checksum");
-    add(what::repair, "repair", "have the members bring runs that are missing", true);
+    add(what::repair, "repair", "have the members upload the changes that the archive lacks", true);
     auto [remove, removed] =
         add(what::remove, "delete", "delete a backup that no other one needs", false);
     remove.add_option("NAME", removed.name, "the backup")->required();
     auto [expire, expired] =
-        add(what::expire, "expire", "delete what is old, and keep whole what stays", true);
+        add(what::expire, "expire",
+            "delete old backups and changes, except those that the remaining backups need", true);
     expire
         .add_option("--keep-days", expired.keep_days,
                     "keep what is needed to restore the last D days")
@@ -124,7 +127,7 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
                     "just before that change, named like 00c0ffee00c0ffee:42")
         ->type_name("CHANGE")
         ->excludes(at);
-    restore.add_option("--prefix", o.prefixes, "only keys that begin so; may be repeated")
+    restore.add_option("--prefix", o.prefixes, "only keys with this prefix; may be repeated")
         ->type_name("P")
         ->expected(1)
         ->take_all();
@@ -141,9 +144,8 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->excludes(areas);
     auto* as =
         restore
-            .add_option(
-                "--as-cluster", o.as_cluster,
-                "the name of the cluster that it becomes; by default a new one, made of the old")
+            .add_option("--as-cluster", o.as_cluster,
+                        "the name of the restored cluster; by default derived from the old name")
             ->type_name("NAME");
     restore
         .add_option("--replace", o.replace,
@@ -152,18 +154,18 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->excludes(as);
     restore
         .add_option("--name", o.name,
-                    "of the member that will run there, where 'weft serve' gets one, too")
+                    "the name of the member that will run there, if 'weft serve' gets --name, too")
         ->type_name("NAME");
     add_store_options(restore, o.store);
-    restore.add_flag("--dry-run", o.dry_run, "do all but write");
+    restore.add_flag("--dry-run", o.dry_run, "check the restore, and write nothing");
     restore.add_flag("--json", to.json, "one JSON object");
 }
 
 void describe_revert(CLI::App& app, const chosen_command& chosen) {
-    auto [revert, args] = new_command<revert_command>(
-        app, chosen, "revert",
-        "bring back what was deleted, undo one change, or go back to a moment, while everybody "
-        "writes");
+    auto [revert, args] =
+        new_command<revert_command>(app, chosen, "revert",
+                                    "bring back what was deleted, undo one change, or go back to a "
+                                    "moment, without stopping writes");
     revert_command& to = args;
     revert.footer("Example:\n  weft revert --prefix orders: --to 1h --dry-run\n"
                   "  weft revert --prefix orders: --to 1h --deleted\n"
@@ -173,9 +175,9 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
                   "asked.");
     revert_request& r = to.what;
     node_and_area(revert, to.dir, to.area);
-    auto* keys = revert.add_option("KEY", r.keys, "the keys that go back");
+    auto* keys = revert.add_option("KEY", r.keys, "the keys to revert");
     auto* prefixes =
-        revert.add_option("--prefix", r.prefixes, "all keys that begin so; may be repeated")
+        revert.add_option("--prefix", r.prefixes, "all keys with this prefix; may be repeated")
             ->type_name("P")
             ->expected(1)
             ->take_all();
@@ -200,8 +202,8 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
     yes_option(revert, to.yes);
     revert
         .add_option("--archive", r.archive,
-                    "where the past is if the node itself does not reach back so far; by default "
-                    "where it archives")
+                    "the archive to read if the node's log does not reach back so far; by default "
+                    "the node's own")
         ->type_name("URL")
         ->transform(whole_path());
     add_store_options(revert, r.store);
@@ -209,7 +211,7 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
                     "say which keys would change, and who changed them since");
     revert
         .add_flag("--forget", to.forget,
-                  "let others begin after a revert that a lost member left unfinished")
+                  "forget a revert that a lost member left unfinished, so that another can begin")
         ->excludes(keys)
         ->excludes(prefixes);
     revert.add_flag("--json", to.json, "one JSON object");
@@ -236,9 +238,10 @@ void add_store_options(CLI::App& to, store_options& store) {
                   "the S3 service, if it is not Amazon's (or AWS_ENDPOINT_URL); "
                   "https://{bucket}.HOST puts the bucket into the host's name")
         ->type_name("URL");
-    to.add_option("--s3-region", store.region, "of the bucket (or AWS_REGION)")->type_name("NAME");
+    to.add_option("--s3-region", store.region, "the bucket's region (or AWS_REGION)")
+        ->type_name("NAME");
     path("--s3-credentials", store.credentials_file,
-         "like ~/.aws/credentials, which is the default");
+         "a credentials file; by default ~/.aws/credentials");
     path("--s3-ca", store.ca_file,
          "certificates to trust instead of the system's (or AWS_CA_BUNDLE)");
     to.add_flag("--s3-path-style", store.path_style,

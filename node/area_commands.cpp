@@ -50,7 +50,8 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
         ->excludes(no_wait);
 
     auto [release, given_up] = new_command<release_command>(
-        app, chosen, "release", "give an area up: it is erased here, and deleted nowhere");
+        app, chosen, "release",
+        "stop holding an area: erase the local copy; other members keep theirs");
     release.footer("Example:\n  weft release site:43\n\nThe area is erased once a full member has "
                    "all of it on its disk. A start with --hold for that area takes it again.");
     node_options(release, given_up.dir);
@@ -64,13 +65,13 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
 
 void describe_removal(CLI::App& area, const chosen_command& chosen) {
     auto [remove, args] = new_command<area_remove_command>(
-        area, chosen, "remove", "delete all objects of an area, and end it at all members");
+        area, chosen, "remove", "delete all objects of an area, and remove it at all members");
     remove.footer("Example:\n  weft area remove site:42 --dry-run\n  weft area remove site:42\n\n"
                   "Partial members release the area. What a member has written there meanwhile "
                   "stays, and the area with it.");
     node_options(remove, args.dir);
     remove.add_option("AREA", args.area, "its name")->required()->check(wrong_with_area);
-    remove.add_flag("--dry-run", args.dry_run, "say what would go, and remove nothing");
+    remove.add_flag("--dry-run", args.dry_run, "list what would be deleted, and remove nothing");
     yes_option(remove, args.yes);
     ack_options(remove, args.ack, args.timeout_s);
 }
@@ -90,7 +91,7 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
                 "interruption, run it again.\nExit status: 0 all moved, 2 some keys were left.");
     node_and_area(move, args.from.dir, args.from.area);
     auto* prefix =
-        move.add_option("--prefix", args.prefix, "the keys that begin so")->type_name("P");
+        move.add_option("--prefix", args.prefix, "the keys with this prefix")->type_name("P");
     auto* all = move.add_flag("--all")->description("all keys")->excludes(prefix);
     move.add_option("--to", args.to, "the area that gets them; '' is the common one")
         ->type_name("AREA")
@@ -125,7 +126,7 @@ void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& a
 
 void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern) {
     add_area_option(
-        to, dir, "the area, or with 'shop:*' all that begin so; by default the common one",
+        to, dir, "the area, or with 'shop:*' all areas with that prefix; by default the common one",
         [&pattern](const std::string& name) { pattern = name; }, true);
 }
 
@@ -150,7 +151,7 @@ void describe_areas(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "areas", "list the areas that the node holds, and who else holds them");
     areas.footer("Example:\n  weft areas\n  weft areas site: --json | jq .name");
     node_options(areas, listed.dir);
-    areas.add_option("PREFIX,--prefix", listed.prefix, "only areas whose names begin so");
+    areas.add_option("PREFIX,--prefix", listed.prefix, "only areas whose names have this prefix");
     areas.add_flag("--json", listed.json, "a JSON line for each area");
     describe_holding(app, chosen);
     describe_move(app, chosen);

@@ -71,9 +71,10 @@ result<std::string> read_access_token(const char* file) {
     in >> out;
     if (out.starts_with("\xEF\xBB\xBF")) out.erase(0, 3);
     if (!hash_of_access_token(out).empty()) return out;
-    return fail(errc::invalid_argument, std::string(file) +
-                                            ": there is no token in it; 'weft token "
-                                            "create NAME --file FILE' makes one");
+    return fail(
+        errc::invalid_argument,
+        std::string(file) +
+            ": there is no access token in it; 'weft token create NAME --file FILE' makes one");
 }
 
 std::string percent_encoded(std::string_view text) {
@@ -201,8 +202,9 @@ struct client::state {
         std::string directory = where.substr(0, where.rfind('/'));
         std::string silent = "no node answers at " + path_text(where) + " (" + failure.message();
         if (is_locked(directory + "/lock"))
-            return fail(errc::unreachable, silent + "), though a process has that directory: it "
-                                                    "starts or stops, or it is no 'weft serve'");
+            return fail(errc::unreachable,
+                        silent + "), though a process has locked that directory: it is starting or "
+                                 "stopping, or it is not 'weft serve'");
         return fail(errc::unreachable,
                     silent + "); start one with 'weft serve --dir DIR', or name the directory "
                              "of a running one with --dir or WEFT_DIR");
@@ -211,7 +213,7 @@ struct client::state {
         auto url = boost::urls::parse_uri(where);
         if (!url || url->host().empty())
             return fail(errc::invalid_argument,
-                        where + ": no URL of a node; say https://HOST:PORT");
+                        where + ": invalid URL of a node; expected https://HOST:PORT");
         bool secured = url->scheme() == "https";
         std::uint16_t usual = secured ? 443 : 80;
         std::uint16_t port = url->port_number() == 0 ? usual : url->port_number();
@@ -288,7 +290,8 @@ struct client::state {
             bool refused = why.detail == greeted.error().detail;
             return fail(why.code, where + ": " + why.detail +
                                       (bearer_token.empty() && refused
-                                           ? ". With --token-file the token says whom to trust"
+                                           ? ". With --token-file, the access token identifies the "
+                                             "certificate to trust"
                                            : ""));
         }
         stream = std::make_unique<beast_stream>(std::move(made));

@@ -28,16 +28,16 @@ CLI::Option& node_options(CLI::App& to, std::string& dir, bool also_url) {
               flag, [name](const std::string& file) { ::setenv(name, file.c_str(), 1); }, what)
             ->type_name("FILE");
     };
-    passed_on("--token-file", "WEFT_TOKEN_FILE", "for https: the token");
-    passed_on("--tls-ca", "WEFT_TLS_CA", "for https: who signed the node's certificate");
+    passed_on("--token-file", "WEFT_TOKEN_FILE", "for https: the file with the access token");
+    passed_on("--tls-ca", "WEFT_TLS_CA", "for https: the CA that signed the node's certificate");
     to.add_flag_callback(
         "--insecure-http", [] { ::setenv("WEFT_INSECURE_HTTP", "1", 1); },
-        "send the token to another machine over http:, which encrypts nothing");
+        "send the access token to another machine over http:, which encrypts nothing");
     return *option;
 }
 
 void prefix_option(CLI::App& to, std::string& into) {
-    to.add_option("PREFIX,--prefix", into, "only keys that begin so");
+    to.add_option("PREFIX,--prefix", into, "only keys with this prefix");
 }
 
 void describe_topology(CLI::App& app, const chosen_command& chosen) {
@@ -48,7 +48,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
                     "  weft topology simulate shops.toml --svg spread.svg");
     topology.require_subcommand(0, 1);
     auto report = [](CLI::App& to, plan_report& how) {
-        to.add_option("--svg", how.svg, "draw the plan, here")->type_name("PICTURE");
+        to.add_option("--svg", how.svg, "draw the plan into this file")->type_name("PICTURE");
         to.add_option("--from", how.from,
                       "the member whose change the picture shows; the first by default")
             ->type_name("MEMBER");
@@ -92,7 +92,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
         ->check(CLI::IsMember({"mesh", "star", "tree", "regions", "links"}).description(""));
     set.add_option("--hub", shape.hub, "star: the member in the middle; by default the cheapest")
         ->type_name("MEMBER");
-    set.add_option("--fan-out", shape.fan_out, "tree: members below each; 8 by default")
+    set.add_option("--fan-out", shape.fan_out, "tree: children of each member; 8 by default")
         ->type_name("K")
         ->transform(whole(2, 1'000));
     set.add_option("--redundancy", shape.redundancy,
@@ -149,15 +149,15 @@ void describe_members(CLI::App& app, const chosen_command& chosen) {
     auto [change, to] = sub(what::change, "set", "change what is listed of a member");
     change.add_option("--advertise,--url", to.settings.url, "where other members reach it")
         ->type_name("URL");
-    change.add_option("--region", to.settings.region, "where the member stands")->type_name("NAME");
+    change.add_option("--region", to.settings.region, "the member's region")->type_name("NAME");
     change
         .add_option("--cost", to.settings.cost,
-                    "of its links, relative to others: cheap members carry traffic")
+                    "the cost of its links, relative to others: cheap members carry traffic")
         ->type_name("N")
         ->transform(whole(1, 1'000'000));
     change
         .add_option("--priority", to.settings.priority,
-                    "who is asked first to be the primary: the highest")
+                    "the member with the highest priority is preferred as the primary")
         ->type_name("N")
         ->transform(whole(0, 1'000'000));
     change
@@ -167,7 +167,7 @@ void describe_members(CLI::App& app, const chosen_command& chosen) {
     change.add_option("--http", to.settings.http, "where programs reach it by HTTP")
         ->type_name("URL");
     change.add_flag("--reset", to.settings.reset,
-                    "forget first what was set before: what the member states itself holds again");
+                    "first clear earlier settings, so that the member's own options apply again");
     (void)sub(
         what::remove, "remove",
         "remove a member for good: nothing is kept for it, and it comes back only as a new one");

@@ -21,7 +21,7 @@ namespace weft {
 namespace {
 
 const char* const overview =
-    R"(Data that is the same on many machines: 'weft serve' runs a node, the other commands talk to it.
+    R"(Data replicated across many machines: 'weft serve' runs a node, the other commands talk to it.
 
 Which node: --dir DIR or WEFT_DIR names its directory; --url https://HOST:PORT and --token-file reach another
 machine's. Which area: --area NAME or WEFT_AREA; without both, the common area.
@@ -200,7 +200,7 @@ void command_line::describe_serve() {
     dir_option(serve, args.dir);
     serve
         .add_option("--config", args.config_file,
-                    "these options and more, in TOML; the command line has the last word")
+                    "these options and more, in TOML; the command line overrides the file")
         ->type_name("FILE");
     replica_options& o = args.options;
     serve
@@ -213,8 +213,7 @@ void command_line::describe_serve() {
         .add_option("--cluster", o.cluster,
                     "the cluster's name; others are refused. By default the directory's own")
         ->type_name("NAME");
-    serve.add_option("--region", o.region, "where this member stands; free text")
-        ->type_name("NAME");
+    serve.add_option("--region", o.region, "this member's region; free text")->type_name("NAME");
     serve
         .add_option(
             "--listen", o.listen,
@@ -231,18 +230,17 @@ void command_line::describe_serve() {
         ->expected(1)
         ->take_all();
     serve
-        .add_option(
-            "--advertise", o.advertise,
-            "the URL at which other members reach this one; by default that of --listen, or what "
-            "they find where that is 0.0.0.0 or [::]")
+        .add_option("--advertise", o.advertise,
+                    "the URL at which other members reach this one; by default that of --listen, "
+                    "or for 0.0.0.0 and [::] the address that peers see")
         ->type_name("URL");
     serve.add_flag(
         "--new-cluster", o.new_cluster,
         "at the first start of a cluster's first member that has --join or --peer: do not "
         "wait for the state of others");
     serve.add_flag("--rejoin", o.rejoin,
-                   "this member was removed: with --join it becomes a new one, and writes again "
-                   "what only its directory has");
+                   "with --join: rejoin as a new member after a removal, and replay the changes "
+                   "that only this directory has");
     serve.add_option("--peer", o.peers, "the URL of another member; may be repeated")
         ->type_name("URL")
         ->expected(1)
@@ -264,7 +262,7 @@ void command_line::describe_serve() {
     serve
         .add_option("--http", args.http,
                     "serve HTTP and the web page there; port 0 takes a free one. Where other "
-                    "machines reach that address, it needs TLS, and each request a token")
+                    "machines reach that address, it needs TLS, and each request an access token")
         ->type_name("HOST:PORT");
     serve
         .add_option(
@@ -281,9 +279,9 @@ void command_line::describe_serve() {
     time("--snapshot-interval", o.snapshot_interval_ms,
          "write a snapshot after so long, if anything changed; 0 for never, 3600 by default");
     time("--lag-warning", o.lag_warning_ms,
-         "an event tells when a peer is so far behind; 0 for never, 10 by default");
+         "log an event when a peer is so far behind; 0 for never, 10 by default");
     time("--lag-critical", o.lag_critical_ms,
-         "a second event tells when a peer is so far behind; 0 for never, 60 by default");
+         "log a second event when a peer is so far behind; 0 for never, 60 by default");
     time("--stop-wait", o.close_ms_max,
          "a stop waits at most so long until linked members and the archive have the last changes; "
          "5 by default");
@@ -310,7 +308,7 @@ void command_line::describe_serve() {
     serve
         .add_option(
             "--buffer-bytes-max", o.buffer_bytes_max,
-            "memory for what is on its way, beside the state; 352MB by default, at least 160MB")
+            "memory for buffers, in addition to the state; 352MB by default, at least 160MB")
         ->transform(size_in_bytes())
         ->type_name("SIZE");
     add_hold_option(serve, o.hold);
@@ -320,10 +318,9 @@ void command_line::describe_serve() {
     add_log_options(serve, args.log);
     serve.add_flag("--insecure-listen", args.insecure_listen,
                    "allow --listen and --http on addresses that others reach, without TLS");
-    serve.add_flag(
-        "--must-exist", args.must_exist,
-        "refuse a directory in which no replica was, instead of beginning a new one: its "
-        "disk may not be mounted");
+    serve.add_flag("--must-exist", args.must_exist,
+                   "refuse a directory that holds no replica, instead of creating one: its disk "
+                   "may not be mounted");
     serve.add_flag("--repair", args.repair,
                    "if the directory is damaged, do first what 'weft repair' does");
 }
@@ -350,7 +347,7 @@ void command_line::describe_reading() {
             CLI::App* one = link.add_subcommand(
                 pause ? "pause" : "resume",
                 pause ? "stop replication with PEER, until 'resume' or a restart of the node"
-                      : "go on");
+                      : "resume replication with PEER");
             node_options(*one, args->dir);
             one->add_option("PEER", args->peer, "its name, URL or replica id")->required();
             one->callback([this, args] { make_ = [args] { return command(*args); }; });
@@ -371,7 +368,7 @@ void command_line::describe_reading() {
     }
     {
         auto [verify, args] = add<verify_command>(
-            "verify", "compare the whole state with that of each peer, while everybody writes",
+            "verify", "compare the whole state with that of each peer, without stopping writes",
             "  weft verify\n  weft verify --peer oslo --json\n\n"
             "Exit status: 0 all are equal, 2 one differs, 3 one could not be compared.");
         node_and_area(verify, args.dir, args.area);
@@ -438,7 +435,7 @@ void command_line::describe_writing() {
             add<transfer_command>("transfer", "give rights on a bounded counter to another member",
                                   "  weft transfer stock 20 oslo");
         one_key_options(transfer, args.to);
-        transfer.add_option("N", args.amount, "how many, of those that are here")
+        transfer.add_option("N", args.amount, "how many of this member's rights to give")
             ->required()
             ->transform(whole(1, INT64_MAX));
         transfer.add_option("MEMBER", args.member, "its name or replica id")->required();
@@ -502,18 +499,18 @@ void command_line::describe_writing() {
         members(erase, args.members, "KEY", "one or more");
         CLI::Option* key = erase.get_option("KEY")->required(false);
         field_option(erase, args.to.fields);
-        auto* prefix =
-            erase
-                .add_option("--prefix", args.prefix, "all keys that begin so, 1,000 in each change")
-                ->type_name("P")
-                ->excludes(key);
+        auto* prefix = erase
+                           .add_option("--prefix", args.prefix,
+                                       "all keys with this prefix, 1,000 in each change")
+                           ->type_name("P")
+                           ->excludes(key);
         auto* all = erase.add_flag_callback(
                              "--all", [&to = args] { to.prefix = ""; }, "all keys")
                         ->excludes(key)
                         ->excludes(prefix);
-        erase.add_flag("--dry-run", args.dry_run, "say what would go, and delete nothing");
+        erase.add_flag("--dry-run", args.dry_run, "list what would be deleted, and delete nothing");
         yes_option(erase, args.yes);
-        erase.add_flag("--json", args.json, "one JSON object: how many went");
+        erase.add_flag("--json", args.json, "one JSON object: how many were deleted");
         erase.parse_complete_callback([key, prefix, all] {
             if (key->count() + prefix->count() + all->count() == 0)
                 throw CLI::RequiredError("KEY, or --prefix P,");
@@ -534,10 +531,10 @@ void command_line::describe_import() {
     lines.get_option("--area")->each([&to = args](const std::string&) { to.names_area = true; });
     lines
         .add_option("FILE", args.file,
-                    "plain, gzip or Zstd, told by its content; - is standard input; or a Redis as "
-                    "redis://HOST:PORT")
+                    "plain, gzip or Zstd, detected by its content; - is standard input; or a Redis "
+                    "as redis://HOST:PORT")
         ->required();
-    lines.add_option("--prefix", args.prefix, "put before every key")->type_name("P");
+    lines.add_option("--prefix", args.prefix, "a prefix for every key")->type_name("P");
     lines
         .add_option("--key", args.key_field,
                     "the field that holds the key; by default id, or _id where there is no other")
@@ -545,7 +542,8 @@ void command_line::describe_import() {
     lines
         .add_option_function<std::string>(
             "--types", [&to = args](const std::string& kind) { to.all_is_text = kind == "text"; },
-            "in a table: numbers, true and false as such (found, the default), or text")
+            "in a table: detect numbers and booleans (found, the default), or keep all as text "
+            "(text)")
         ->type_name("KIND")
         ->check(CLI::IsMember({"found", "text"}).description(""));
     auto columns = [&to = lines](const char* name, std::vector<std::string>& of, const char* what) {

@@ -28,44 +28,45 @@ public:
         const toml::table* table = there.as_table();
         if (table == nullptr) {
             std::size_t name = of.find('[');
-            return fail(at(there, "a table belongs there" +
-                                      (name == of.npos ? std::string(", in [brackets]")
-                                                       : ": write " + of.substr(name) +
-                                                             " on a line of its own, and its "
-                                                             "options below")));
+            return fail(at(there, "expected a table" + (name == of.npos
+                                                            ? std::string(", in [brackets]")
+                                                            : ": write " + of.substr(name) +
+                                                                  " on a line of its own, and its "
+                                                                  "options below")));
         }
         return read(*table, of, known);
     }
 
     result<rule> read_rule(const toml::table& from) const {
         rule out;
-        result<void> read_all =
-            read(from, "part of a rule",
-                 {{"key", text(out.key)},
-                  {"field", text(out.field)},
-                  {"type",
-                   [&](const toml::node& there) -> result<void> {
-                       auto name = there.value_exact<std::string>();
-                       auto type = name ? parse_type(*name) : std::nullopt;
-                       if (!type) {
-                           return fail(at(there, "register, mv_register, counter or grow_counter "
-                                                 "belongs there, in quotes"));
-                       }
-                       out.type = type->kind;
-                       return {};
-                   }},
-                  {"resolve",
-                   [&](const toml::node& there) -> result<void> {
-                       auto how = there.value_exact<std::string>();
-                       if (!how) return fail(at(there, "strategies in quotes belong there"));
-                       auto parsed = parse_resolver(*how);
-                       if (!parsed) return fail(at(there, parsed.error().detail));
-                       out.how = std::move(*parsed);
-                       return {};
-                   }},
-                  {"keeps_removes", flag(out.keeps_removes)},
-                  {"min", numeral(out.min)},
-                  {"max", numeral(out.max)}});
+        result<void> read_all = read(
+            from, "part of a rule",
+            {{"key", text(out.key)},
+             {"field", text(out.field)},
+             {"type",
+              [&](const toml::node& there) -> result<void> {
+                  auto name = there.value_exact<std::string>();
+                  auto type = name ? parse_type(*name) : std::nullopt;
+                  if (!type) {
+                      return fail(
+                          at(there,
+                             "expected register, mv_register, counter or grow_counter, in quotes"));
+                  }
+                  out.type = type->kind;
+                  return {};
+              }},
+             {"resolve",
+              [&](const toml::node& there) -> result<void> {
+                  auto how = there.value_exact<std::string>();
+                  if (!how) return fail(at(there, "expected strategies in quotes"));
+                  auto parsed = parse_resolver(*how);
+                  if (!parsed) return fail(at(there, parsed.error().detail));
+                  out.how = std::move(*parsed);
+                  return {};
+              }},
+             {"keeps_removes", flag(out.keeps_removes)},
+             {"min", numeral(out.min)},
+             {"max", numeral(out.max)}});
         if (!read_all) return fail(read_all.error());
         if (auto alone = rules::make({out}); !alone)
             return fail(at(from, alone.error().detail)); // with its line
@@ -101,8 +102,7 @@ public:
             into.configured = true;
             auto places = [this, &into](const toml::node& all) -> result<void> {
                 const toml::table* table = all.as_table();
-                if (table == nullptr)
-                    return fail(at(all, "{ \"address\" = \"region\" } belongs there"));
+                if (table == nullptr) return fail(at(all, "expected { \"address\" = \"region\" }"));
                 for (const auto& [address, region] : *table) {
                     if (auto done = text(into.places[std::string(address.str())])(region); !done)
                         return done;
@@ -136,7 +136,8 @@ public:
                 int ways = (one.tcp.empty() ? 0 : 1) + (one.http.empty() ? 0 : 1) +
                            (one.run.empty() ? 0 : 1);
                 if (one.name.empty() || ways != 1)
-                    return fail(at(each, "a check has a name, and one of 'tcp', 'http' and 'run'"));
+                    return fail(
+                        at(each, "a check needs a name, and one of 'tcp', 'http' and 'run'"));
                 into.push_back(std::move(one));
             }
             return {};
@@ -148,7 +149,7 @@ public:
         std::vector<rule> all;
         for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
             const toml::table* one = list->get(i)->as_table();
-            if (one == nullptr) return fail(at(*list->get(i), "a table belongs there: [[rule]]"));
+            if (one == nullptr) return fail(at(*list->get(i), "expected a table: [[rule]]"));
             auto made = read_rule(*one);
             if (!made) return fail(made.error());
             all.push_back(std::move(*made));
@@ -218,7 +219,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               auto level = parse_severity(there.value_exact<std::string>().value_or(""));
               if (!level)
                   return fail(
-                      reader.at(there, R"("debug", "info", "warning" or "error" belongs there)"));
+                      reader.at(there, R"(expected "debug", "info", "warning" or "error")"));
               into.log.least = *level;
               return {};
           }},
@@ -226,7 +227,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
           [&](const toml::node& there) -> result<void> {
               auto name = there.value_exact<std::string>();
               if (name != "text" && name != "json")
-                  return fail(reader.at(there, R"("text" or "json" belongs there)"));
+                  return fail(reader.at(there, R"(expected "text" or "json")"));
               into.log.json = name == "json";
               return {};
           }},
@@ -253,7 +254,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               auto name = there.value_exact<std::string>();
               auto policy = name ? parse_sync_policy(*name) : std::nullopt;
               if (!policy)
-                  return fail(reader.at(there, R"("commit", "interval" or "none" belongs there)"));
+                  return fail(reader.at(there, R"(expected "commit", "interval" or "none")"));
               o.sync = *policy;
               return {};
           }},
@@ -262,7 +263,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               auto name = there.value_exact<std::string>();
               auto known = name ? parse_codec(*name) : std::nullopt;
               if (!known) {
-                  return fail(reader.at(there, R"("none", "lz4", "zstd" or "gzip" belongs there)"));
+                  return fail(reader.at(there, R"(expected "none", "lz4", "zstd" or "gzip")"));
               }
               o.packed = *known;
               return {};

@@ -32,7 +32,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
             sub(what::list, "list", "list what waits for a person, in order of keys");
         prefix_option(*list, args->to.key);
         list->add_flag("--all", args->all, "also what a rule has resolved");
-        list->add_option("--limit", args->limit, "no more than so many; all by default")
+        list->add_option("--limit", args->limit, "list at most so many; all by default")
             ->type_name("N")
             ->transform(whole(1, count_max));
         list->add_flag("--json", args->json, "a JSON line for each");
@@ -59,7 +59,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
                 ->type_name("V");
         auto* merge = resolve
                           ->add_option("--merge", args->merge_file,
-                                       "the same, from a file; - is standard input")
+                                       "another value, read from a file; - is standard input")
                           ->type_name("FILE");
         auto* remove = resolve->add_flag("--remove", args->remove, "remove it");
         std::array all{take, content, merge, remove};
@@ -88,7 +88,7 @@ void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
     audit.add_option("--since", args.since, times)->type_name("T");
     audit.add_option("--until", args.until, times)->type_name("T");
     audit.add_option("--key", args.key, "only that key")->type_name("K");
-    audit.add_option("--prefix", args.prefix, "only keys that begin so")->type_name("P");
+    audit.add_option("--prefix", args.prefix, "only keys with this prefix")->type_name("P");
     audit.add_option("--strategy", args.strategy, "last_writer_wins, priority, manual, …")
         ->type_name("S");
     audit

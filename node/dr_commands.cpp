@@ -37,7 +37,7 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
                       to.variables[one.substr(0, at)] = one.substr(at + 1);
                   }
               },
-              "what a variable of the runbook stands for; may be repeated")
+              "the value of a variable of the runbook; may be repeated")
             ->type_name("NAME=VALUE")
             ->expected(1)
             ->take_all();
@@ -53,15 +53,17 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     book(run, asked);
     variables(run, asked);
     run.add_flag("--dry-run", asked.dry_run, "say what it would do");
-    run.add_flag("--here", asked.here,
-                 "work through it here, where there is no primary that could");
+    run.add_flag("--here", asked.here, "run it at this node, for when there is no primary");
     run.add_flag("--json", asked.json, "one JSON object");
     auto [drill, played] =
         sub(what::drill, "drill",
-            "lose a region of a copy of the data, and work through a runbook there");
-    drill.footer("Example:\n  weft dr drill lose-region --lose north --set to=rome\n\nThe copy "
-                 "runs inside this command, as a cluster of its own, and cannot reach the real "
-                 "one.\nExit status: 0 as good as [dr] of the configuration wants it, 2 worse.");
+            "simulate the loss of a region on a copy of the data, and run a runbook there");
+    drill.footer(
+        "Example:\n"
+        "  weft dr drill lose-region --lose north --set to=rome\n\n"
+        "The copy runs inside this command, as a cluster of its own, and cannot reach the real "
+        "one.\n"
+        "Exit status: 0 the targets in [dr] of the configuration are met, 2 they are missed.");
     book(drill, played);
     variables(drill, played);
     drill.add_option("--lose", played.lose, "the region; 'all' for every member")

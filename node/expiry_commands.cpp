@@ -14,8 +14,9 @@ CLI::Validator duration() {
         constexpr double ms_max = 365'250 * 86'400'000.0;
         auto ms = read_duration_ms(text);
         std::string quoted = "'" + text + "' ";
-        if (!ms) return quoted + "is no length of time such as " + std::string(duration_examples);
-        if (*ms < 1) return quoted + "is no time at all; 'weft delete' removes an object at once";
+        if (!ms) return quoted + "is not a duration such as " + std::string(duration_examples);
+        if (*ms < 1)
+            return quoted + "is not a positive duration; 'weft delete' removes an object at once";
         if (*ms > ms_max) return quoted + "is more than 1,000 years; 'weft persist' means for ever";
         text = std::to_string(std::llround(*ms));
         return {};
@@ -40,8 +41,8 @@ void describe_expiry(CLI::App& app, const chosen_command& chosen) {
         of.add_option("KEY", to.key, "the object's key")->required();
         ack_options(of, to.ack, to.timeout_s);
     };
-    auto [expire, expired] = new_command<expire_command>(
-        app, chosen, "expire", "let an object go by itself after some time");
+    auto [expire, expired] =
+        new_command<expire_command>(app, chosen, "expire", "have an object expire after some time");
     expire.footer("Example:\n  weft expire session:7 30m\n\n'weft get KEY --json' says when an "
                   "object expires.");
     about_key(expire, expired.to);

@@ -36,8 +36,8 @@ void describe_sql(CLI::App& app, const chosen_command& chosen) {
 
 void describe_index(CLI::App& app, const chosen_command& chosen) {
     using what = index_command::what;
-    CLI::App& index = *app.add_subcommand(
-        "index", "keep keys in the order of a field, so that questions about it are quick");
+    CLI::App& index =
+        *app.add_subcommand("index", "index keys by a field, so that queries on it are quick");
     index.footer("Example:\n  weft index add task: state\n  weft index list\n"
                  "  weft index remove task: state\n\n"
                  "Every member that holds the area keeps the index in memory. Answers are the same "
@@ -49,8 +49,8 @@ void describe_index(CLI::App& app, const chosen_command& chosen) {
         node_and_area(one, args.dir, args.area);
         one.add_flag("--json", args.json, "one JSON object: all indexes");
         if (asked == what::list) return;
-        one.add_option("PREFIX", args.prefix, "of the keys, such as task:")->required();
-        one.add_option("FIELD", args.field, "of their maps")->required();
+        one.add_option("PREFIX", args.prefix, "the prefix of the keys, such as task:")->required();
+        one.add_option("FIELD", args.field, "the field to index")->required();
     };
     sub(what::add, "add", "add an index, and wait until this node has built it");
     sub(what::list, "list", "show the indexes, with their memory at this node");

@@ -21,7 +21,7 @@ result<void> check_listen(const std::string& url) {
     return fail(
         errc::invalid_argument,
         "--listen " + url + " can be reached from other machines, and " + scheme +
-            ": neither encrypts nor asks who is there; listen at " +
+            ": neither encrypts nor authenticates; listen at " +
             (scheme == "tcp" ? "tls:" : "wss:") +
             "//… with --secret FILE ('weft secret new FILE' makes one), or on 127.0.0.1, or "
             "add --insecure-listen if the network is private");

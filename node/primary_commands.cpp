@@ -19,8 +19,8 @@ void describe_settings(CLI::App& to, primary_command& args) {
         to.add_option(name, into, what)->type_name("SECONDS")->transform(seconds(31'536'000));
     };
     to.add_option("--promote", args.promote,
-                  "who is next: the highest priority (default), the least lag, the least load, or "
-                  "nobody before you say so (hand)")
+                  "how the next primary is chosen: highest priority (default), least lag, least "
+                  "load, or manually (hand)")
         ->check(CLI::IsMember({"priority", "lag", "load", "hand"}).description(""))
         ->type_name("BY");
     to.add_option_function<std::string>(
@@ -38,25 +38,27 @@ void describe_settings(CLI::App& to, primary_command& args) {
           "a member of a higher priority takes the role back after so long; 60 by default")
         ->type_name("SECONDS|never");
     time("--stop", args.stop_s,
-         "what runs only on the primary ends within so long after it is told to; 5 by default");
+         "how long work on the primary has to stop when the role ends; 5 by default");
     time("--heartbeat", args.heartbeat_s,
-         "how often the primary says that it lives; 0.1 by default");
-    time("--silence", args.silence_s, "how long the primary may say nothing; 1 by default");
+         "the interval of the primary's heartbeats; 0.1 by default");
+    time("--silence", args.silence_s,
+         "how long the primary may be silent before it is replaced; 1 by default");
     auto stays = [&](const char* name, bool stay, const char* what) {
         return to.add_flag_function(
             name, [&args, stay](std::int64_t) { args.stay_in_region = stay; }, what);
     };
     auto* here = stays("--stay-in-region", true, "the role moves to another region only by hand");
     stays("--leave-region", false,
-          "the role may also move there by itself; the default unless [dr] is configured")
+          "the role may also move to another region automatically; the default unless [dr] is "
+          "configured")
         ->excludes(here);
 }
 
 std::string check_job_name(const std::string& name) {
     if (!name.empty() && name.size() <= limits::field_bytes_max && is_utf8(name)) return {};
     return name.empty() ? "the job has no name"
-                        : "its name is text of at most " + std::to_string(limits::field_bytes_max) +
-                              " bytes";
+                        : "the job's name must be UTF-8 of at most " +
+                              std::to_string(limits::field_bytes_max) + " bytes";
 }
 
 } // namespace
@@ -64,8 +66,9 @@ std::string check_job_name(const std::string& name) {
 void add_primary_options(CLI::App& serve, serve_command& into) {
     replica_options& o = into.options;
     serve
-        .add_option("--priority", o.priority,
-                    "who is asked first to be the primary: the highest; 100 by default")
+        .add_option(
+            "--priority", o.priority,
+            "the member with the highest priority is preferred as the primary; 100 by default")
         ->type_name("N")
         ->transform(whole(0, 1'000'000));
     serve.add_flag("--observer", o.observer, "never the primary, and without a vote");
@@ -73,8 +76,8 @@ void add_primary_options(CLI::App& serve, serve_command& into) {
                    "refuse local writes; such a member is an observer, too");
     serve
         .add_option("--http-name", into.http_names,
-                    "a name by which a proxy before --http asks for it, if the proxy passes on the "
-                    "name that it is asked for; may be repeated")
+                    "a host name to accept at --http, for a reverse proxy that passes on the Host "
+                    "header; may be repeated")
         ->type_name("NAME")
         ->expected(1)
         ->take_all();
@@ -85,21 +88,23 @@ void add_primary_options(CLI::App& serve, serve_command& into) {
         ->type_name("HOST:PORT");
     serve
         .add_option("--redis", into.redis.listen,
-                    "answer clients of Redis there, such as 127.0.0.1:6379")
+                    "run the Redis server at this address, such as 127.0.0.1:6379")
         ->type_name("HOST:PORT");
     serve
-        .add_option("--redis-area", into.redis.area,
-                    "the area of their database 0; redis:0 by default, '' is the common one")
+        .add_option(
+            "--redis-area", into.redis.area,
+            "the area of the Redis server's database 0; redis:0 by default, '' is the common one")
         ->type_name("AREA");
     serve
         .add_option("--redis-ack", into.redis.ack,
-                    "what OK means to them: memory (the default), disk, replicated=K or majority")
+                    "how durable a write is when the Redis server answers OK: memory (the "
+                    "default), disk, replicated=K or majority")
         ->type_name("LEVEL");
 }
 
 void describe_health(CLI::App& app, const chosen_command& chosen) {
     auto [health, shown] = new_command<health_command>(
-        app, chosen, "health", "show how the node is, and what it sees of others");
+        app, chosen, "health", "show the health of the node and of its links to peers");
     health.footer("Example:\n  weft health --strict || echo somebody should look\n\nExit status: 0 "
                   "it can serve, 2 it cannot, 3 no node reached.");
     node_options(health, shown.dir);
@@ -113,7 +118,7 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
                 "may lack its last 20 seconds; 'weft backup' copies them before.");
     node_options(stop, args.dir);
     stop.add_option("--after", args.after_s,
-                    "give load balancers and clients so long; 0 by default")
+                    "wait so long first, for load balancers and clients to move away; 0 by default")
         ->type_name("SECONDS")
         ->transform(whole_units(1, 86'400));
     stop.add_flag("--when-idle", args.when_idle,
@@ -123,8 +128,10 @@ void describe_health(CLI::App& app, const chosen_command& chosen) {
 void describe_reload(CLI::App& app, const chosen_command& chosen) {
     auto [reload, args] = new_command<reload_command>(
         app, chosen, "reload", "have the node read its configuration file again");
-    reload.footer("Example:\n  weft reload\n\nIts peers and what it logs change at once; what "
-                  "needs a restart is named. SIGHUP does the same.");
+    reload.footer("Example:\n"
+                  "  weft reload\n\n"
+                  "Peers and logging change at once; options that need a restart are listed. "
+                  "SIGHUP does the same.");
     node_options(reload, args.dir);
 }
 
@@ -154,39 +161,42 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
         return {one, to};
     };
     auto [enable, enable_args] =
-        sub(what::enable, "enable", "have the cluster elect a primary; say it at one member, once");
+        sub(what::enable, "enable", "have the cluster elect a primary; run it once, at one member");
     describe_settings(enable, enable_args);
     enable.add_flag("--again", enable_args.again,
-                    "begin anew, where most of those that elect are lost for good");
+                    "bootstrap the election again, if most voters are lost for good");
     auto [set, other] = sub(what::set, "set", "change how the primary is elected");
     describe_settings(set, other);
-    (void)sub(what::disable, "disable", "have no primary any more");
+    (void)sub(what::disable, "disable", "stop electing a primary");
     auto [transfer, to] = sub(what::transfer, "transfer", "have another member be the primary");
     transfer.add_option("NAME", to.name, "the member")->required();
     transfer
         .add_option("--drain", to.drain_s,
-                    "wait at most so long for what runs on the primary; 5 by default")
+                    "wait at most so long for work on the primary to stop; 5 by default")
         ->type_name("SECONDS")
         ->transform(seconds(86'400));
     to.drain_s = 5;
     auto [is, is_args] = sub(
         what::is, "is", "ask whether NAME is the primary, or anybody. Exit status: 0 yes, 2 no");
     is.add_option("NAME", is_args.name, "the member");
-    auto [check, asked] =
-        sub(what::check, "check",
-            "ask whether a token is out of date. Exit status: 0 no later one is known, 2 it is");
-    check.add_option("TOKEN", asked.fencing_token, "as WEFT_TOKEN has it")
+    auto [check, asked] = sub(what::check, "check",
+                              "ask whether a fencing token is out of date. Exit status: 0 no later "
+                              "one is known, 2 it is");
+    check.add_option("TOKEN", asked.fencing_token, "the fencing token, as in WEFT_TOKEN")
         ->required()
         ->transform(whole(1, INT64_MAX));
 
     auto [run, args] = new_command<primary_run_command>(
         primary, chosen, "run", "run a program only while this node is the primary");
-    run.footer("Example:\n  weft primary run --job nightly-$(date +%F) -- ./pay.sh\n  weft primary "
-               "run -- ./serve-all-day.sh\n\nWEFT_TOKEN holds the token of the primary. When the "
-               "role ends, the program and all that it started get SIGTERM, then SIGKILL.\nWith "
-               "--job, for cron on every member: the primary runs the program, and the others end "
-               "with 0 once it has ended. If the primary dies on the way, the next one runs it "
-               "again, with WEFT_AGAIN=1.\nExit status: the program's own.");
+    run.footer("Example:\n"
+               "  weft primary run --job nightly-$(date +%F) -- ./pay.sh\n"
+               "  weft primary run -- ./serve-all-day.sh\n\n"
+               "WEFT_TOKEN holds the primary's fencing token. When the role ends, the program and "
+               "all that it started get SIGTERM, then SIGKILL.\n"
+               "With --job, for cron on every member: the primary runs the program, and the others "
+               "end with 0 once it has ended. If the primary dies on the way, the next one runs it "
+               "again, with WEFT_AGAIN=1.\n"
+               "Exit status: the program's own.");
     node_options(run, args.dir);
     run.add_flag("--once", args.once,
                  "end with status 2 when the role ends; else wait for it to come back");

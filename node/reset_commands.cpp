@@ -30,20 +30,21 @@ void describe_reset(CLI::App& app, const chosen_command& chosen) {
     auto [reset, args] = new_command<reset_command>(
         app, chosen, "reset",
         "take another member's state of an area, after a fork or where two states differ");
-    reset.footer(
-        "Example:\n  weft reset --from office --area site:42 --dry-run\n  weft reset --from "
-        "office\n\nRun it at the member that is to give way. A summary comes first. Reads and "
-        "writes "
-        "go on. Changes that only this member has are kept, or written again; other members on its "
-        "side of a fork follow by themselves.\nExit status: 0 done, 2 not done, or some changes "
-        "stay listed: see 'weft void'.");
+    reset.footer("Example:\n"
+                 "  weft reset --from office --area site:42 --dry-run\n"
+                 "  weft reset --from office\n\n"
+                 "Run it at the member whose history is to be replaced. A summary comes first. "
+                 "Reads and writes go on. Changes that only this member has are kept, or written "
+                 "again; other members on its side of a fork follow by themselves.\n"
+                 "Exit status: 0 done, 2 not done, or some changes stay listed: see 'weft void'.");
     node_and_area(reset, args.dir, args.area);
     reset.add_option("--from", args.from, "the linked member whose history stays")
         ->type_name("MEMBER")
         ->required();
     reset.add_flag("--dry-run", args.dry_run, "say what would happen, and change nothing");
-    reset.add_flag("--accept-loss", args.accept_loss,
-                   "go on though operations that are here only as state would be lost");
+    reset.add_flag(
+        "--accept-loss", args.accept_loss,
+        "go on even if operations that are no longer in this member's log would be lost");
     yes_option(reset, args.yes);
     reset.add_flag("--json", args.json, "one JSON object: what became of the changes");
 

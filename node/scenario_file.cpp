@@ -20,7 +20,7 @@ public:
                 into = *known;
                 return {};
             }
-            return fail(at(there, R"("mesh", "star", "tree", "regions" or "links" belongs there)"));
+            return fail(at(there, R"(expected "mesh", "star", "tree", "regions" or "links")"));
         };
     }
 
@@ -45,12 +45,12 @@ public:
         }
         if (list != nullptr) return {};
         return fail(
-            at(there, R"(pairs of names belong there: [["oslo", "berlin"], ["lima", "oslo"]])"));
+            at(there, R"(expected pairs of names: [["oslo", "berlin"], ["lima", "oslo"]])"));
     }
 
     result<void> read_plan(const toml::node& there, plan_shape& into) const {
         const toml::table* table = there.as_table();
-        if (table == nullptr) return fail(at(there, "a table belongs there: [plan]"));
+        if (table == nullptr) return fail(at(there, "expected a table: [plan]"));
         return read(*table, "part of a plan",
                     {{"kind", kind(into.kind)},
                      {"hub", text(into.hub)},
@@ -65,7 +65,7 @@ public:
         return [this, &into](const toml::node& there) -> result<void> {
             auto number = there.value<double>();
             if (!number || !(*number >= 0) || *number > 60'000)
-                return fail(at(there, "a number of milliseconds from 0 to 60000 belongs there"));
+                return fail(at(there, "expected a number of milliseconds from 0 to 60000"));
             into = *number;
             return {};
         };
@@ -73,7 +73,7 @@ public:
 
     result<void> read_simulation(const toml::node& there, scenario& into) const {
         const toml::table* table = there.as_table();
-        if (table == nullptr) return fail(at(there, "a table belongs there: [simulation]"));
+        if (table == nullptr) return fail(at(there, "expected a table: [simulation]"));
         std::uint64_t loss = 0;
         auto done = read(*table, "part of a simulation",
                          {{"from", text(into.from)},
@@ -90,7 +90,7 @@ public:
     // One table may stand for many members: with `count`, they are numbered.
     result<void> read_member(const toml::node& there, std::vector<member>& into) const {
         const toml::table* table = there.as_table();
-        if (table == nullptr) return fail(at(there, "a table belongs there: [[member]]"));
+        if (table == nullptr) return fail(at(there, "expected a table: [[member]]"));
         member one;
         std::uint32_t many = 0;
         bool dials_only = false;

@@ -76,13 +76,14 @@ void many_keys_options(CLI::App& to, write_options& how) {
 }
 
 void yes_option(CLI::App& to, bool& yes) {
-    to.add_flag("-y,--yes", yes, "ask nothing; without a terminal nothing is asked anyway");
+    to.add_flag("-y,--yes", yes,
+                "do not ask for confirmation; without a terminal nothing is asked anyway");
 }
 
 void field_option(CLI::App& to, std::vector<std::string>& fields) {
-    to.add_option("--field", fields,
-                  "a field of the map, or a position in the list, under KEY; given again, what "
-                  "lies below that")
+    to.add_option(
+          "--field", fields,
+          "a field of the map, or a position in the list, under KEY; repeat it for nested fields")
         ->type_name("NAME")
         ->allow_extra_args(false);
 }
@@ -200,7 +201,7 @@ CLI::Validator whole(std::int64_t least, std::int64_t most) {
 void ack_options(CLI::App& to, std::string& ack, double& timeout_s) {
     to.add_option(
           "--ack", ack,
-          "return once the change is so safe: memory, disk (default), replicated=K, majority")
+          "return once the change is this durable: memory, disk (default), replicated=K, majority")
         ->type_name("LEVEL")
         ->check(check_ack);
     to.add_option("--timeout", timeout_s, "how long to wait for it; 30 by default")

@@ -54,7 +54,7 @@ result<toml::table> parse_toml(std::string_view text, const std::string& file_na
 } catch (const toml::parse_error& wrong) {
     return fail(errc::invalid_argument, file_name + ":" +
                                             std::to_string(wrong.source().begin.line) +
-                                            ": it is no TOML: " + std::string(wrong.description()));
+                                            ": invalid TOML: " + std::string(wrong.description()));
 }
 
 result<std::string> read_small_file(const std::string& file_name) {

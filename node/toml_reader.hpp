@@ -44,7 +44,7 @@ public:
     [[nodiscard]] auto text(std::string& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             auto content = there.value_exact<std::string>();
-            if (!content) return fail(at(there, "text in quotes belongs there"));
+            if (!content) return fail(at(there, "expected text in quotes"));
             into = std::move(*content);
             return {};
         };
@@ -69,7 +69,7 @@ public:
     [[nodiscard]] auto flag(bool& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             auto content = there.value_exact<bool>();
-            if (!content) return fail(at(there, "true or false belongs there"));
+            if (!content) return fail(at(there, "expected true or false"));
             into = *content;
             return {};
         };
@@ -81,8 +81,8 @@ public:
             auto content = there.value_exact<std::int64_t>();
             if (!content || *content < 0 || static_cast<std::uint64_t>(*content) < least ||
                 static_cast<std::uint64_t>(*content) > most) {
-                return fail(at(there, "a whole number from " + std::to_string(least) + " to " +
-                                          std::to_string(most) + " belongs there"));
+                return fail(at(there, "expected a whole number from " + std::to_string(least) +
+                                          " to " + std::to_string(most)));
             }
             into = static_cast<Number>(static_cast<std::uint64_t>(*content) * times);
             return {};
@@ -97,9 +97,9 @@ public:
             if (!written) return whole(into, times, most, least)(there);
             double units = read_duration_ms(*written).value_or(-1) / 1'000;
             if (units < static_cast<double>(least) || units > static_cast<double>(most)) {
-                return fail(at(there, "a whole number from " + std::to_string(least) + " to " +
-                                          std::to_string(most) +
-                                          " belongs there, or as long a time, such as \"90s\""));
+                return fail(at(there, "expected a whole number from " + std::to_string(least) +
+                                          " to " + std::to_string(most) +
+                                          " (seconds), or a duration such as \"90s\""));
             }
             into = static_cast<Number>(units * static_cast<double>(times));
             return {};
@@ -122,7 +122,7 @@ public:
             } else if (auto real = there.value_exact<double>()) {
                 into = value(*real);
             } else {
-                return fail(at(there, "a number belongs there"));
+                return fail(at(there, "expected a number"));
             }
             return {};
         };

@@ -12,10 +12,12 @@ namespace {
 void describe_watch(CLI::App& app, const chosen_command& chosen) {
     auto [watch, args] = new_command<watch_command>(app, chosen, "watch",
                                                     "print changes as they come, a JSON line each");
-    watch.footer("Example:\n  weft watch user: | jq -c '[.key, .origin]'\n"
-                 "  weft watch --from state\n  weft watch --presence\n\n"
-                 "The last line of a change has its \"position\": with --from another watch goes "
-                 "on behind it, here or at another member.");
+    watch.footer("Example:\n"
+                 "  weft watch user: | jq -c '[.key, .origin]'\n"
+                 "  weft watch --from state\n"
+                 "  weft watch --presence\n\n"
+                 "The last line of a change has its \"position\": with --from another watch "
+                 "resumes after it, here or at another member.");
     node_and_area(watch, args.dir, args.area);
     prefix_option(watch, args.prefix);
     auto* from = watch
@@ -96,8 +98,9 @@ void describe_messages(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "listen", "print messages as they are published, a line each");
     listen.footer("Example:\n  weft listen door\n  weft listen 'robot:*' --json | jq .text");
     node_and_area(listen, listen_args.dir, listen_args.area);
-    listen.add_option("TOPIC", listen_args.topic,
-                      "only this topic; with * at its end, all that begin so. By default all");
+    listen.add_option(
+        "TOPIC", listen_args.topic,
+        "only this topic; with * at its end, all topics with that prefix. By default all");
     listen.add_flag("--json", listen_args.json, "a JSON line for each message");
 }
 

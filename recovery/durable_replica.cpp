@@ -126,10 +126,10 @@ struct durable_replica::parts {
                 --waiting_;
                 if (application_ended_) return print(event);
                 if (std::size_t lost = left_out_.exchange(0); lost > 0) {
-                    on_event({severity::warning, "events.left_out",
-                              std::to_string(lost) +
-                                  " events came while the function for events took "
-                                  "too long"});
+                    on_event(
+                        {severity::warning, "events.left_out",
+                         std::to_string(lost) +
+                             " events were dropped, because the event callback took too long"});
                 }
                 on_event(event);
             });

@@ -125,7 +125,7 @@ result<void> note_partial(area_store& store) {
 result<void> check_hold(const replica_options& options) {
     if (!options.area.empty())
         return fail(errc::invalid_argument,
-                    "replica_options::area is weft's own: name areas in `hold`");
+                    "replica_options::area is for weft's internal use: name areas in `hold`");
     if (options.hold.size() == 1 && options.hold.front() == all_areas) return {};
     for (const std::string& name : options.hold) {
         auto good = name.empty() ? result<void>() : check_area_name(name);

@@ -106,12 +106,12 @@ result<void> check_options(const replica_options& options) {
     }
     if (auto good = check_hold(options); !good) return good;
     if (options.rejoin && options.join.empty()) {
-        return fail(errc::invalid_argument,
-                    "who comes back needs the address of a member: give --join, too");
+        return fail(errc::invalid_argument, "--rejoin needs --join URL, the address of a member");
     }
     if (options.backups.every_ms != 0 && options.backups.url.empty() && options.archive.url.empty())
-        return fail(errc::invalid_argument,
-                    "regular backups need a place: give the URL of the backups or of an archive");
+        return fail(
+            errc::invalid_argument,
+            "scheduled backups need a destination: give the URL of the backups or of an archive");
     return {};
 }
 
@@ -187,8 +187,8 @@ identity identify(env& environment, const replica_options& options,
     }
     if (decision.keep && known && decisions.basics.clocks.stamped_ahead().at(known->id) > 0) {
         decision = {false,
-                    "under the id before, changes are stamped more than " + far +
-                        ", which may give those stamps again",
+                    "under the previous replica id, changes are stamped more than " + far +
+                        ", so that id could repeat those stamps",
                     true};
     }
     if (known && place.copied) decision = {false, "the member's directory was copied or restored"};

@@ -291,8 +291,8 @@ std::vector<std::string> describe(const repair_report& report) {
     for (const std::string& name : report.aside) out.push_back("put aside: " + name);
     for (const auto& gap : report.gaps) {
         out.push_back("operations " + range_of(gap) +
-                      (gap.own ? " of this replica are lost but for what a peer has of them"
-                               : " of another replica are to come from a peer"));
+                      (gap.own ? " of this replica are lost, unless a peer has them"
+                               : " of another replica must be fetched from a peer"));
     }
     for (const auto& gap : report.regained)
         out.push_back("operations " + range_of(gap) + " are taken back from segments put aside");

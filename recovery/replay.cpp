@@ -50,7 +50,7 @@ result<void> check_older(env& environment, std::span<const snapshot_info> older,
 
 std::string what_is_missing(const std::string& path, log_index state, const wal& log) {
     auto number = [](log_index at) { return std::to_string(static_cast<std::uint64_t>(at)); };
-    return path + " is missing: it was there, and nothing of weft removed it. What was read: " +
+    return path + " is missing: it existed, and weft did not remove it. What was read: " +
            (state > log_index{} ? "the snapshot at log run " + number(state) + ", and " : "") +
            "the log from run " + number(log.first()) + " on";
 }

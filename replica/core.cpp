@@ -178,7 +178,7 @@ std::vector<effect> core::close() {
     WEFT_CHECK(!data.history.own().is_open());
     data.history.seal();
     const error closed{errc::closed, "the replica was closed"};
-    data.durability.cancel({closed.code, closed.detail + "; unknown, not rolled back"});
+    data.durability.cancel({closed.code, closed.detail + "; outcome unknown, not rolled back"});
     data.snapshots.cancel(closed);
     links.digests.cancel(closed);
     links.progress.cancel(basics.step, closed);

@@ -86,8 +86,9 @@ void subscribers::notify(step_context& step, const conflict_event& what) {
         late_conflicts_.insert_or_assign(what.now.what.path, what);
         if (late_conflicts_.size() > limits::late_conflicts_max) {
             late_conflicts_.erase(late_conflicts_.begin());
-            step.report_rate_limited(severity::warning, "callbacks.lost", "conflicts",
-                                     "callbacks take so long that not all conflicts can be told");
+            step.report_rate_limited(
+                severity::warning, "callbacks.lost", "conflicts",
+                "callbacks take so long that not all conflicts can be reported");
         }
         return;
     }
@@ -194,8 +195,8 @@ void subscribers::note_late_keys(step_context& step, const object_changes& objec
     if (!std::exchange(late_, true)) {
         step.report_rate_limited(
             severity::warning, "callbacks.slow", "subscriptions",
-            "callbacks take longer than changes come, and too many events wait for "
-            "them. Subscribers are told later which keys changed meanwhile");
+            "callbacks take longer than changes come, and too many events wait for them. "
+            "Subscribers are notified later which keys changed meanwhile");
     }
     for (const object_change& o : objects) {
         bool wanted = std::any_of(of_changes_.begin(), of_changes_.end(), [&](const auto& one) {
@@ -218,10 +219,9 @@ void subscribers::keep_only_removed_keys(step_context& step, const state_view& s
     if (late_key_bytes_ <= limits::late_keys_bytes_max / 2) return;
     late_keys_.clear();
     late_key_bytes_ = 0;
-    step.report_rate_limited(
-        severity::warning, "callbacks.lost", "subscriptions",
-        "callbacks take so long that not all removed keys can be told: read anew what "
-        "is there");
+    step.report_rate_limited(severity::warning, "callbacks.lost", "subscriptions",
+                             "callbacks take so long that not all removed keys can be reported: "
+                             "read the current state again");
 }
 
 void subscribers::notify_late_keys(step_context& step) {

@@ -186,7 +186,7 @@ audit_entry decode_audit_entry(byte_reader& in) {
         s.stamp = hlc{in.u64()};
         s.member = in.text(limits::name_bytes_max);
         std::uint8_t there = in.u8();
-        if (there > 1) in.reject("neither a value nor none");
+        if (there > 1) in.reject("invalid tag of an optional value");
         if (there == 1) s.content = decode_audited_value(in);
         out.siblings.push_back(std::move(s));
     }

@@ -55,7 +55,7 @@ result<std::optional<reading>> ask(const strategy& who, const conflict& what) {
     } catch (const std::exception& thrown) {
         return fail(errc::aborted, "it threw: " + std::string(thrown.what()));
     } catch (...) {
-        return fail(errc::aborted, "it threw what is no std::exception");
+        return fail(errc::aborted, "it threw something that is not a std::exception");
     }
 }
 

@@ -55,7 +55,7 @@ std::string violated(const bound_check& by, const value& read) {
     } catch (const std::exception& thrown) {
         return "the check threw: " + std::string(thrown.what());
     } catch (...) {
-        return "the check threw what is no std::exception";
+        return "the check threw something that is not a std::exception";
     }
 }
 
@@ -64,28 +64,29 @@ std::optional<error> mistake_in_rule(const rule& one) {
         return error{errc::invalid_argument, "rule '" + to_string(one) + "': " + std::move(why)};
     };
     if (stem(one).find('*') != std::string_view::npos)
-        return bad("a star stands at the end of a key only");
+        return bad("'*' is allowed only at the end of a key");
     if (one.key.size() > limits::key_bytes_max || one.field.size() > limits::field_bytes_max)
         return bad("longer than a key can be");
     if (!is_utf8(one.key) || !is_utf8(one.field)) return bad("it is no UTF-8");
     if (one.field.ends_with('*'))
-        return bad("a star stands at the end of a key only; name each field in a rule of its own");
+        return bad("'*' is allowed only at the end of a key; name each field in a rule of its own");
     for (const auto& bound : {one.min, one.max}) {
-        if (bound && !is_number(*bound)) return bad("a bound is a number");
+        if (bound && !is_number(*bound)) return bad("a bound must be a number");
     }
     if (one.min && one.max && number_less(*one.max, *one.min)) return bad("min is above max");
     if (one.check && (one.check->name.empty() || !one.check->violated))
-        return bad("a check has a name and a function");
+        return bad("a check needs a name and a function");
     // Names go into the audit trail.
     if ((one.how && !is_utf8(one.how->name())) || (one.check && !is_utf8(one.check->name)))
         return bad("a strategy's or a check's name is no UTF-8");
     bool counts = one.type == type_kind::counter || one.type == type_kind::grow_counter;
     bool resolves = one.how && one.how->name() != "manual";
     if (counts && (resolves || one.keeps_removes || !one.bounded()))
-        return bad(to_string(type_id{*one.type}) + " settles by itself; it may have bounds only");
+        return bad(to_string(type_id{*one.type}) +
+                   " merges without conflicts; its rule may have bounds only");
     if (one.type && !counts && !is_register(*one.type)) {
         return bad(to_string(type_id{*one.type}) +
-                   " settles by itself; rules are for register and mv_register");
+                   " merges without conflicts; rules are for register and mv_register");
     }
     return std::nullopt;
 }
@@ -127,7 +128,7 @@ result<rules> rules::make(std::vector<rule> all) {
     if (twice != all.end()) {
         return fail(errc::invalid_argument, "rules '" + to_string(*twice) + "' and '" +
                                                 to_string(*std::next(twice)) +
-                                                "' apply to the same: keep one");
+                                                "' apply to the same objects: keep one");
     }
     rules out;
     out.all_ = std::move(all);

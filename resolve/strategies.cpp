@@ -78,7 +78,7 @@ tl::unexpected<error> cannot_fold(const std::vector<value>& values) {
         if (i > 0 && values[i].kind() == values[i - 1].kind()) continue;
         kinds += (kinds.empty() ? "" : " and ") + std::string(to_string(values[i].kind()));
     }
-    return fail(errc::wrong_type, "it cannot fold " + kinds);
+    return fail(errc::wrong_type, "it cannot combine values of kind " + kinds);
 }
 
 strategy extreme(std::string name, bool largest) {
@@ -114,7 +114,7 @@ result<std::optional<reading>> sum(const conflict& what) {
     bool is_unsigned = values.back().kind() == value_kind::uinteger && total >= 0;
     if (is_unsigned && total <= UINT64_MAX) return of_value(static_cast<std::uint64_t>(total));
     if (total < INT64_MIN || total > INT64_MAX)
-        return fail(errc::over_limit, "the sum leaves 64 bits");
+        return fail(errc::over_limit, "the sum overflows int64");
     return of_value(static_cast<std::int64_t>(total));
 }
 
@@ -172,7 +172,7 @@ result<strategy> parse_priority(std::string_view text) {
             name.find_first_of("()") != std::string_view::npos) {
             return fail(errc::invalid_argument,
                         "'" + std::string(text) +
-                            "': members or regions, separated by commas, belong there");
+                            "': expected members or regions, separated by commas");
         }
         order.emplace_back(name);
     }
@@ -268,12 +268,14 @@ result<resolver> parse_resolver(std::string_view text, const std::vector<strateg
     for (std::size_t i = 0; i < parts.size(); ++i) {
         if (parts[i] == "manual") {
             if (i + 1 < parts.size())
-                return fail(errc::invalid_argument,
-                            "'" + std::string(text) + "': what comes after manual is never asked");
+                return fail(
+                    errc::invalid_argument,
+                    "'" + std::string(text) +
+                        "': manual must be last, because strategies after it are never used");
             break;
         }
         if (chain.size() == limits::strategies_max) {
-            return fail(errc::over_limit, "a chain has at most " +
+            return fail(errc::over_limit, "a chain may have at most " +
                                               std::to_string(limits::strategies_max) +
                                               " strategies");
         }

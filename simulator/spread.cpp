@@ -73,7 +73,8 @@ private:
                 return fail(errc::invalid_argument, "no member is named '" + *name + "'");
         }
         if (what_.members[origin].name == what_.dies)
-            return fail(errc::invalid_argument, "who writes cannot be the one that dies");
+            return fail(errc::invalid_argument,
+                        "the member that writes cannot be the one that is killed");
         world_.network().traits_of = [this](const std::string& from, const std::string& to) {
             bool same_region = by_name_.at(from)->region == by_name_.at(to)->region;
             double delay_ms = same_region ? what_.delay_ms : what_.region_delay_ms;

@@ -114,7 +114,7 @@ result<void> check_possible(const std::vector<member>& members, const plan_shape
     if (lost == 0) return {};
     return fail(errc::invalid_argument, std::to_string(lost) + " of " +
                                             std::to_string(members.size()) +
-                                            " members would be cut off: no way leads to them");
+                                            " members would be cut off: no path leads to them");
 }
 
 } // namespace weft

@@ -53,11 +53,12 @@ result<void> check_shape(const plan_shape& shape) {
     auto refuse = [](const char* why) { return fail(errc::invalid_argument, why); };
     if (shape.kind == plan_kind::tree && shape.fan_out < 2)
         return refuse("a tree needs a fan-out of at least 2");
-    if (shape.redundancy < 1) return refuse("a redundancy of 0 links nobody: 1 is the least");
+    if (shape.redundancy < 1) return refuse("the redundancy must be at least 1");
     if (shape.kind != plan_kind::regions) return {};
     for (plan_kind part : {shape.inside, shape.between}) {
         if (part == plan_kind::regions || part == plan_kind::links)
-            return refuse("inside regions and between them there can be a mesh, a star or a tree");
+            return refuse(
+                "the plan inside regions and between them must be a mesh, a star or a tree");
     }
     return {};
 }

@@ -48,7 +48,7 @@ std::optional<std::string> arrivals::overdue(const part& of, instant now) const 
     std::int64_t favored_ms = now.ms_since(favored_since_);
     if (favored_ != &of || favored_ms < limits::favored_ms_max) return std::nullopt;
     return describe_delay(favored_ms) +
-           ", while others waited for it: the budget for buffers is at its end";
+           ", while others waited for it: the budget for buffers is used up";
 }
 
 } // namespace weft

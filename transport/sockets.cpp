@@ -88,7 +88,7 @@ std::string remedy_of_unheard(int why, std::uint16_t port, const std::string& pa
     }
     if (why != EACCES) return {};
     if (port == 0) return "; this user may not write in the folder of that socket";
-    return port < free_ports_begin ? "; ports below 1024 need rights: take a higher one" : "";
+    return port < free_ports_begin ? "; ports below 1024 need privileges: take a higher one" : "";
 }
 
 result<void> check_listen_address(const boost::asio::ip::address& where) {

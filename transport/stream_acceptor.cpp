@@ -122,7 +122,7 @@ stream_acceptor::accept([[maybe_unused]] std::shared_ptr<stream_acceptor> self) 
         } else if (slots_.full()) {
             // It closes at once: the peer sees link_lost and comes back later.
             refused_.add(url_, "there are " + std::to_string(limits::peers_max) +
-                                   " of them already; find out who connects so often");
+                                   " connections already; find out who connects so often");
         } else if (!leaves_free(socket.native_handle(),
                                 limits::files_for_disk + limits::files_for_owner)) {
             refused_.add(url_, too_many_files);
@@ -173,7 +173,7 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
     }
     if (!next_byte(raw->socket().native_handle())) {
         refuse_silent(*raw);
-        refused_.add(url_, "it said nothing; a member that dials tcp: waits, too", from);
+        refused_.add(url_, "it sent nothing; it may be a member that dials tcp: by mistake", from);
         co_return;
     }
     net::steady_timer pause(socket_.get_executor());

@@ -71,9 +71,10 @@ std::string tls_server_name(std::string_view host) {
 result<std::string> parse_unix(std::string_view url) {
     std::string path(url_rest(url));
     if (path.empty() || path.size() > unix_path_bytes_max) {
-        return fail(errc::invalid_argument,
-                    "\"" + std::string(url) + "\": path of " + std::to_string(path.size()) +
-                        " bytes; a socket's has 1 to " + std::to_string(unix_path_bytes_max));
+        return fail(errc::invalid_argument, "\"" + std::string(url) + "\": path of " +
+                                                std::to_string(path.size()) +
+                                                " bytes; a socket's path must have 1 to " +
+                                                std::to_string(unix_path_bytes_max));
     }
     return path;
 }

@@ -91,7 +91,7 @@ result<std::string> read_secret(const std::string& name) {
         return wrong_file(name, "it holds certificates or keys, and no secret: --tls-cert, "
                                 "--tls-key and --tls-ca take those");
     if (text->size() < secret_characters_min)
-        return wrong_file(name, "a secret has " + std::to_string(secret_characters_min) +
+        return wrong_file(name, "a secret must have " + std::to_string(secret_characters_min) +
                                     " characters or more; 'weft secret new FILE' makes one");
     return text;
 }
@@ -277,8 +277,8 @@ result<own_key> read_key(const std::string& name) {
         in.get(), nullptr, [](char*, int, int, void*) { return 0; }, nullptr));
     if (key) return key;
     if (text->find("ENCRYPTED") != text->npos)
-        return wrong_file(name, "the key is encrypted, and nobody is there to type the word: "
-                                "'openssl pkey -in FILE -out OTHER' takes that off");
+        return wrong_file(name, "the key is encrypted, and weft cannot ask for its passphrase: "
+                                "'openssl pkey -in FILE -out OTHER' decrypts it");
     return wrong_file(name, "there is no private key in PEM: " + why_openssl());
 }
 
@@ -387,7 +387,7 @@ result<tls_keys::contexts> tls_keys::make(const tls_files& files) {
     for (const context& one : {out.links, out.clients}) {
         auto done = identify(one.get(), own.certificates.front().get(), key.get(), own);
         if (!done)
-            return wrong_file(files.cert, "it does not go with its key (" + done.error().detail +
+            return wrong_file(files.cert, "it does not match its key (" + done.error().detail +
                                               "): give the key of this certificate with --tls-key");
     }
     auto hash = hash_of_key(own.certificates.front().get());
@@ -401,7 +401,7 @@ result<std::shared_ptr<tls_keys>> tls_keys::load(tls_files files,
                                                  std::function<void(const log_event&)> on_event) {
     if (!files.secret.empty() && !files.cert.empty())
         return fail(errc::invalid_argument,
-                    "a secret and a certificate: members know each other by one of them");
+                    "both a secret and a certificate are given: use only one of them");
     std::shared_ptr<tls_keys> made(new tls_keys(std::move(files), std::move(on_event)));
     made->loaded_stamps_ = made->file_stamps();
     auto now = make(made->files_);

@@ -147,10 +147,9 @@ tls_stream::step tls_stream::await_welcome() {
 }
 
 std::string tls_stream::refusal() const {
-    return problem_.empty()
-               ? "the connection ended during the greeting: the other side refused it, "
-                 "speaks no TLS, or went away"
-               : problem_;
+    return problem_.empty() ? "the connection ended during the TLS handshake: the other side "
+                              "refused it, speaks no TLS, or went away"
+                            : problem_;
 }
 
 net::awaitable<result<void>> tls_stream::greet(bool is_link) {
@@ -191,8 +190,9 @@ result<void> tls_stream::greet_here() {
     if (pin_.empty()) return {};
     const X509* theirs = SSL_get0_peer_certificate(session_.get());
     if (theirs != nullptr && pin_of(theirs) == pin_) return {};
-    return fail(errc::unreachable, "it has another key than the token's cluster: take a token that "
-                                   "was made there, with the secret that it has today");
+    return fail(errc::unreachable,
+                "it has another key than the access token's cluster: take an access token that was "
+                "made there, with the secret that it has today");
 }
 
 error_code tls_stream::fail_with(int returned) {

@@ -150,8 +150,9 @@ public:
             failure.category() == make_error_code(http::error::end_of_stream).category() ||
             failure.category() == make_error_code(websocket::error::no_connection).category();
         if (!spoke) return ws_.next_layer().below().explain(failure);
-        return std::string(dialed ? "it answers no WebSocket" : "it asks for no WebSocket") + " (" +
-               failure.message() + "): the scheme of its URL must be the same as here";
+        return std::string(dialed ? "it does not answer as a WebSocket server"
+                                  : "it does not ask for a WebSocket") +
+               " (" + failure.message() + "): the scheme of its URL must be the same as here";
     }
 
     socket_type& socket() override { return ws_.next_layer().below().socket(); }

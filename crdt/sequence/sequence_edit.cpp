@@ -19,7 +19,7 @@ item_id decode_item(byte_reader& in, std::uint64_t number, author_id author) {
     item_id out{author, number / 2};
     if (number % 2 == 1) out.author = author_id{in.u64()};
     if (static_cast<std::uint64_t>(out.author) > author_id_max || out.clock >= UINT32_MAX)
-        in.reject("no item of a text or list");
+        in.reject("invalid item of a text or list");
     return out;
 }
 

@@ -22,10 +22,11 @@ result<std::uint32_t> checked(const sequence& in, text_index at) {
     auto where = [&] { return std::string(unit_of(at)) + std::to_string(at.number); };
     if (at.number > size)
         return fail(errc::invalid_argument,
-                    where() + " is behind the end, which is at " + std::to_string(size));
+                    where() + " is past the end, which is at " + std::to_string(size));
     auto position = static_cast<std::uint32_t>(at.number);
     if (!in.is_cut(position, at.measure))
-        return fail(errc::invalid_argument, where() + " is inside of a character that has two");
+        return fail(errc::invalid_argument,
+                    where() + " is inside of a character that has two UTF-16 units");
     return position;
 }
 
@@ -206,7 +207,9 @@ result<void> merge_edits(sequence_target& to, const std::vector<item_range>& sho
         begins.push_back(size);
         size += each.end - each.first;
         if (each.end > to.items().next_clock(each.author))
-            return fail(errc::outdated, "this replica does not have the text yet that was edited");
+            return fail(
+                errc::outdated,
+                "this replica has not yet received the version of the text that was edited");
     }
     // Of the items that were shown at [first, end).
     auto items = [&](std::uint64_t first, std::uint64_t end) {
@@ -226,9 +229,9 @@ result<void> merge_edits(sequence_target& to, const std::vector<item_range>& sho
     std::uint64_t end = 0; // of the edit before
     for (const older_edit& edit : edits) {
         if (edit.at > size || edit.count > size - edit.at || edit.at < end)
-            return fail(errc::invalid_argument,
-                        "edits behind the end of the text that was edited, or not in "
-                        "the order of their positions");
+            return fail(
+                errc::invalid_argument,
+                "the edits reach past the end of the edited text, or are not sorted by position");
         end = edit.at + edit.count;
     }
     // From the end on, so that what several insert at one place stands in their order.

@@ -30,8 +30,8 @@ public:
     void note_table(const sql_table& table) {
         if (!table.has_rows) note_empty(table);
         if (table.is_common && !table.name.starts_with(common_table_prefix)) {
-            add(table.name + " has no rows here, so it is the common area's table; " +
-                std::string(common_table_prefix) + table.name + " says so");
+            add(table.name + " has no rows here, so it is the common area's table; write " +
+                std::string(common_table_prefix) + table.name + " to name that table explicitly");
         }
         if (!table.twin.empty()) {
             add("in this query " + table.name + " has the keys that begin with '" + table.prefix +

@@ -226,7 +226,8 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
         int status = sqlite3_prepare_v2(database_.get(), rest, -1, &code, &rest);
         statement next{decltype(out.code)(code)};
         if (out.code && (next.code || status != SQLITE_OK))
-            return fail(errc::invalid_argument, "one query at a time: more follows behind a ';'");
+            return fail(errc::invalid_argument,
+                        "one query at a time: there is more text after the ';'");
         std::string_view why = status == SQLITE_OK ? "" : sqlite3_errmsg(database_.get());
         if (status == SQLITE_AUTH || why.ends_with(" may not be modified") ||
             why.ends_with(" may not be indexed") || sqlite3_stmt_readonly(code) == 0)

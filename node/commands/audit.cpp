@@ -46,7 +46,7 @@ void print_entry(const json::object& entry) {
     }
     if (entry.at("outcome") == "settled") {
         std::string who = !entry.at("who").is_null()                 ? plain(entry.at("who"))
-                          : entry.at("strategy") == "state_transfer" ? "what came as a state"
+                          : entry.at("strategy") == "state_transfer" ? "a state transfer"
                                                                      : "a plain write";
         decided = "settled by " + who + ": " + result;
     }

@@ -52,7 +52,8 @@ std::FILE* open_private(const std::string& file) {
 int run(const bundle_command& args) {
     bool prints = args.file == "-";
     if (prints && ::isatty(STDOUT_FILENO) == 1) {
-        say_error("weft: a bundle is no text for a terminal: name a file, or a program behind |");
+        say_error("weft: a bundle is binary, and is not written to a terminal: name a file, or use "
+                  "a pipe");
         return wrong_usage;
     }
     auto node = client::connect(args.dir, args.area);
@@ -87,7 +88,7 @@ int run(const bundle_command& args) {
     if (!prints) {
         say(args.file + ": " +
             (runs == 0
-                 ? "nothing is newer; it only says what is here"
+                 ? "nothing is newer; the bundle holds only this node's position"
                  : std::to_string(size) + " bytes; another node takes them with: weft apply " +
                        word_for_shell(args.file) + area_option(args.area)));
     }

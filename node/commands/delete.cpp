@@ -147,7 +147,7 @@ private:
         if (std::find(types.begin(), types.end(), "bounded_counter") == types.end())
             return std::nullopt;
         return error{errc::wrong_type,
-                     "bounded_counter '" + key + "': a bounded counter is never removed"};
+                     "bounded_counter '" + key + "': a bounded counter cannot be removed"};
     }
 
     // A change is all or nothing. If the node refuses it, each half is tried, until the refused keys are

@@ -209,7 +209,7 @@ private:
         }
         auto equal = [&] { return digests_equal(); };
         if (!wait(equal, patience))
-            return fail(errc::timed_out, "the members of the copy did not become equal");
+            return fail(errc::timed_out, "the members of the copy did not converge");
         auto first = members_.front().at().status();
         if (!first) return fail(first.error());
         objects_ = first->objects + first->areas.objects;
@@ -243,7 +243,8 @@ private:
             });
         };
         if (wait(all_know, patience)) return {};
-        return fail(errc::timed_out, "the members of the copy do not elect like the real ones");
+        return fail(errc::timed_out,
+                    "the members of the copy did not get as many voters as the real cluster has");
     }
 
     result<void> lose() {
@@ -280,8 +281,7 @@ private:
         if (played_member* one = survivor()) offer("to", one->name);
         for (const played_member& one : members_) {
             if (one.lost && out.contains("to") && out["to"] == one.name)
-                wrong_.push_back(
-                    json::string("'" + one.name + "' stands in the region that is lost"));
+                wrong_.push_back(json::string("'" + one.name + "' is in the region that is lost"));
         }
         offer("from", plain_or_dash(primary_.at("primary")));
         return out;
@@ -339,8 +339,8 @@ private:
         };
         if (!wait([&] { return has_primary() && goes_on(); }, patience)) {
             goes_on_ =
-                fail(errc::timed_out, has_primary() ? "those who are left did not become equal"
-                                                    : "nobody who is left is the primary");
+                fail(errc::timed_out, has_primary() ? "the surviving members did not converge"
+                                                    : "no surviving member is the primary");
         }
         rto_ms_ = ms_since(lost_at_);
         return {};
@@ -427,7 +427,8 @@ private:
                                          " ms would be missing, and " + std::to_string(rpo_s) +
                                          " s are wanted"));
         json::array needs = needs_in_lost_region();
-        if (!needs.empty()) wrong.push_back("something that the others need stands in that region");
+        if (!needs.empty())
+            wrong.push_back("something that the other members need is in that region");
         return {{"at", time_text(static_cast<std::uint64_t>(std::time(nullptr)) * 1'000)},
                 {"runbook", json_of(progress_, book_)},
                 {"lost", given_.lose},

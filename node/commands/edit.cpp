@@ -44,10 +44,10 @@ result<seen_text> read_text(const edit_command& args) {
             node->ask("GET", target_of({"objects", args.to.key}, {{"type", "remove_wins_map"}}));
         return seen_text{"", "", document_of(whole)};
     }
-    return fail(errc::wrong_type, "'" + args.to.key + "' is a " + plain(other->at("type")) +
-                                      ", no text. This makes a text of a register: weft convert " +
-                                      word_for_shell(args.to.key) + " --type text" +
-                                      area_option(args.to.area));
+    return fail(errc::wrong_type,
+                "'" + args.to.key + "' is a " + plain(other->at("type")) +
+                    ", not a text. To convert a register to a text: weft convert " +
+                    word_for_shell(args.to.key) + " --type text" + area_option(args.to.area));
 }
 
 result<std::string> new_file(std::string_view content) {

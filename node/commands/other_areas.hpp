@@ -16,8 +16,8 @@ inline void warn_of_other_areas(client& node, const std::string& what) {
     });
     if (count == 0) return;
     say_error("weft: this " + what + " is of the common area alone. The node holds " +
-              std::to_string(count) + " more, each for " + what + "s of its own, as with" +
-              area_option(first) + "; 'weft areas' lists them");
+              std::to_string(count) + " more areas, which need " + what +
+              "s of their own, as with" + area_option(first) + "; 'weft areas' lists them");
 }
 
 } // namespace weft

@@ -66,8 +66,7 @@ void print(const std::vector<costed>& all) {
             padded(fixed_number(c.copies), 21) +
             padded(fixed_number(c.copies_between_regions), 18) + c.busiest + ", " +
             counted(c.links_of_busiest, "link"));
-        if (c.cut_off > 0)
-            say("    cut off, for no way leads there: " + counted(c.cut_off, "member"));
+        if (c.cut_off > 0) say("    cut off, no path leads there: " + counted(c.cut_off, "member"));
     }
 }
 

@@ -27,8 +27,8 @@ std::string ms_or_dash(const json::value& ms) { return ms.is_null() ? "-" : plai
 std::string weakness(const json::object& now) {
     std::size_t voters = now.at("voters").as_array().size();
     if (voters == 1)
-        return "one member alone elects: if it is gone, nobody follows. With three members or "
-               "more, two others join it";
+        return "there is only one voter: if it is lost, no primary can be elected. With three "
+               "members or more, two others become voters";
     std::string away = names_of(now.at("voters").as_array(), false);
     if (away.empty()) return {};
     return away + ": of " + std::to_string(voters) + " voters " + std::to_string(voters / 2 + 1) +
@@ -92,10 +92,10 @@ json::object settings_of(const primary_command& args) {
 int check_fencing_token(const json::object& now, std::uint64_t fencing_token) {
     auto newest = now.at("token").to_number<std::uint64_t>();
     if (fencing_token >= newest) {
-        say("no later token than " + std::to_string(fencing_token) + " is known here");
+        say("no later fencing token than " + std::to_string(fencing_token) + " is known here");
         return done;
     }
-    return complain({errc::stale_token, "token " + std::to_string(fencing_token) +
+    return complain({errc::stale_token, "fencing token " + std::to_string(fencing_token) +
                                             " is of an earlier primary: the newest known one is " +
                                             std::to_string(newest)});
 }

@@ -243,18 +243,19 @@ int run(const primary_run_command& args) {
         std::error_code ignored;
         if (args.once || !args.job.empty() || !std::filesystem::is_directory(args.dir, ignored))
             return status;
-        say_error("weft: waits for that node");
+        say_error("weft: waiting for that node to start");
     } else if (auto now = node->ask("GET", target_of({"primary"})); !now) {
         int status = complain(now.error());
         if (args.once || !args.job.empty()) return status;
-        say_error("weft: waits for that node");
+        say_error("weft: waiting for that node to start");
     } else if (!now->at("enabled").as_bool()) {
         if (!args.job.empty()) {
             say_error("weft: this cluster elects no primary, which would run '" + args.job +
-                      "': 'weft primary enable', said once at one member, has it elect one");
+                      "': run 'weft primary enable' once, at one member");
             return data_problem;
         }
-        say_error("weft: waits, for this cluster elects no primary before 'weft primary enable'");
+        say_error(
+            "weft: waiting: this cluster elects no primary until you run 'weft primary enable'");
     }
     auto allowed = std::make_shared<permission>(std::move(node));
     std::optional<cluster_job> job;

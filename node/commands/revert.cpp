@@ -71,7 +71,7 @@ void print_end(const json::object& done, const revert_request& asked) {
     auto keys = number_in(done, "keys");
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
                      : asked.change.empty()       ? " as of that moment"
-                                                  : " as without that change";
+                                                  : " as they would without that change";
     if (const json::value* others = done.if_contains("other_areas");
         others != nullptr && *others != 0) {
         say_error("weft: warning: that change wrote in " +

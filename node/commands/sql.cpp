@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view sql_blanks = " \t\r\n\f";
 constexpr const char* prompt_help = R"(A query ends with ;
-.tables         the beginnings of keys that are tables
+.tables         the key prefixes that are tables
 .schema [TABLE] the columns of one table, or of all, and their indexes
 .mode MODE      table, csv or json
 .plan QUERY     which keys and indexes the query would read

@@ -14,7 +14,7 @@ int list(const json::value& answer, bool as_json) {
         return done;
     }
     const json::array& all = answer.at("tokens").as_array();
-    if (all.empty()) say("no tokens; 'weft token create NAME' makes one");
+    if (all.empty()) say("no access tokens; 'weft token create NAME' makes one");
     for (const json::value& one : all) {
         std::string prefix = plain(one.at("prefix"));
         say(plain(one.at("name")) + "  " + plain(one.at("role")) +

@@ -10,11 +10,10 @@ namespace json = boost::json;
 result<grant> api::admit(std::string_view authorization) const {
     constexpr std::string_view bearer = "Bearer ";
     if (authorization.empty()) {
-        return fail(
-            errc::unauthenticated,
-            "from another machine each request needs a token: 'weft token create NAME' on the "
-            "node's machine makes one; send it as 'Authorization: Bearer TOKEN', or with "
-            "--token-file");
+        return fail(errc::unauthenticated,
+                    "from another machine each request needs an access token: 'weft token create "
+                    "NAME' on the node's machine makes one; send it as 'Authorization: Bearer "
+                    "TOKEN', or with --token-file");
     }
     std::string hash;
     if (authorization.starts_with(bearer))
@@ -26,8 +25,9 @@ result<grant> api::admit(std::string_view authorization) const {
         if (!was_read) return fail(was_read.error());
     }
     if (known) return grant{known->role, known->prefix};
-    return fail(errc::unauthenticated, "this token is not known here: it was revoked, or made at "
-                                       "another cluster, or this node has not heard of it yet");
+    return fail(errc::unauthenticated,
+                "this access token is not known here: it was revoked, or made at another cluster, "
+                "or this node has not heard of it yet");
 }
 
 void api::tokens(const http_request& request, const reply_function& reply) {
@@ -58,16 +58,16 @@ void api::tokens(const http_request& request, const reply_function& reply) {
     if (!parsed) return reply(refusal(parsed.error()));
     access_token wanted;
     auto read = read_fields(
-        *parsed, {{"name", text("name", wanted.name)},
-                  {"prefix", text("prefix", wanted.prefix)},
-                  {"role", [&](const json::value& name) -> result<void> {
-                       auto role =
-                           name.is_string() ? parse_access_role(name.get_string()) : std::nullopt;
-                       if (!role)
-                           return fail(errc::invalid_argument, "a role is read, write or operate");
-                       wanted.role = *role;
-                       return {};
-                   }}});
+        *parsed,
+        {{"name", text("name", wanted.name)},
+         {"prefix", text("prefix", wanted.prefix)},
+         {"role", [&](const json::value& name) -> result<void> {
+              auto role = name.is_string() ? parse_access_role(name.get_string()) : std::nullopt;
+              if (!role)
+                  return fail(errc::invalid_argument, "the role must be read, write or operate");
+              wanted.role = *role;
+              return {};
+          }}});
     if (!read) return reply(refusal(read.error()));
     std::string bearer_token = new_access_token(key_pin ? key_pin() : "");
     auto done = node_.allow_token(hash_of_access_token(bearer_token), wanted);

@@ -160,8 +160,8 @@ result<bool> flag(const http_request& request, std::string_view name) {
     std::string text = lower_case(*parameter);
     if (text.empty() || text == "true" || text == "1" || text == "yes") return true;
     if (text == "false" || text == "0" || text == "no") return false;
-    return fail(errc::invalid_argument,
-                std::string(name) + " is true or false, not '" + std::string(*parameter) + "'");
+    return fail(errc::invalid_argument, std::string(name) + " must be true or false, not '" +
+                                            std::string(*parameter) + "'");
 }
 
 result<api::awaited> api::awaited_by(const http_request& request) const {
@@ -170,7 +170,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
         auto level = parse_ack(*text);
         if (!level) {
             return fail(errc::invalid_argument,
-                        "ack is memory, disk, replicated=K or majority, not '" +
+                        "ack must be memory, disk, replicated=K or majority, not '" +
                             std::string(*text) + "'");
         }
         out.level = *level;
@@ -189,8 +189,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
     const route* to = route_of(*here);
     if (to == nullptr) {
         if (is_path(*here))
-            return reply(
-                refusal(405, {errc::invalid_argument, here->method + " is not for this path"}));
+            return reply(refusal(
+                405, {errc::invalid_argument, here->method + " is not allowed for this path"}));
         return reply(
             refusal(404, {errc::not_found,
                           "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
@@ -383,13 +383,15 @@ void api::objects(const http_request& request, const reply_function& reply) cons
     if (!most) return reply(refusal(most.error()));
     std::string_view as = request.parameter("as");
     if (!as.empty() && as != "read" && as != "exported") {
-        return reply(refusal(
-            {errc::invalid_argument, "as is read or exported, not '" + std::string(as) + "'"}));
+        return reply(
+            refusal({errc::invalid_argument, "the parameter 'as' must be read or exported, not '" +
+                                                 std::string(as) + "'"}));
     }
     auto written = flag(request, "written");
     if (!written) return reply(refusal(written.error()));
     if (*written && as == "exported")
-        return reply(refusal({errc::invalid_argument, "written is not for as=exported"}));
+        return reply(refusal({errc::invalid_argument,
+                              "the parameter 'written' cannot be combined with as=exported"}));
     constexpr std::size_t written_max = 1'000;
     object_page page;
     std::vector<std::vector<kept_write>> writes;
@@ -480,9 +482,10 @@ http_response api::object_at(const http_request& request) const {
             }
             (*out)[map ? "field_siblings" : "siblings"] = std::move(*all);
         } else if (*siblings) {
-            refused = refusal({errc::wrong_type, "a " + to_string(there.front()) +
-                                                     " has no siblings: registers have, also those "
-                                                     "in a map"});
+            refused =
+                refusal({errc::wrong_type,
+                         "a " + to_string(there.front()) +
+                             " has no siblings: only registers have them, also those in a map"});
             return;
         }
         // A conflict rule may hide an object that is there. A request for siblings still gets it, and so
@@ -549,8 +552,8 @@ void api::claim(const http_request& request, const reply_function& reply) {
     }
     if (!good) {
         return reply(refusal({errc::invalid_argument,
-                              "the body is empty, or an object with \"gone\": an array of the "
-                              "names of members that never come back"}));
+                              "the body must be empty, or an object with \"gone\": an array "
+                              "of the names of members that never come back"}));
     }
     area_of(request).claim_rights(std::move(gone), [reply](const result<void>& done) {
         reply(done ? ok(json::object{{"claimed", true}}) : refusal(done.error()));
@@ -601,7 +604,7 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
     constexpr std::uint32_t alive_s_max = 3'600;
     auto alive_s = number<std::uint32_t>(request, "alive", 0);
     if (!alive_s || (request.find_parameter("alive") && *alive_s == 0) || *alive_s > alive_s_max) {
-        return fail(errc::invalid_argument, "alive is a whole number of seconds from 1 to " +
+        return fail(errc::invalid_argument, "alive must be a whole number of seconds from 1 to " +
                                                 std::to_string(alive_s_max) + ", not '" +
                                                 std::string(request.parameter("alive")) + "'");
     }
@@ -635,8 +638,8 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
     if (*of_conflicts) {
         if (request.find_parameter("from")) {
             return fail(errc::invalid_argument,
-                        "from is for changes: GET /v1/conflicts gives what is open, and who "
-                        "watches conflicts is told what comes then");
+                        "the parameter 'from' is not supported for a watch of conflicts: GET "
+                        "/v1/conflicts lists the open ones, and the watch reports later ones");
         }
         auto now = area.status();
         if (!now) return fail(now.error());

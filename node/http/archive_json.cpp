@@ -105,7 +105,7 @@ result<backup_request> read_backup_request(std::string_view body) {
     if (!codec) return fail(wrong_field("codec", "none, lz4, zstd or gzip"));
     out.options.packed = *codec;
     if (out.url.empty())
-        return fail(wrong_field("url", "needed: a directory, or s3://bucket/prefix"));
+        return fail(wrong_field("url", "given: a directory, or s3://bucket/prefix"));
     return out;
 }
 

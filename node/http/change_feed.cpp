@@ -35,9 +35,9 @@ result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::strin
     }
     auto seen = parse_position(*from);
     if (!seen) {
-        return fail(errc::invalid_argument,
-                    "from is now, state, or a \"position\" that a watch told, not '" +
-                        std::string(*from) + "'");
+        return fail(errc::invalid_argument, "the parameter 'from' must be now, state, or a "
+                                            "\"position\" that a watch returned, not '" +
+                                                std::string(*from) + "'");
     }
     // The position may come from another member, and cover changes that have not arrived here. These are sent
     // again when they arrive, with the values that are read then.

@@ -16,22 +16,22 @@ result<resolution> resolution_of(const json::object& asked, const open_conflict&
     resolution out;
     if (const json::value* who = asked.if_contains("who")) {
         auto name = string_in(*who);
-        if (!name) return bad("\"who\" is text");
+        if (!name) return bad("\"who\" must be a string");
         out.who = *name;
     }
     const json::value* take = asked.if_contains("take");
     const json::value* input = asked.if_contains("value");
     const json::value* removes = asked.if_contains("remove");
-    if (removes != nullptr && !removes->is_bool()) return bad("\"remove\" is true or false");
+    if (removes != nullptr && !removes->is_bool()) return bad("\"remove\" must be true or false");
     bool remove = removes != nullptr && removes->get_bool();
     if ((take != nullptr) + (input != nullptr) + (remove ? 1 : 0) != 1)
-        return bad("one of \"take\", \"value\" and \"remove\": true says how it is settled");
+        return bad("expected exactly one of \"take\", \"value\" and \"remove\": true");
     if (take != nullptr) {
         std::size_t count = one.what.siblings.size();
         bool there = take->is_int64() && take->get_int64() >= 1 &&
                      static_cast<std::uint64_t>(take->get_int64()) <= count;
         if (!there)
-            return bad("\"take\" is the number of a sibling, 1 to " + std::to_string(count));
+            return bad("\"take\" must be the number of a sibling, 1 to " + std::to_string(count));
         out.take = one.what.siblings[static_cast<std::size_t>(take->get_int64()) - 1].at;
     } else if (input != nullptr) {
         auto content = value_of(*input);
@@ -112,9 +112,9 @@ void api::resolve(const http_request& request, const reply_function& reply) {
     const json::value* named = asked == nullptr ? nullptr : asked->if_contains("id");
     auto id = named == nullptr ? std::nullopt : string_in(*named);
     if (!id) {
-        return reply(
-            refusal({errc::invalid_argument,
-                     "the body is an object with the \"id\" of the conflict as it was seen"}));
+        return reply(refusal(
+            {errc::invalid_argument,
+             "the body must be an object with the \"id\" of the conflict, as it was listed"}));
     }
     if (auto known = check_fields(*asked, {"id", "take", "value", "remove", "who"}); !known)
         return reply(refusal(known.error()));
@@ -160,7 +160,7 @@ void api::audit(const http_request& request, const reply_function& reply) {
     if (!limit) return reply(refusal(limit.error()));
     for (std::uint64_t ms : {*since, *until}) {
         if (ms > UINT64_MAX >> 16U)
-            return reply(refusal({errc::invalid_argument, "times are Unix milliseconds"}));
+            return reply(refusal({errc::invalid_argument, "times must be Unix milliseconds"}));
     }
     asked.since = hlc::at_ms(*since);
     asked.until = {hlc::at_ms(*until).raw | 0xFFFFU};

@@ -83,7 +83,8 @@ std::string to_text(const conflict_index::place& where) {
 result<conflict_index::place> parse_place(std::string_view text) {
     auto bad = [&] {
         return fail(errc::invalid_argument,
-                    "'" + std::string(text) + "' is no place; give what \"next\" gave");
+                    "'" + std::string(text) +
+                        "' is not a valid cursor; give the \"next\" of the previous page");
     };
     auto parsed = parse_json(text);
     const json::array* parts = parsed ? parsed->if_array() : nullptr;

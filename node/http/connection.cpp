@@ -197,8 +197,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
     }
     if (!only_probes && api::is_watch(*request)) {
         if (reader_->wants_only_header()) {
-            co_return refusal(405, {errc::invalid_argument,
-                                    "an answer without end has no header alone: ask with GET"});
+            co_return refusal(
+                405, {errc::invalid_argument, "HEAD is not supported for a stream: use GET"});
         }
         error crowded{errc::over_limit,
                       std::to_string(watching_max) +
@@ -245,10 +245,10 @@ void http_connection::find_room_for(http_response& response) {
     std::size_t size = response.body.size();
     if (size <= limits::http_large_answer_bytes) return;
     if (buffers_->answer_bytes + size > buffers_->third()) {
-        response = refusal(503, {errc::over_budget,
-                                 "an answer of " + std::to_string(size) +
-                                     " bytes, and others that are not read yet are at the budget "
-                                     "for buffers; ask again, or raise --buffer-bytes-max"});
+        response = refusal(
+            503, {errc::over_budget, "no room for an answer of " + std::to_string(size) +
+                                         " bytes: unread answers have used up the budget for "
+                                         "buffers; ask again, or raise --buffer-bytes-max"});
         return;
     }
     answer_bytes_ = size;

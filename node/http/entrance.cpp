@@ -34,7 +34,8 @@ result<net::ip::tcp::endpoint> endpoint_of(const entrance& at, std::string_view 
     if (failure) { // a name of this machine will do
         constexpr std::uint32_t patience_ms = 5'000;
         auto found = look_up_within(patience_ms, host, static_cast<std::uint16_t>(port), true);
-        if (found.at.empty()) return wrong("no address, nor a name that has one: " + found.problem);
+        if (found.at.empty())
+            return wrong("not an IP address, nor a name that resolves: " + found.problem);
         auto own = std::find_if(found.at.begin(), found.at.end(),
                                 [](const auto& one) { return is_here(one.address()); });
         if (own == found.at.end())

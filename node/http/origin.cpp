@@ -113,7 +113,7 @@ result<void> check_http_name(std::string_view name) {
         return {};
     return fail(errc::invalid_argument,
                 "--http-name " + std::string(name) +
-                    ": no name of a host; give it alone, such as weft.example.com");
+                    ": invalid host name; give only the name, such as weft.example.com");
 }
 
 result<void> check_sender(const raw_request& from, asked_by senders, bool has_access_token,
@@ -121,23 +121,21 @@ result<void> check_sender(const raw_request& from, asked_by senders, bool has_ac
     if (senders == asked_by::this_machine && !has_access_token && !names.has(from.host)) {
         std::string name = taken_apart_host(from.host).name;
         bool is_name = check_http_name(name).has_value();
-        return fail(errc::forbidden,
-                    (name.empty()
-                         ? std::string("the request to this machine names no host")
-                         : "the request asks for " + (is_name ? "'" + name + "'" : "a host") +
-                               ", which is no name of this machine") +
-                        ": open " + url +
-                        " on it. If a proxy stands before the node, start the node with "
-                        "--http-name " +
-                        (is_name ? name : "NAME") + ", or send a token");
+        return fail(
+            errc::forbidden,
+            (name.empty() ? std::string("the request has no Host header")
+                          : "the request asks for " + (is_name ? "'" + name + "'" : "a host") +
+                                ", which is no name of this machine") +
+                ": open " + url +
+                " on it. If a proxy is in front of the node, start the node with --http-name " +
+                (is_name ? name : "NAME") + ", or send an access token");
     }
     // No browser reaches the control socket, but a proxy may lead there, and put any Host before the request.
     if (senders == asked_by::owner && from.fetch_site.empty()) return {};
     if (!is_foreign(from)) return {};
     return fail(errc::forbidden,
-                "requests of web pages of other sites are not answered. If a proxy stands "
-                "before this node, it has to pass on the Host that it is asked for, in Host or in "
-                "X-Forwarded-Host");
+                "requests of web pages of other sites are not answered. If a proxy is in front of "
+                "this node, it has to pass on the original Host, in Host or in X-Forwarded-Host");
 }
 
 } // namespace weft

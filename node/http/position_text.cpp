@@ -33,8 +33,8 @@ result<version_vector> parse_position(std::string_view text) {
         bool whole = read.ec == std::errc() && read.ptr == digits.data() + digits.size();
         if (!id || !whole || text.ends_with(',')) {
             return fail(errc::invalid_argument,
-                        "a position is what a watch told as \"position\", not '" +
-                            std::string(text) + "'");
+                        "expected a \"position\" that a watch returned, not '" + std::string(text) +
+                            "'");
         }
         out.advance(*id, counter);
     }

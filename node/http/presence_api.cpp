@@ -28,7 +28,7 @@ result<void> put_entry(const replica& area, const http_request& request,
         !fields->contains("value")) {
         return fail(
             errc::invalid_argument,
-            R"(the body is an object with one field: {"value":…}; or with "expire_ms", too)");
+            R"(the body must be an object with one field: {"value":…}; or with "expire_ms", too)");
     }
     if (life != nullptr &&
         (!life->is_int64() || life->get_int64() < 1 || life->get_int64() > life_ms_max))
@@ -79,13 +79,15 @@ http_response answer_publish(replica& area, const http_request& request) {
 result<scoped_subscription> watch_presence(replica& area, const http_request& request,
                                            line_callback on_line) {
     if (!request.by.prefix.empty()) {
-        return fail(errc::forbidden, "this token is for objects whose keys begin with '" +
+        return fail(errc::forbidden, "this access token is for objects whose keys begin with '" +
                                          request.by.prefix + "', and not for presence");
     }
     for (const char* name : {"prefix", "from", "conflicts"}) {
         if (!request.find_parameter(name)) continue;
-        return fail(errc::invalid_argument, std::string(name) + " is not for presence: a watch of "
-                                                                "presence begins with all members");
+        return fail(
+            errc::invalid_argument,
+            std::string(name) +
+                " is not supported for presence: a watch of presence begins with all members");
     }
     return area.on_presence([on_line = std::move(on_line)](const presence_event& now) {
         json::object line = json_of_present(now);

@@ -22,7 +22,8 @@ result<http_request> api::at_primary(const http_request& asked) const {
     auto where = asked.find_parameter("at");
     if (!where) return asked;
     if (*where != "primary")
-        return fail(errc::invalid_argument, "at is primary, not '" + std::string(*where) + "'");
+        return fail(errc::invalid_argument,
+                    "the parameter 'at' must be primary, not '" + std::string(*where) + "'");
     primary_status now = node_.primary();
     if (!now.here) return fail(errc::unreachable, now.name);
     http_request out = asked;

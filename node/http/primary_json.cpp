@@ -114,7 +114,7 @@ result<primary_args> read_primary_request(std::string_view body) {
         out.enable ? out.transfer.empty() : !out.transfer.empty() != out.settings.is_object();
     if (one) return out;
     return fail(errc::invalid_argument,
-                "one of these belongs there: \"enable\", \"transfer\", or \"settings\" alone");
+                "expected one of these: \"enable\", \"transfer\", or \"settings\" alone");
 }
 
 } // namespace weft

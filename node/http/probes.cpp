@@ -77,8 +77,9 @@ http_response api::probe(const http_request& request) const {
     }
     const std::string& path = request.path[0];
     if (path != "livez" && !request.by.prefix.empty()) {
-        return refusal({errc::forbidden, "this token is for objects whose keys begin with '" +
-                                             request.by.prefix + "', and for nothing else"});
+        return refusal(
+            {errc::forbidden, "this access token is for objects whose keys begin with '" +
+                                  request.by.prefix + "', and for nothing else"});
     }
     auto verbose = flag(request, "verbose");
     if (!verbose) return refusal(verbose.error());
@@ -114,7 +115,8 @@ http_response api::probe(const http_request& request) const {
 }
 
 http_response api::health_now() const {
-    if (health_ == nullptr) return refusal({errc::not_found, "this node does not tell how it is"});
+    if (health_ == nullptr)
+        return refusal({errc::not_found, "this node does not report its health"});
     return ok(json_of(health_->report(), node_.name(), node_.wall_ms()));
 }
 
@@ -124,10 +126,12 @@ void api::stop(const http_request& request, const reply_function& reply) {
     constexpr std::int64_t after_s_max = 1'000'000'000;
     if (*after_s > after_s_max)
         return reply(
-            refusal({errc::over_limit, "after_s is at most " + std::to_string(after_s_max)}));
+            refusal({errc::over_limit, "after_s must be at most " + std::to_string(after_s_max)}));
     auto when_idle = flag(request, "when_idle");
     if (!when_idle) return reply(refusal(when_idle.error()));
-    if (!on_stop) return reply(refusal({errc::not_found, "this node stops with its program"}));
+    if (!on_stop)
+        return reply(refusal(
+            {errc::not_found, "this node cannot be stopped over HTTP: it stops with its program"}));
     reply(ok(json::object{{"stopping", true}}));
     on_stop({*after_s * 1'000, *when_idle});
 }

@@ -46,7 +46,7 @@ std::size_t http_reader::take(std::string_view arrived) {
     if (request_.method.empty() && arrived.starts_with("HEAD ")) wants_only_header_ = true;
     if (endless || failure == http::error::header_limit) {
         refused_ = refusal(
-            431, {errc::over_limit, "the header of a request holds at most " +
+            431, {errc::over_limit, "the request's header is too large: it may have at most " +
                                         std::to_string(limits::http_header_bytes_max) + " bytes"});
     } else if (failure == http::error::body_limit) {
         refused_ = body_over_limit();
@@ -63,10 +63,10 @@ std::size_t http_reader::body_bytes() const {
 }
 
 http_response http_reader::body_over_limit() const {
-    return refusal(413,
-                   {errc::over_limit, "a body holds at most " + std::to_string(body_bytes_max_) +
-                                          " bytes" + (unpack_ ? " when it is unpacked" : "") +
-                                          ": send it in several requests"});
+    return refusal(413, {errc::over_limit, "the body is too large: it may have at most " +
+                                               std::to_string(body_bytes_max_) + " bytes" +
+                                               (unpack_ ? " when it is unpacked" : "") +
+                                               ": send it in several requests"});
 }
 
 // Nothing more is read.
@@ -108,10 +108,10 @@ void http_reader::on_header_impl(error_code& failure) {
     if (has_body && !encoding_.empty() && !boost::beast::iequals(encoding_, "identity")) {
         if (!boost::beast::iequals(encoding_, "gzip") &&
             !boost::beast::iequals(encoding_, "x-gzip"))
-            return refuse(
-                refusal(415, {errc::invalid_argument,
-                              "a body is taken as it is, or with Content-Encoding: gzip"}),
-                failure);
+            return refuse(refusal(415, {errc::invalid_argument,
+                                        "unsupported encoding: send the body uncompressed, or with "
+                                        "Content-Encoding: gzip"}),
+                          failure);
         unpack_ = std::make_unique<gzip_text>();
     }
     if (content_length().value_or(0) > body_bytes_max_) failure = http::error::body_limit;
@@ -130,7 +130,7 @@ std::size_t http_reader::take_body(text part, error_code& failure) {
     auto outcome = unpack_->put({part.data(), part.size()}, request_.body, body_bytes_max_);
     if (outcome == gzip_text::outcome::too_large) refuse(body_over_limit(), failure);
     if (outcome == gzip_text::outcome::damaged)
-        refuse(refusal(400, {errc::invalid_argument, "the body is no gzip, or damaged"}), failure);
+        refuse(refusal(400, {errc::invalid_argument, "the body is not valid gzip"}), failure);
     return part.size();
 }
 
@@ -150,7 +150,7 @@ void http_reader::on_chunk_header_impl(std::uint64_t /*size*/, text /*extensions
 void http_reader::on_finish_impl(error_code& failure) {
     if (unpack_ && !unpack_->finished())
         refuse(refusal(400, {errc::invalid_argument,
-                             "the body ends in the middle of what gzip packed: send it again"}),
+                             "the body ends in the middle of the gzip stream: send it again"}),
                failure);
 }
 

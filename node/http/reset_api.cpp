@@ -73,8 +73,8 @@ void answer_reset(replica& area, const http_request& request,
                   const std::function<void(http_response)>& reply) {
     reset_options asked{std::string(request.parameter("from"))};
     if (asked.from.empty())
-        return reply(
-            refusal({errc::invalid_argument, "from names the member whose history stays"}));
+        return reply(refusal(
+            {errc::invalid_argument, "'from' is needed: it names the member whose history stays"}));
     for (auto [name, into] :
          {std::pair("dry_run", &asked.dry_run), std::pair("accept_loss", &asked.accept_loss)}) {
         auto parameter = flag(request, name);

@@ -157,9 +157,9 @@ result<void> check_request(const http_request& request, const route& to) {
                     where + ": " + unknown_name("parameter", name, to.parameters));
     }
     if (to.takes_body && request.body.starts_with("\x1f\x8b")) {
-        return fail(errc::invalid_argument,
-                    where + ": the body is packed; the header 'Content-Encoding: gzip' has to say "
-                            "so");
+        return fail(
+            errc::invalid_argument,
+            where + ": the body is compressed; the header 'Content-Encoding: gzip' has to say so");
     }
     if (to.takes_body || is_empty_body(request.body)) return {};
     std::string instead;
@@ -171,10 +171,11 @@ result<void> check_request(const http_request& request, const route& to) {
 result<void> permit_key(const grant& by, std::string_view key) {
     // The access tokens of the cluster are among the reserved keys.
     if (is_reserved(key) && !by.sees_all())
-        return fail(errc::forbidden,
-                    "keys that begin so are weft's own, and this token is not for them");
+        return fail(
+            errc::forbidden,
+            "keys with this prefix are weft's own, and this access token does not cover them");
     if (key.starts_with(by.prefix)) return {};
-    return fail(errc::forbidden, "this token is for keys that begin with '" + by.prefix +
+    return fail(errc::forbidden, "this access token is for keys that begin with '" + by.prefix +
                                      "', and '" + std::string(key) + "' does not");
 }
 
@@ -182,14 +183,14 @@ result<void> permit_key(const grant& by, std::string_view key) {
 result<void> permit_write(const grant& by, std::string_view key) {
     auto may = permit_key(by, key);
     if (!may || !is_reserved(key)) return may;
-    return fail(errc::invalid_argument, "keys that begin so are weft's own: take another");
+    return fail(errc::invalid_argument, "keys with this prefix are weft's own: choose another key");
 }
 
 result<http_request> permitted(http_request request, const route& to) {
     const grant& by = request.by;
     if (by.role < to.needs) {
         return fail(errc::forbidden,
-                    "this token may " + std::string(to_string(by.role)) + ", and " +
+                    "this access token may " + std::string(to_string(by.role)) + ", and " +
                         request.method + " /v1/" + std::string(to.name) + " needs one that may " +
                         std::string(to_string(to.needs)) + ": 'weft token create' makes it");
     }
@@ -198,8 +199,9 @@ result<http_request> permitted(http_request request, const route& to) {
         case about::operations: return request;
         case about::cluster:
             if (by.prefix.empty()) return request;
-            return fail(errc::forbidden, "this token is for objects whose keys begin with '" +
-                                             by.prefix + "', and for nothing else");
+            return fail(errc::forbidden,
+                        "this access token is for objects whose keys begin with '" + by.prefix +
+                            "', and for nothing else");
         case about::key:
             if (auto may = permit_key(by, request.path[2]); !may) return fail(may.error());
             return request;

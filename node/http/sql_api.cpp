@@ -113,7 +113,8 @@ result<std::function<void()>> watch_sql(replica& area, const http_request& reque
                                         std::function<void(error why)> on_end) {
     for (const char* name : {"from", "conflicts", "presence"}) {
         if (request.find_parameter(name))
-            return fail(errc::invalid_argument, std::string(name) + " is not for a watch of sql");
+            return fail(errc::invalid_argument,
+                        std::string(name) + " is not supported for a watch of sql");
     }
     sql_options how{.prefix = std::string(request.parameter("prefix")),
                     .areas = std::string(area_pattern_of(request)),
@@ -137,7 +138,7 @@ result<std::function<void()>> watch_sql(replica& area, const http_request& reque
 result<commit> change_index(replica& area, const http_request& request) {
     if (!request.find_parameter("field")) {
         return fail(errc::invalid_argument,
-                    "an index is named by two parameters: ?prefix=task:&field=state");
+                    "an index needs two parameters: ?prefix=task:&field=state");
     }
     std::string_view prefix = request.parameter("prefix");
     std::string_view field = request.parameter("field");

@@ -195,7 +195,7 @@ net::awaitable<bool> http_connection::write_slice(watcher* to) {
         } else if (lost_all) {
             co_return false;
         } else {
-            to->drop("it took nothing for " + std::to_string(limits::http_stall_ms_max / 1000) +
+            to->drop("it read nothing for " + std::to_string(limits::http_stall_ms_max / 1000) +
                      " s");
             moved = std::chrono::steady_clock::now();
         }

@@ -174,7 +174,7 @@ private:
     std::shared_ptr<answer_box> where_;
     std::atomic<bool> answered_ = false;
     http_response lost_ =
-        refusal(500, {errc::aborted, "the node lost the answer; its log says why"});
+        refusal(500, {errc::aborted, "the node failed to answer; its log says why"});
 };
 
 // Counts an operation while it is in progress.
@@ -259,8 +259,8 @@ struct watcher : mailbox {
                                      " MiB wait for it; read faster, or watch a prefix");
             } else if (no_room) {
                 dropped =
-                    as_dropped("what watchers have not taken is over the budget for buffers; read "
-                               "faster, watch a prefix, or raise --buffer-bytes-max");
+                    as_dropped("the unread output of all watchers is over the budget for buffers; "
+                               "read faster, watch a prefix, or raise --buffer-bytes-max");
             } else {
                 pending.push_back(make());
                 pending_bytes += size;

@@ -25,7 +25,8 @@ result<std::vector<std::string>> take_areas(json::array& operations, const std::
         if (input == nullptr) continue;
         auto name = string_in(*input);
         if (!name)
-            return fail(errc::invalid_argument, R"("area" is a name, or "" for the common area)");
+            return fail(errc::invalid_argument,
+                        R"("area" must be a name, or "" for the common area)");
         if (*name != own) {
             out.resize(operations.size(), own);
             out[at] = *name;
@@ -106,7 +107,8 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     if (!limit) return reply(refusal(limit.error()));
     std::string_view prefix = request.parameter("prefix");
     if (prefix.empty())
-        return reply(refusal({errc::invalid_argument, "prefix is needed: which keys go"}));
+        return reply(
+            refusal({errc::invalid_argument, "prefix is needed: it selects the keys to delete"}));
     std::vector<std::string> keys;
     bool more = false;
     auto read = area_of(request).read([&](const keyspace& state) {
@@ -166,20 +168,21 @@ void api::import_records(const http_request& request, const reply_function& repl
         using form = import_batch::array_form;
         batch.arrays = *arrays == "set" ? form::set : *arrays == "list" ? form::list : form::value;
         if (batch.arrays == form::value && *arrays != "value")
-            return reply(refusal({errc::invalid_argument, "arrays is value, set or list, not '" +
-                                                              std::string(*arrays) + "'"}));
+            return reply(
+                refusal({errc::invalid_argument,
+                         "arrays must be value, set or list, not '" + std::string(*arrays) + "'"}));
     }
 
     std::string_view type = request.find_parameter("type").value_or("map");
     batch.as_documents = type == "remove_wins_map";
     if (!batch.as_documents && type != "map") {
-        return reply(refusal({errc::invalid_argument,
-                              "type is map or remove_wins_map, not '" + std::string(type) + "'"}));
+        return reply(refusal({errc::invalid_argument, "type must be map or remove_wins_map, not '" +
+                                                          std::string(type) + "'"}));
     }
     auto life_ms = number<std::int64_t>(request, "expire_ms", 0);
     if (!life_ms) return reply(refusal(life_ms.error()));
     if (*life_ms < 1 && request.find_parameter("expire_ms"))
-        return reply(refusal({errc::invalid_argument, "expire_ms is 1 or more"}));
+        return reply(refusal({errc::invalid_argument, "expire_ms must be 1 or more"}));
     batch.expire_ms = *life_ms;
 
     record_shape shape;
@@ -187,8 +190,8 @@ void api::import_records(const http_request& request, const reply_function& repl
     if (auto types = request.find_parameter("types")) {
         shape.all_is_text = *types == "text";
         if (!shape.all_is_text && *types != "found")
-            return reply(refusal({errc::invalid_argument,
-                                  "types is found or text, not '" + std::string(*types) + "'"}));
+            return reply(refusal({errc::invalid_argument, "types must be found or text, not '" +
+                                                              std::string(*types) + "'"}));
     }
     if (auto columns = request.find_parameter("numbers")) shape.numbers = {std::string(*columns)};
     if (auto columns = request.find_parameter("comma_numbers"))

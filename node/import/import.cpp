@@ -33,7 +33,8 @@ result<void> check_key(const import_batch& batch, std::string_view key) {
                                           std::to_string(limits::key_bytes_max));
     std::string_view begins = batch.prefix.empty() ? key : std::string_view(batch.prefix);
     if (begins.starts_with(reserved_prefix.front()) && is_reserved(batch.prefix + std::string(key)))
-        return fail(errc::invalid_argument, "keys that begin so are weft's own: take another");
+        return fail(errc::invalid_argument,
+                    "keys with this prefix are weft's own: choose another key");
     return {};
 }
 

@@ -86,7 +86,7 @@ struct redis_link::state {
             if (BIO_should_retry(stream.get()) == 0) return broken();
             if (BIO_wait(stream.get(), end, nap_ms) <= 0)
                 return fail(errc::unreachable,
-                            place + " has said nothing for " + std::to_string(seconds) + " s");
+                            place + " has not answered for " + std::to_string(seconds) + " s");
         }
     }
 
@@ -155,8 +155,8 @@ result<redis_link> redis_link::open(const std::string& url) {
     if (!parts || parts->host().empty() || parts->has_query() || parts->has_fragment() ||
         (path.size() > 1 && (!number || *number < 0 || *number > INT32_MAX))) {
         return fail(errc::invalid_argument,
-                    "a Redis is named redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. A "
-                    "password with other signs than letters and digits goes into REDISCLI_AUTH");
+                    "invalid Redis URL: expected redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. "
+                    "A password with other signs than letters and digits goes into REDISCLI_AUTH");
     }
     redis_link out(std::make_unique<state>());
     std::string port = parts->port().empty() ? "6379" : std::string(parts->port());

@@ -131,7 +131,7 @@ private:
         if (!colon)
             return fail(errc::invalid_argument, from_.from().name() + " line " +
                                                     std::to_string(from_.line()) +
-                                                    ": a ':' belongs there");
+                                                    ": expected ':'");
         from_.take(1);
         if (!skip_blank()) return cut_off();
         char first = from_.rest().front();

@@ -45,7 +45,8 @@ result<void> redis_hub::prepare_area() {
     if (node.status().value_or(replica_status()).areas.partial && !settings.area.empty()) {
         std::vector<area_status> held = node.areas().value_or(std::vector<area_status>());
         if (std::ranges::count(held, settings.area, &area_status::name) == 0) {
-            return fail(errc::not_held, "this member does not hold their area '" + settings.area +
+            return fail(errc::not_held, "this member does not hold the Redis server's area '" +
+                                            settings.area +
                                             "'. Give --redis-area one of the areas of --hold");
         }
     }

@@ -74,7 +74,7 @@ void persist_key(redis_call& c) {
 void copy_object(redis_database& from, const child_entry& there, redis_database& to,
                  std::string_view key) {
     if (there.key.type().kind == type_kind::bounded_counter)
-        refuse("a bounded counter is not copied");
+        refuse("a bounded counter cannot be copied");
     constexpr std::size_t most = 3 * limits::change_bytes_max; // as JSON
     if (text_bytes(from.root(), {there.key.name(), there.key.type()}, most) > most)
         refuse("over_limit: the object is too large to be copied in one change");

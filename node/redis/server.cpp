@@ -285,7 +285,7 @@ result<void> redis_server::state::listen_by_tcp() {
 // The socket is for the node's user and group. One that a killed node has left is replaced.
 result<void> redis_server::state::listen_at_path(const std::string& path) {
     if (path.empty() || path.size() >= sizeof(sockaddr_un::sun_path)) {
-        return fail(errc::invalid_argument, "--redis: the path of a socket has 1 to " +
+        return fail(errc::invalid_argument, "--redis: the path of a socket must have 1 to " +
                                                 std::to_string(sizeof(sockaddr_un::sun_path) - 1) +
                                                 " bytes");
     }
@@ -366,8 +366,8 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
     auto ack = parse_ack(options.ack);
     if (!ack) {
         return fail(errc::invalid_argument,
-                    "--redis-ack is memory, disk, replicated=K or majority, not '" + options.ack +
-                        "'");
+                    "--redis-ack must be memory, disk, replicated=K or majority, not '" +
+                        options.ack + "'");
     }
     if (auto good = options.area.empty() ? result<void>() : check_area_name(options.area); !good)
         return fail(good.error().code, "--redis-area: " + good.error().detail);
@@ -386,8 +386,9 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
                        : owned->listen_by_tcp();
     if (!listens) return fail(listens.error());
     if (auto ready = owned->hub.prepare_area(); !ready && owned->where.on_event) {
-        owned->where.on_event({severity::warning, "redis.area",
-                               "clients of Redis can do nothing: " + ready.error().detail});
+        owned->where.on_event(
+            {severity::warning, "redis.area",
+             "the Redis server cannot serve its clients: " + ready.error().detail});
     }
     net::co_spawn(owned->context, owned->poll_clients(), net::detached);
     owned->thread = std::thread([of = owned.get()] { of->run(); });

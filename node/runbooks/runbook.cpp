@@ -36,7 +36,8 @@ public:
             std::string name = text.substr(from + 2, end - from - 2);
             auto content = values_.find(name);
             if (content == values_.end())
-                return fail(at(there, "what is '" + name + "'? Say it with --set " + name + "=…"));
+                return fail(at(there, "the variable '" + name +
+                                          "' has no value: give it with --set " + name + "=…"));
             out += text.substr(done, from - done) + content->second;
             done = end + 1;
             if (out.size() > filled_bytes_max)
@@ -58,7 +59,7 @@ public:
     [[nodiscard]] auto action(runbook_action::kind what, runbook_action& into) const {
         return [this, what, &into](const toml::node& there) -> result<void> {
             if (into.what != runbook_action::kind::none)
-                return fail(at(there, "one action is enough: 'weft', 'http' or 'run'"));
+                return fail(at(there, "a step can have only one action: 'weft', 'http' or 'run'"));
             into.what = what;
             std::vector<std::string> all;
             if (auto done = texts(all)(there); !done) return done;
@@ -66,7 +67,7 @@ public:
             for (std::string& arg : all) {
                 if (auto done = fill(there, arg); !done) return done;
             }
-            if (all.empty()) return fail(at(there, "words belong there"));
+            if (all.empty()) return fail(at(there, "expected a command and its arguments"));
             bool well_formed =
                 what != runbook_action::kind::http || (all.size() > 1 && all.size() < 4);
             constexpr std::array methods = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"};
@@ -74,7 +75,7 @@ public:
                 well_formed && (what != runbook_action::kind::http ||
                                 std::find(methods.begin(), methods.end(), all[0]) != methods.end());
             if (!well_formed)
-                return fail(at(there, "a method and a URL belong there: \"POST http://…\""));
+                return fail(at(there, "expected a method and a URL: \"POST http://…\""));
             into.argv = std::move(all);
             return {};
         };
@@ -83,15 +84,14 @@ public:
     [[nodiscard]] auto check(runbook_action& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             const toml::table* table = there.as_table();
-            if (table == nullptr)
-                return fail(at(there, "a check belongs there: { weft = \"health\" }"));
+            if (table == nullptr) return fail(at(there, "expected a check: { weft = \"health\" }"));
             return read(*table, "check", actions(into));
         };
     }
 
     result<void> read_step(const toml::node& there, std::vector<runbook_step>& into) const {
         const toml::table* table = there.as_table();
-        if (table == nullptr) return fail(at(there, "a table belongs there: [[step]]"));
+        if (table == nullptr) return fail(at(there, "expected a table: [[step]]"));
         runbook_step step;
         std::uint64_t timeout = 60;
         setters known = actions(step.action);
@@ -108,8 +108,9 @@ public:
             step.action.what == runbook_action::kind::weft &&
             (step.action.argv.front() == "incr" || step.action.argv.front() == "transfer");
         if (counts && step.after.what == runbook_action::kind::none) {
-            return fail(at(there, "the next primary may do '" + to_string(step.action) +
-                                      "' once more: say with 'after' how it sees that it is done"));
+            return fail(
+                at(there, "the next primary may do '" + to_string(step.action) +
+                              "' once more: add an 'after' check that shows whether it is done"));
         }
         if (!does && step.before.what == runbook_action::kind::none &&
             step.after.what == runbook_action::kind::none)
@@ -145,7 +146,7 @@ result<runbook> parse_runbook(std::string_view text, const std::string& file_nam
     runbook out;
     auto variables = [&](const toml::node& there) -> result<void> {
         const toml::table* table = there.as_table();
-        if (table == nullptr) return fail(reader.at(there, "a table belongs there: [variables]"));
+        if (table == nullptr) return fail(reader.at(there, "expected a table: [variables]"));
         for (const auto& [name, what] : *table) {
             if (auto done = reader.text(out.variables[std::string(name.str())])(what); !done)
                 return done;

@@ -92,7 +92,7 @@ private:
         }
         bool outside = reaches_outside(step.action);
         if (around_.only_weft && outside)
-            return ends(step_state::left_out, "it reaches beyond the cluster");
+            return ends(step_state::left_out, "it acts outside the cluster");
         if (was_begun && outside && !step.repeat) {
             return ends(step_state::failed,
                         "nobody knows whether it was done, and it may not be repeated");
@@ -226,7 +226,7 @@ result<runbook_progress> decode_runbook(std::string_view from) {
     runbook_progress out;
     auto variables = [&](const json::value& input) -> result<void> {
         const json::object* all = input.if_object();
-        if (all == nullptr) return fail(wrong_field("variables", "an object of texts"));
+        if (all == nullptr) return fail(wrong_field("variables", "an object of strings"));
         for (const auto& [name, content] : *all) {
             if (auto done = text(name, out.variables[std::string(name)])(content); !done)
                 return done;

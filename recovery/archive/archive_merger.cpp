@@ -100,7 +100,7 @@ void archive_merger::give_up(engine_port& member, const error& why) {
     if (!std::exchange(failure_reported_, true)) {
         member.environment().events.on(
             {severity::warning, "archive.not_merged",
-             "small objects stay as they are, so the archive gets slower to read: " +
+             "the archive's small objects could not be merged, so it gets slower to read: " +
                  to_string(why)});
     }
     steps_.clear();

@@ -643,7 +643,7 @@ result<state_image> archive_reader::load_state(const backup_manifest& full,
         return fail(errc::log_damaged, "a text or list of that backup lacks some of its items");
     if (!wanted && out.objects.digest() != out.header.digest) {
         return fail(errc::log_damaged,
-                    "the state of that backup is not the one that it states: digest " +
+                    "the state of that backup does not match its digest: digest " +
                         to_string(out.objects.digest()) + ", stated " +
                         to_string(out.header.digest));
     }

@@ -446,8 +446,9 @@ void keep_place(engine_port& engine, repository& used) {
     if (kept) return;
     engine.environment().events.on(
         {severity::warning, "archive.not_noted",
-         "this node would not miss the archive " + used.whole_place() +
-             " if it were gone at the next start: " + to_string(kept.error())});
+         "this node could not record that it uses the archive " + used.whole_place() +
+             ", so its next start would not notice the archive's loss: " +
+             to_string(kept.error())});
 }
 
 archive_environment archive_environment::real() { return {open_store, make_thread_worker}; }

@@ -34,7 +34,7 @@ void area_backup_run::next() {
     if (at_ == areas_.size() && !has_end_ && ++ends_taken_ > backup_ends_max) {
         return listener_.done(
             fail(errc::outdated,
-                 "the log is cut before the backup has all areas at one moment; raise "
+                 "the log was truncated before the backup had all areas at one moment; raise "
                  "--log-bytes-max, or make the backup when less is written"),
             {});
     }

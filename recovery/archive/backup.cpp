@@ -24,7 +24,7 @@ result<void> check_backup(engine_port& engine, const backup_options& options,
         return fail(only_full_members(engine.options().name, "make backups"));
     if (replaces_archive && !engine.area().empty()) {
         return fail(errc::invalid_argument,
-                    "a new archive begins with a backup of everything; leave out the area");
+                    "a new archive must begin with a backup of everything; leave out the area");
     }
     if (auto alone = check_none_in_progress(engine); !alone) return alone;
     if (options.name.empty()) return {};

@@ -158,7 +158,7 @@ public:
                 stays_open_ = engine->open_area(engine->area()).value_or(nullptr);
             means_.store->set_wait_callback(patience_.reason_sink());
         }
-        publish_status("looking at what is there");
+        publish_status("reading the archive");
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;

@@ -72,7 +72,7 @@ judged_time judge_time(const object_store& store, const std::vector<std::uint64_
         out.now_ms = *there;
         if (std::max(*there, clock_ms) - std::min(*there, clock_ms) > expiry_wait_ms)
             out.doubt = says + ", and that of " + store.place() + " " + time_text(*there) +
-                        ", which counts here";
+                        "; the archive's clock is used";
         return out;
     }
     out.now_ms = believed_now(times, clock_ms);

@@ -62,7 +62,7 @@ void local_moment::find(callback done) {
     if (auto vector = parse_vector(wanted_.at)) return done_(moment{std::move(*vector), {}});
     auto time = parse_time(wanted_.at, engine->wall_ms());
     if (time && *time > engine->wall_ms())
-        return done_(fail(errc::invalid_argument, "'" + wanted_.at + "' is yet to come"));
+        return done_(fail(errc::invalid_argument, "'" + wanted_.at + "' is in the future"));
     if (time) return find_time(*engine, *time);
     if (!check_backup_name(wanted_.at)) return done_(fail(time.error()));
     done_(fail(errc::not_found, time.error().detail + "; perhaps it is a backup's name"));

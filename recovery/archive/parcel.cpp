@@ -49,7 +49,7 @@ result<std::vector<parcel_entry>> read_parcel_index(const stored_object& parcel,
     for (std::size_t left = in.count(2); left > 0 && in.good(); --left) {
         parcel_entry one{std::string(in.text(entry_name_bytes_max)), offset, in.varint()};
         if (!out.empty() && one.name <= out.back().name) in.reject("names out of order");
-        if (!check_object_name(one.name)) in.reject("no name of an object");
+        if (!check_object_name(one.name)) in.reject("invalid object name");
         if (one.size_bytes > parcel.size_bytes)
             in.reject("an object that is larger than the parcel");
         offset += one.size_bytes;

@@ -160,12 +160,14 @@ error past::why_stuck(const version_vector& upto) const {
     for (const auto& [cause, who] : waiting_) {
         if (upto.at(cause) >= who.counter) continue;
         return {errc::invalid_argument,
-                "that is no state that ever was: it has changes of " + to_string(who.origin) +
-                    " and lacks one that they build on, " + to_string(dot{cause, who.counter})};
+                "that version vector is not causally consistent: it has changes of " +
+                    to_string(who.origin) + " and lacks one that they build on, " +
+                    to_string(dot{cause, who.counter})};
     }
     auto short_of = upto.above(applied_);
     dot end{short_of.front().replica, short_of.front().counter};
-    return {errc::invalid_argument, to_string(end) + " is inside a change, and changes are whole"};
+    return {errc::invalid_argument,
+            to_string(end) + " is inside a change, and a change cannot be split"};
 }
 
 state_image past::take_image() {

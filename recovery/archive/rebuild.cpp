@@ -71,8 +71,8 @@ std::optional<version_vector> parse_vector(std::string_view text) {
 error not_a_change(const std::string& text) {
     return {errc::invalid_argument,
             "'" + text +
-                "' is no change; they are named like 00c0ffee00c0ffee:42, as 'weft "
-                "revert --dry-run' prints them"};
+                "' is not a valid change id; ids look like 00c0ffee00c0ffee:42, as 'weft revert "
+                "--dry-run' prints them"};
 }
 
 result<moment> find_moment(archive_reader& in, const wanted_moment& wanted, std::uint64_t now_ms) {

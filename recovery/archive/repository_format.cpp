@@ -202,7 +202,7 @@ result<std::vector<shared_bytes>> unpack(const pack_name& name, bytes content) {
     }
     if (auto good = finished(in, what); !good) return fail(good.error());
     if (out.empty() || next != name.end || last != name.last)
-        return fail(damaged(what, "it does not hold what its name says"));
+        return fail(damaged(what, "its content does not match its name"));
     return out;
 }
 
@@ -291,7 +291,7 @@ state_part chunk_packer::pack(codec packed, std::uint8_t salt) {
 
 result<void> check_part(std::string_view name, byte_view content) {
     if (name == name_of(state_part{hash_of_part(content), 0, 0})) return {};
-    return fail(damaged(name, "its bytes do not have the hash that is its name"));
+    return fail(damaged(name, "its content does not match the hash in its name"));
 }
 
 result<void> unpack_chunks(const state_part& part, byte_view content,
@@ -409,8 +409,8 @@ result<void> check_backup_name(std::string_view name) {
         std::all_of(name.begin(), name.end(), [](char c) { return is_plain(c) || c == '.'; });
     if (good) return {};
     return fail(errc::invalid_argument,
-                "a backup's name has 1 to " + std::to_string(limits::name_bytes_max) +
-                    " letters, digits and '-', '_', '.', and begins with no dot; not '" +
+                "a backup's name must have 1 to " + std::to_string(limits::name_bytes_max) +
+                    " letters, digits and '-', '_', '.', and not begin with a dot; not '" +
                     std::string(name) + "'");
 }
 

@@ -179,14 +179,13 @@ result<void> write_history(env environment, restored& what) {
 result<void> check_options(const restore_options& o) {
     auto refuse = [](const char* why) { return fail(errc::invalid_argument, why); };
     if (!o.replace.empty() && !o.as_cluster.empty())
-        return refuse(
-            "--replace brings a member of the same cluster back, and --as-cluster begins another");
+        return refuse("--replace and --as-cluster exclude each other: the first restores a member "
+                      "of the same cluster, the second begins a new cluster");
     if (!o.replace.empty() && !o.when.is_latest())
-        return refuse(
-            "a member that is replaced gets the latest state; to see older data, restore it as a "
-            "cluster of its own, without --replace");
+        return refuse("--replace can only restore the latest state; to see older data, restore it "
+                      "as a cluster of its own, without --replace");
     if (!o.replace.empty() && !o.prefixes.empty())
-        return refuse("a member that is replaced gets all keys; leave out --prefix");
+        return refuse("--replace must restore all keys; leave out --prefix");
     if (!o.areas.empty() && !o.without_areas.empty())
         return refuse("name the areas to restore, or those to leave out; not both");
     return {};

@@ -106,7 +106,7 @@ private:
                 if (*since != locked.seen()) record_.since = std::move(*since);
             } else if (!request_.since.empty()) {
                 return fail(errc::invalid_argument,
-                            "'since' is a version vector, not '" + request_.since + "'");
+                            "'since' must be a version vector, not '" + request_.since + "'");
             }
             if (request_.dry_run) return {};
             if (!is_alone_) {
@@ -457,11 +457,10 @@ private:
     result<void> write_change(locked_state& locked) {
         auto noted = read_revert_record(locked.objects());
         if (!noted || noted->member != record_.member || noted->begun != record_.begun) {
-            return fail(
-                errc::locked,
-                "another revert began at the same time, or somebody had this one forgotten; of " +
-                    std::to_string(report_.keys) + " keys " + std::to_string(keys_begun_) +
-                    " were reverted");
+            return fail(errc::locked, "another revert began at the same time, or somebody ran "
+                                      "'weft revert --forget'; of " +
+                                          std::to_string(report_.keys) + " keys " +
+                                          std::to_string(keys_begun_) + " were reverted");
         }
         if (record_.to.empty()) {
             record_.to = to_.upto;

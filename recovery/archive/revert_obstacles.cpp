@@ -7,7 +7,7 @@ revert_obstacles::check(const revert_request& request,
                         const std::function<bool(const std::string&)>& is_removed) const {
     if (!has_wanted_key_) {
         if (!request.change.empty()) return fail(errc::not_found, "that change wrote no such key");
-        std::string hint = request.all ? "" : "--prefix takes all keys that begin so, and ";
+        std::string hint = request.all ? "" : "--prefix takes all keys with that prefix, and ";
         return fail(errc::not_found, "there is no such key, neither now nor at that moment; " +
                                          hint + "--area names another area");
     }

@@ -12,14 +12,15 @@ result<void> check_request(const revert_request& r) {
         if (!parse_dot(r.change)) return fail(not_a_change(r.change));
         if (r.to.is_latest() && r.since.empty() && ways < 2) return {};
         return fail(errc::invalid_argument,
-                    "one change is undone, or all since a moment: say one of them");
+                    "give either one change to undo or a moment to go back to, not both");
     }
     if (ways != 1)
-        return fail(errc::invalid_argument, "say what goes back: keys, prefixes, or all");
+        return fail(errc::invalid_argument,
+                    "nothing to revert is named: give keys, prefixes, or all");
     if (r.to.is_latest())
         return fail(errc::invalid_argument,
-                    "say to which moment: a time, an age (90s, 30m, 2h, 7d), a backup, a "
-                    "version vector, or before which change");
+                    "the moment to go back to is missing: give a time, an age (90s, 30m, 2h, 7d), "
+                    "a backup, a version vector, or before which change");
     return {};
 }
 

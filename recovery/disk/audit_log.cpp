@@ -498,7 +498,7 @@ result<audit_page> audit_log::find(const audit_query& asked) {
             if (splits_record(here.start, *content, at)) {
                 return fail(errc::invalid_argument, "no entry begins at " +
                                                         std::to_string(asked.from) +
-                                                        "; go on from a page's \"next\"");
+                                                        "; continue from the \"next\" of a page");
             }
         }
         scanned found = scan(here.start,

@@ -118,7 +118,8 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_stat& 
         for (std::size_t left = in.count(8); left > 0 && in.good(); --left)
             out.earlier.ids.push_back(replica_id{in.u64()});
         out.earlier.unclaimed = static_cast<std::size_t>(in.varint());
-        if (out.earlier.unclaimed > out.earlier.ids.size()) in.reject("more ids than there were");
+        if (out.earlier.unclaimed > out.earlier.ids.size())
+            in.reject("invalid count of earlier replica ids");
         for (std::size_t left = in.count(3); left > 0 && in.good(); --left) {
             std::string member(in.text(text_bytes_max));
             auto level = static_cast<std::uint32_t>(in.varint());
@@ -222,13 +223,13 @@ identity_decision decide_identity(const std::optional<identity>& stored,
         return {false,
                 "the last stop was not clean, and under the sync policy '" +
                     std::string(to_string(stored->policy)) +
-                    "' own changes may have left before they were durable",
+                    "' own changes may have been sent before they were durable",
                 inherits};
     }
     return {true,
             log.clean ? "the last stop was clean"
-                      : "the last stop was not clean, but own changes leave only once "
-                        "durable, and the log is whole",
+                      : "the last stop was not clean, but own changes are sent only once durable, "
+                        "and the log is whole",
             inherits};
 }
 

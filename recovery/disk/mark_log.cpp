@@ -57,9 +57,10 @@ public:
         }
         newest_.reset(); // its end is unspecified
         if (std::exchange(failed_, true)) return;
-        events_.on(
-            {severity::warning, "marks.not_written",
-             "a time of the next minutes may not be found again: " + to_string(written.error())});
+        events_.on({severity::warning, "marks.not_written",
+                    "a time mark could not be written, so a revert to the next minutes may not "
+                    "find its moment: " +
+                        to_string(written.error())});
     }
 
     result<std::vector<time_mark>> read(log_index from, std::size_t most) override {

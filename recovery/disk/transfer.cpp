@@ -37,7 +37,7 @@ public:
     std::optional<staged_transfer> staged() const override { return staged_; }
 
     result<void> append(const transfer_ref& what, std::uint64_t offset, byte_view data) override {
-        if (job_) return fail(errc::io_failed, "the state before is still being joined");
+        if (job_) return fail(errc::io_failed, "the previous state transfer is still being merged");
         if (offset == 0) {
             if (auto gone = discard(); !gone) return gone;
             auto made = files_.create(transfer_name(what));
@@ -114,8 +114,8 @@ private:
             bool unseen = false;
             part.fragment.for_each_dot([&](dot d) { unseen = unseen || !job_->seen.covers(d); });
             if (unseen) {
-                return fail(errc::log_damaged, "the state that came holds operations beyond the "
-                                               "vector that it states");
+                return fail(errc::log_damaged,
+                            "the received state holds operations beyond its version vector");
             }
             job_->theirs.objects.load(part.path, part.type, std::move(part.fragment));
             return {};
@@ -125,14 +125,14 @@ private:
         const image_header& stated = job_->theirs.header;
         const keyspace& objects = job_->theirs.objects;
         if (objects.digest() != stated.digest || objects.objects() != stated.objects) {
-            return finish(fail(errc::log_damaged,
-                               "the state that came is not the one that it states: digest " +
-                                   to_string(objects.digest()) + ", stated " +
-                                   to_string(stated.digest)));
+            return finish(
+                fail(errc::log_damaged, "the received state does not match its digest: digest " +
+                                            to_string(objects.digest()) + ", stated " +
+                                            to_string(stated.digest)));
         }
         if (objects.has_holes()) {
             return finish(fail(errc::log_damaged,
-                               "a text or list of the state that came lacks some of its items"));
+                               "a text or list of the received state lacks some of its items"));
         }
         job_->stamps.emplace(job_->mine, job_->theirs);
         check_stamps();
@@ -142,11 +142,11 @@ private:
         job_->stamps->step(join_entries);
         if (!job_->stamps->done()) return go_on([this] { check_stamps(); });
         if (auto forked = job_->stamps->forked()) {
-            return finish(fail(errc::dot_reused,
-                               "the stamps of replica id " + to_string(*forked) +
-                                   " in the state that came contradict those here: two histories "
-                                   "under one id. " +
-                                   std::string(fork_remedy)));
+            return finish(fail(
+                errc::dot_reused,
+                "the stamps of replica id " + to_string(*forked) +
+                    " in the received state contradict those here: two histories under one id. " +
+                    std::string(fork_remedy)));
         }
         begin_join();
     }

@@ -130,7 +130,7 @@ private:
         for (const volume_entry& entry : entries_) {
             if (entry.what == volume_entry::kind::cleaned) {
                 if (entry.oldest > at_.segment)
-                    return damaged("a record calls its own segment cleaned");
+                    return damaged("a record marks its own segment as cleaned");
                 out_.oldest_needed = std::max(out_.oldest_needed, entry.oldest);
             } else if (entry.what == volume_entry::kind::doubts) {
                 out_.doubted = entry.doubted;

@@ -60,7 +60,7 @@ public:
         return std::make_unique<unchanged_file>(byte_view(found->second));
     }
     result<std::unique_ptr<file>> create(std::string_view) override {
-        return fail(errc::invalid_argument, place_ + " is only read");
+        return fail(errc::invalid_argument, place_ + " is read-only");
     }
     result<std::unique_ptr<directory_lock>> lock() override { return nullptr; }
     result<directory_facts> facts() override { return directory_facts{}; }

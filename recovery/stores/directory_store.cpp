@@ -231,7 +231,7 @@ result<void> check_object_name(std::string_view name) {
         name.front() != '/' && name.back() != '/' && name.front() != '.' &&
         name.find("//") == std::string_view::npos && name.find("/.") == std::string_view::npos;
     if (good) return {};
-    return fail(errc::invalid_argument, "'" + std::string(name) + "' is no name of an object");
+    return fail(errc::invalid_argument, "'" + std::string(name) + "' is not a valid object name");
 }
 
 std::unique_ptr<object_store> open_directory_store(std::string directory) {

@@ -101,7 +101,7 @@ private:
 
     [[nodiscard]] std::string reason(const error_code& failure) const {
         if (failure != beast::error::timeout) return failure.message();
-        return "nothing moved for " + std::to_string(quiet_max_.count()) + " ms";
+        return "no data was transferred for " + std::to_string(quiet_max_.count()) + " ms";
     }
 
     result<void> connect() {

@@ -238,7 +238,7 @@ tl::unexpected<error> s3_service::refusal(const s3_request& request, const s3_re
     } else if (code == "NoSuchBucket") {
         text += "; make the bucket first";
     } else if (reply.answer.status == 403) {
-        text += "; the credentials need the right " + std::string(right_for(request));
+        text += "; the credentials need the permission " + std::string(right_for(request));
     }
     return fail(errc::io_failed, std::move(text));
 }

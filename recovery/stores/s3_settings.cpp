@@ -41,15 +41,13 @@ result<void> read_endpoint(const std::string& text, s3_settings& out, bool& is_a
     auto url = boost::urls::parse_uri(text);
     bool http = url && url->scheme() == "http";
     if (!url || (!http && url->scheme() != "https") || url->host().empty()) {
-        return fail(errc::invalid_argument,
-                    "the endpoint of an S3 service is a URL such as https://s3.example.com or "
-                    "http://127.0.0.1:9000");
+        return fail(errc::invalid_argument, "the endpoint of an S3 service must be a URL such as "
+                                            "https://s3.example.com or http://127.0.0.1:9000");
     }
     if (url->has_userinfo() || url->has_query() || url->has_fragment()) {
-        return fail(
-            errc::invalid_argument,
-            "the endpoint of an S3 service has only a host, a port and a path; credentials belong "
-            "into the environment or a file");
+        return fail(errc::invalid_argument,
+                    "the endpoint of an S3 service may have only a host, a port and a path; put "
+                    "credentials into the environment or a file");
     }
     out.endpoint.tls = !http;
     out.endpoint.host = url->host_address();
@@ -70,9 +68,9 @@ result<s3_settings> read_s3_settings(const std::string& url, const store_options
     std::string_view prefix = rest.substr(std::min(rest.size(), bucket.size() + 1));
     while (prefix.ends_with('/')) prefix.remove_suffix(1);
     if (!is_bucket_name(bucket) || (!prefix.empty() && !check_object_name(prefix))) {
-        return fail(errc::invalid_argument, "a store in S3 is s3://bucket/prefix: a bucket has 3 "
-                                            "to 63 letters, digits, '-' and '.', "
-                                            "a prefix also '/'; neither holds credentials");
+        return fail(errc::invalid_argument,
+                    "invalid S3 URL, expected s3://bucket/prefix: a bucket has 3 to 63 letters, "
+                    "digits, '-' and '.', a prefix also '/'; neither holds credentials");
     }
 
     s3_settings out;
@@ -91,8 +89,8 @@ result<s3_settings> read_s3_settings(const std::string& url, const store_options
     if (!read) return fail(read.error());
     if (by_host && (is_address || how.path_style)) {
         return fail(errc::invalid_argument,
-                    "the endpoint of an S3 service has '{bucket}' in its name, which goes neither "
-                    "with an address nor with the path style");
+                    "the endpoint of an S3 service has '{bucket}' in its name, which cannot be "
+                    "combined with an IP address or with the path style");
     }
 
     if (!prefix.empty()) out.prefix = std::string(prefix) + "/";

@@ -17,9 +17,10 @@ result<std::unique_ptr<object_store>> open_plain_store(const std::string& url,
     }
     std::size_t scheme = url.find("://");
     if (scheme != std::string::npos) { // what follows may hold a password
-        return fail(errc::invalid_argument,
-                    url.substr(0, scheme) +
-                        ": is no kind of store: give a directory, or s3://bucket/prefix");
+        return fail(
+            errc::invalid_argument,
+            url.substr(0, scheme) +
+                ": is not a supported kind of store: give a directory, or s3://bucket/prefix");
     }
     return open_directory_store(url);
 }

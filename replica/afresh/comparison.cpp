@@ -44,7 +44,7 @@ std::vector<origin_state> fork_search::question() {
 
 result<void> fork_search::take(const fork_message& answer) {
     if (answer.findings.size() != asked_.size())
-        return fail(errc::bad_message, "its answer does not fit the question");
+        return fail(errc::bad_message, "the peer's answer does not match the request");
     for (std::size_t i = 0; i < asked_.size(); ++i) {
         auto [one, at] = asked_[i];
         finding answered = answer.findings[i];

@@ -250,7 +250,7 @@ result<void> fresh_start::fetch(core& c) {
         return {};
     }
     if (!incoming) return fail(errc::outdated, "the state of '" + s.name + "' could not be read");
-    if (!incoming->from) return fail(errc::outdated, "'" + s.name + "' gives no state now");
+    if (!incoming->from) return fail(errc::outdated, "'" + s.name + "' cannot send its state now");
     if (incoming->at == transfer_phase::writing) {
         given_ = incoming->joined.image;
         given_->header.newest = incoming->joined.newest;
@@ -259,7 +259,7 @@ result<void> fresh_start::fetch(core& c) {
     } else if (incoming->at == transfer_phase::receiving &&
                now.ms_since(incoming->moved) >= limits::transfer_stall_ms) {
         if (incoming->staged == 0 && now.ms_since(*asked_at_) >= giver_silence_ms)
-            return fail(errc::timed_out, "the state of '" + s.name + "' does not come");
+            return fail(errc::timed_out, "the state of '" + s.name + "' did not arrive");
         c.data.transfer.fetch_instead(s.id, s.their_id, s.name);
     }
     return {};

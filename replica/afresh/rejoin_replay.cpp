@@ -417,7 +417,8 @@ result<void> rejoin_replay::edit_again(const attempt& at, std::size_t index, ope
         }
         made = edits.insert(what, {old, at.old.clocks[index]}, items, author_of(ids_.id()));
     }
-    if (!made) return fail(errc::outdated, "it edits beside items that are not here");
+    if (!made)
+        return fail(errc::outdated, "it edits next to text or list items that this replica lacks");
     again.argument = value::of_bytes(*made);
     if (op.what == action::erase) return {};
     return changes_.write_reserved(forks_key,

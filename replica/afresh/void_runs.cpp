@@ -188,7 +188,7 @@ result<set_aside> decode_set_aside(const shared_bytes& content) {
             auto decoded = decode_run(runs->back().view);
             if (!decoded) return fail(decoded.error());
             if (runs == &out.void_runs && out.branch_of((*decoded)->header.origin) == nullptr)
-                in.reject("a run of no branch");
+                in.reject("a run that belongs to no branch of the fork");
         }
     }
     if (in.good() && !in.at_end()) in.reject("bytes left over");

@@ -91,16 +91,16 @@ result<std::map<std::string, access_token>> replica::tokens() const {
 result<commit> replica::allow_token(const std::string& hash, access_token what) {
     if (what.name.empty() || what.name.size() > limits::name_bytes_max ||
         what.name.find('\n') != what.name.npos)
-        return fail(errc::invalid_argument, "a token's name is a line of 1 to " +
+        return fail(errc::invalid_argument, "an access token's name must be one line of 1 to " +
                                                 std::to_string(limits::name_bytes_max) + " bytes");
     if (what.prefix.size() > limits::key_bytes_max)
-        return fail(errc::over_limit, "a prefix is no longer than a key: " +
+        return fail(errc::over_limit, "the prefix is too long: a key has at most " +
                                           std::to_string(limits::key_bytes_max) + " bytes");
     auto there = tokens();
     if (!there) return fail(there.error());
     for (const auto& [other_hash, other] : *there) {
         if (other.name == what.name)
-            return fail(errc::invalid_argument, "there is a token '" + what.name +
+            return fail(errc::invalid_argument, "there is an access token '" + what.name +
                                                     "' already: revoke it, or choose another name");
     }
     what.made_ms = wall_ms();
@@ -120,8 +120,8 @@ result<commit> replica::revoke_token(const std::string& name) {
         names += (names.empty() ? "" : ", ") + token.name;
     }
     if (writes.empty())
-        return fail(errc::not_found,
-                    "no token '" + name + "'; there are " + (names.empty() ? "none" : names));
+        return fail(errc::not_found, "no access token '" + name + "'; there are " +
+                                         (names.empty() ? "none" : names));
     return change_tokens(writes);
 }
 

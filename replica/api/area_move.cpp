@@ -251,7 +251,7 @@ private:
             if (!unheard_.of_old.empty() && may_lose_unseen_edits(state.objects, key))
                 out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
-                out = {errc::wrong_type, "a bounded counter is never removed"};
+                out = {errc::wrong_type, "a bounded counter cannot be removed"};
         });
         if (out) return out;
         if (new_key(key).empty())

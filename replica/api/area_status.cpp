@@ -21,8 +21,8 @@ result<void> check_area_name(std::string_view name) {
     }
     if (std::none_of(name.begin(), name.end(), is_odd)) return {};
     return fail(errc::invalid_argument,
-                "the name of an area has no spaces, control characters, commas or '*'; name each "
-                "area by itself, such as site:42");
+                "the name of an area must have no spaces, control characters, commas or '*'; name "
+                "each area by itself, such as site:42");
 }
 
 // If the joined name is too long, its end is replaced by a hash of the whole name.

@@ -43,7 +43,7 @@ result<bundle_content> decode(const shared_bytes& body) {
         (void)in.raw(size);
         if (in.good()) out.runs.push_back(body.part(at, size));
     }
-    if (in.good() && !in.at_end()) in.reject("something behind the end");
+    if (in.good() && !in.at_end()) in.reject("unexpected bytes after the end");
     if (!in.good()) return fail(errc::bad_message, "a damaged bundle: " + in.problem());
     return out;
 }
@@ -295,7 +295,7 @@ result<void> bundle_shelf::keep(const shared_bytes& data, dot missing) {
     if (bytes_ + data.view.size() > limits::held_bundles_bytes_max) {
         return fail(errc::over_budget,
                     "more than " + std::to_string(limits::held_bundles_bytes_max >> 20U) +
-                        " MiB of bundles wait for others already: bring those first");
+                        " MiB of bundles wait for earlier bundles already: apply those first");
     }
     disk& files = driver_.environment().files;
     auto made = files.create(name);
@@ -348,7 +348,7 @@ void bundle_shelf::take_those_kept() {
             if (!done) {
                 driver_.environment().events.on(
                     {severity::warning, "bundle.dropped",
-                     name + ", which waited for others: " + to_string(done.error())});
+                     name + ", which waited for earlier bundles: " + to_string(done.error())});
             }
             (void)files.remove(name);
             bytes_ -= std::min(bytes_, size ? *size : 0);

@@ -118,7 +118,7 @@ result<std::vector<sibling>> object_handle::read_siblings() const {
 error object_handle::other_kind(const value& found) const {
     return {errc::wrong_type, shown(object_path::parts(path_)) + " holds a value of kind " +
                                   std::string(to_string(found.kind())) +
-                                  ", which is not what is read there"};
+                                  ", which cannot be read as the requested type"};
 }
 
 namespace {

@@ -41,9 +41,8 @@ result<commit> replica::set_member(const std::string& name, const member_setting
         if (auto known = check_name(c.common->member_registration.members_to_be(), name); !known)
             return fail(known.error());
         if (what.partial) {
-            return fail(
-                errc::invalid_argument,
-                "only a member itself says whether it is partial: by the areas that it holds");
+            return fail(errc::invalid_argument,
+                        "'partial' cannot be set: it follows from the areas that the member holds");
         }
         if (what.observer == false) {
             const listed_member* one = c.links.membership.listed().find(name);
@@ -52,7 +51,7 @@ result<commit> replica::set_member(const std::string& name, const member_setting
                             "'" + name + "' is a partial member, and so always an observer");
         }
         if (what.cost && *what.cost == 0)
-            return fail(errc::invalid_argument, "a cost of 0: 1 is the least");
+            return fail(errc::invalid_argument, "the cost must be at least 1");
         if (what.url && !what.url->empty()) {
             if (auto good = driver_->check_url(*what.url); !good) return fail(good.error());
         }
@@ -85,9 +84,8 @@ result<commit> replica::remove_member(const std::string& name) {
         if (auto known = check_name(c.common->member_registration.members_to_be(), name); !known)
             return fail(known.error());
         if (name == c.name()) {
-            return fail(
-                errc::invalid_argument,
-                "a member cannot remove itself: say it at another one, once this one stopped");
+            return fail(errc::invalid_argument,
+                        "a member cannot remove itself: stop it, then remove it at another member");
         }
         return removal_of(name, c.data.history.known_of(name));
     });

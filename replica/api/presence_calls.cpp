@@ -114,7 +114,8 @@ result<void> replica::publish(std::string_view topic, std::string_view text) {
 result<void> replica::publish(std::string_view topic, std::string_view text,
                               std::span<const replica* const> also) {
     if (also.size() >= earlier_writes_max)
-        return fail(errc::over_limit, "a message follows the changes of at most 16 other areas");
+        return fail(errc::over_limit,
+                    "too many areas: a message can wait for the changes of at most 16 other areas");
     std::vector<earlier_write> after;
     for (const replica* other : also) {
         if (other->driver_ == driver_ || other->driver_->closed()) continue;

@@ -218,7 +218,7 @@ result<void> replica::check_token(std::uint64_t token) const {
     if (member()->closed()) return fail(member()->why_closed());
     std::uint64_t newest = primary().token;
     if (token >= newest) return {};
-    return fail(errc::stale_token, "token " + std::to_string(token) +
+    return fail(errc::stale_token, "fencing token " + std::to_string(token) +
                                        " is of an earlier primary: the newest known one is " +
                                        std::to_string(newest));
 }
@@ -259,9 +259,9 @@ void replica::transfer_primary(std::string to, std::int64_t drain_ms,
 void replica::run_runbook(std::string text, std::function<void(result<void>)> done) {
     primary_status now = primary();
     if (now.runbook_runs)
-        return done(fail(errc::locked, "another runbook is under way: it ends first"));
+        return done(fail(errc::locked, "another runbook is under way: wait until it has ended"));
     if (text.size() > limits::runbook_bytes_max / 2) {
-        return done(fail(errc::over_limit, "a runbook has at most " +
+        return done(fail(errc::over_limit, "the runbook is too large: it may have at most " +
                                                std::to_string(limits::runbook_bytes_max / 2) +
                                                " bytes"));
     }
@@ -375,7 +375,7 @@ result<std::optional<named_job>> find_named_job(const replica& at, const std::st
 
 result<commit> note_named_job(replica& at, const std::string& name, const named_job& what) {
     if (name.empty() || name.size() > limits::field_bytes_max || !is_utf8(name))
-        return fail(errc::invalid_argument, "the name of a job is text of 1 to " +
+        return fail(errc::invalid_argument, "the name of a job must be text of 1 to " +
                                                 std::to_string(limits::field_bytes_max) + " bytes");
     return at.transact([&](transaction&) -> result<void> {
         core& open = at.engine().unlocked_core();

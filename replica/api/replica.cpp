@@ -24,8 +24,8 @@ error why_closed(const std::shared_ptr<driver>& engine) {
 
 // The refusal of member-wide subscriptions at an area: a subscription must be ended where it was made.
 error refusal_at_area() {
-    return {errc::invalid_argument,
-            "this is about the member: subscribe at the replica, not at one of its areas"};
+    return {errc::invalid_argument, "this subscription covers the whole member: subscribe at the "
+                                    "replica, not at one of its areas"};
 }
 
 // Tells `done` when the change is acknowledged. `also` is called with the core, under the same lock.
@@ -87,8 +87,8 @@ void commit::when_part(ack_level level, std::int64_t timeout_ms,
     if (!engine) return done(fail(why_closed(engine)));
     if (engine->calls().waiting() >= limits::waiters_max) {
         return done(fail(errc::over_limit,
-                         "too many answers wait for callbacks already: this one is not waited for; "
-                         "the change is made, unknown how far"));
+                         "too many callbacks are queued, so this call does not wait; the "
+                         "change is made, but its durability is unknown"));
     }
     ask(*engine, {first_, end_, stamp_}, level, timeout_ms, engine->outward(std::move(done)),
         [](const core&) {});
@@ -482,7 +482,8 @@ void replica::snapshot(std::function<void(result<snapshot_info>)> done) {
 result<peer_id> replica::peer_of(std::string_view name_url_or_id) const {
     if (driver_->inside()) {
         return fail(driver_->refuse_inside(
-            {errc::nested_transaction, "work on peers outside of the transaction"}));
+            {errc::nested_transaction,
+             "peers cannot be used inside a transaction: do it outside of the transaction"}));
     }
     return driver_->with_open_core([&](core& c) { return c.links.peers.find(name_url_or_id); });
 }
@@ -505,7 +506,8 @@ result<void> replica::add_peer(const std::string& url) {
     if (auto good = check_peer(url); !good) return good;
     if (driver_->inside()) {
         return fail(driver_->refuse_inside(
-            {errc::nested_transaction, "add peers outside of the transaction"}));
+            {errc::nested_transaction,
+             "peers cannot be added inside a transaction: add them outside of the transaction"}));
     }
     auto given = driver_->with_core(
         [&](core& c) { return c.common->neighbours.give_peer(url, driver_->now()); });
@@ -655,8 +657,9 @@ result<void> replica::close() {
     if (!driver_->is_common()) return {}; // the member is gone
     if (driver_->left_by_fork()) return fail(driver_->why_closed());
     if (driver_->inside())
-        return fail(
-            driver_->refuse_inside({errc::nested_transaction, "close outside of the transaction"}));
+        return fail(driver_->refuse_inside(
+            {errc::nested_transaction, "the replica cannot be closed inside a transaction: close "
+                                       "outside of the transaction"}));
     if (driver_->run().in_loop_thread()) return driver_->close();
     if (driver_->run().in_application_call()) { // the close waits for this call
         close_then([](const result<void>&) {});

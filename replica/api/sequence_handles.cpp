@@ -167,7 +167,7 @@ result<std::string> object_in(const sequence& list, std::uint64_t at) {
     std::uint32_t size = list.size().points;
     std::string place = "element " + std::to_string(at);
     if (at >= size)
-        return fail(errc::invalid_argument, place + " is behind the end of a list of " +
+        return fail(errc::invalid_argument, place + " is past the end of a list of " +
                                                 std::to_string(size) + ", counted from 0");
     result<std::string> out = fail(
         errc::wrong_type, place + " is a value, not an object: it is only replaced as a whole");
@@ -182,7 +182,7 @@ result<std::string> object_in(const sequence& list, std::uint64_t at) {
 
 result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_kind type) {
     if (type == type_kind::bounded_counter || type >= type_kind::list_objects)
-        return fail(errc::invalid_argument, "a list holds no " + to_string(type_id{type}));
+        return fail(errc::invalid_argument, "a list cannot hold a " + to_string(type_id{type}));
     item_id first{list.author(), list.items().next_clock(list.author())};
     std::string name = object_name(static_cast<std::uint8_t>(type), first);
     value element = value::of_object(name);

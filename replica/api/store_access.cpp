@@ -14,7 +14,7 @@ class gone_store final : public store_access {
         return refuse();
     }
     static result<void> refuse() {
-        return fail(errc::closed, "the replica or the transaction that this handle is of is gone");
+        return fail(errc::closed, "this handle outlived its replica or transaction");
     }
 };
 

@@ -59,7 +59,8 @@ result<subscription_id> replica::subscribe(std::function<void(const Event&)> cal
                                            Begin begin) {
     if (driver_->inside()) {
         return fail(driver_->refuse_inside(
-            {errc::nested_transaction, "subscribe outside of the transaction"}));
+            {errc::nested_transaction,
+             "cannot subscribe inside a transaction: subscribe outside of the transaction"}));
     }
     auto calls = std::make_shared<call_gate>();
     std::function<void(const Event&)> pass = [calls,

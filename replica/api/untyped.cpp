@@ -52,9 +52,9 @@ result<type_id> choose_in(const map_store* above, path_names path, taking_kinds 
     // One set decides what its elements are; of several, the members' kind does.
     if (taker) return several && is_set(otherwise.kind) ? otherwise : *taker;
     if (is_sequence(first->kind) && is_set(otherwise.kind))
-        return fail(errc::wrong_type, shown(path) + " is a " + to_string(*first) +
-                                          ", where things stand at positions: insert or remove "
-                                          "them with --at N");
+        return fail(errc::wrong_type,
+                    shown(path) + " is a " + to_string(*first) +
+                        ", whose elements have positions: insert or remove them with --at N");
     return fail(errc::wrong_type, shown(path) + " holds a " + to_string(*first) + ", and a " +
                                       to_string(otherwise) +
                                       " is written; delete what is there first");
@@ -104,7 +104,7 @@ result<void> write_one(store_access& all, path_names path, type_id type, action 
 
 result<void> not_a_text(path_names path, const value& content) {
     return fail(errc::wrong_type, shown(path) + " is a text, and " + to_string(content) +
-                                      " is none: put it in quotes, or say --string");
+                                      " is not a string: put it in quotes, or use --string");
 }
 
 result<void> write_sequence(store_access& all, path_names path, type_id type,

@@ -146,7 +146,9 @@ result<std::vector<area_status>> replica::areas() const {
     std::shared_ptr<driver> common = member();
     if (common->closed()) return fail(common->why_closed());
     if (holds_an_area_lock(*common))
-        return fail(errc::nested_transaction, "list the areas outside of the transaction");
+        return fail(
+            errc::nested_transaction,
+            "areas cannot be listed inside a transaction: list them outside of the transaction");
     return common->ties().all->status();
 }
 
@@ -154,7 +156,9 @@ result<void> replica::hold(std::string_view area) {
     if (auto good = check_area_name(area); !good) return good;
     std::shared_ptr<driver> common = member();
     if (holds_an_area_lock(*common))
-        return fail(errc::nested_transaction, "take areas outside of the transaction");
+        return fail(
+            errc::nested_transaction,
+            "areas cannot be held inside a transaction: hold them outside of the transaction");
     return on_loop_of<void>(*common, [&](area_set& all) { return all.hold(std::string(area)); });
 }
 
@@ -207,9 +211,9 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
     areas.erase(std::unique(areas.begin(), areas.end()), areas.end());
     if (areas.size() == 1) return transact_erased(change);
     if (areas.size() > limits::change_areas_max) {
-        return fail(errc::over_limit, "a transaction has at most " +
+        return fail(errc::over_limit, "a transaction may have at most " +
                                           std::to_string(limits::change_areas_max) +
-                                          " areas, with its own; split it");
+                                          " areas, including its own; split it");
     }
     if (driver_->closed()) return fail(driver_->why_closed());
     std::vector<change_part> parts(areas.size());
@@ -276,7 +280,8 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
             if (auto takes = engine.takes_writes(); !takes) return fail(takes.error());
             if (at == 0 && needs_own_record && engine.ties().all->joints().record_is_taken()) {
                 record_is_taken = true;
-                return fail(errc::outdated, "an earlier change has taken the record");
+                return fail(errc::outdated,
+                            "the log record is in use by an earlier change in several areas");
             }
             c.data.history.seal(); // a part is a run of its own
             if (auto begun = c.begin_change(engine.wall_ms()); !begun) return fail(begun.error());

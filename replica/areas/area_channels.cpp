@@ -130,7 +130,7 @@ void area_channels::take(session_id id, channel_data frame) {
     to->early.push_back(std::move(frame.body));
     if (!to->handlers && to->early.size() > early_frames_max) {
         close(*to);
-        to->lost = error{errc::bad_message, "the peer said too much before Hello"};
+        to->lost = error{errc::bad_message, "the peer sent too much before Hello"};
     }
     to->deliver();
 }

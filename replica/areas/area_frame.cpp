@@ -40,7 +40,7 @@ void write_fields(byte_writer& out, const change_parts& what) {
 
 std::string read_area_name(byte_reader& in, bool may_be_common = false) {
     std::string_view name = in.text(limits::name_bytes_max);
-    if (!(name.empty() && may_be_common) && !check_area_name(name)) in.reject("no name of an area");
+    if (!(name.empty() && may_be_common) && !check_area_name(name)) in.reject("invalid area name");
     return std::string(name);
 }
 

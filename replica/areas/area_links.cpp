@@ -398,7 +398,8 @@ void area_set::when_peer(const std::string& peer, peer_wait what, instant until,
     };
     auto ask_channels = [this, link_of, peer, what, until, done = std::move(done)](bool in_time) {
         if (member_ == nullptr) return done(fail(errc::closed, "the replica is closed"));
-        if (!in_time) return done(fail(errc::timed_out, "its areas did not get that far in time"));
+        if (!in_time)
+            return done(fail(errc::timed_out, "the peer's areas did not catch up in time"));
         auto outcome = std::shared_ptr<result<void>>(new result<void>, [done](result<void>* first) {
             done(*std::unique_ptr<result<void>>(first));
         });

@@ -25,9 +25,9 @@ void membership::read_list() {
         if (!reported_void_.insert(one.by).second) continue;
         step_.report(
             severity::warning, "member.stays",
-            "'" + one.member + "' stays a member: who removed it, '" +
+            "'" + one.member + "' stays a member: the member that removed it, '" +
                 history_.name_of(one.by.replica) +
-                "', was itself removed and did not know. If it should go, remove it again");
+                "', had itself been removed and did not know. If it should go, remove it again");
     }
 }
 
@@ -100,11 +100,12 @@ bool membership::is_removed() const {
 
 void membership::learn_own_removal() {
     if (!std::exchange(removed_at_, step_.now)) step_.store_identity();
-    step_.report_rate_limited(severity::error, "member.removed", options_.name,
-                              removal_of_member(options_.name).detail +
-                                  (options_.rejoin ? ". It began anew once: first move the files "
-                                                     "rejoin-* out of its directory"
-                                                   : ""));
+    step_.report_rate_limited(
+        severity::error, "member.removed", options_.name,
+        removal_of_member(options_.name).detail +
+            (options_.rejoin
+                 ? ". It has rejoined before: first move the files rejoin-* out of its directory"
+                 : ""));
 }
 
 error removal_of_member(const std::string& name) {

@@ -62,7 +62,9 @@ void removals::on_removals(session& s, const removals_message& theirs) {
     pardoned_.insert(who.id);
     if (peer_entry* entry = sessions_.entry_of(s)) entry->plan.calls_until = {};
     teardown_.drop(
-        s.id, {errc::closed, "'" + who.name + "' was removed by who did not know better"}, false);
+        s.id,
+        {errc::closed, "'" + who.name + "' was removed by a member that had itself been removed"},
+        false);
 }
 
 } // namespace weft

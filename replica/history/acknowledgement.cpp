@@ -21,7 +21,7 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
     auto where = [&](std::size_t members) {
         std::size_t count = needed(members);
         if (count != majority) return std::to_string(count) + " members yet";
-        return std::string("most members, for the list of members is not here yet");
+        return std::string("a majority, because the list of members is not here yet");
     };
     for (auto& [members, queue] : waiting_) {
         for (auto at = queue.begin(); at != queue.end();) {
@@ -48,7 +48,7 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
             out.push_back({std::move(at->second.done),
                            fail(errc::timed_out,
                                 "change " + to_string(last) + " is not known to be durable at " +
-                                    where(members) + "; unknown, not rolled back")});
+                                    where(members) + "; outcome unknown, not rolled back")});
             at = waiting_[members].erase(at);
         }
     }

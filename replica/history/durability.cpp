@@ -112,8 +112,9 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
                       instant deadline, acknowledgements::callback done) {
     if (waiting_.size() >= limits::waiters_max) {
         step_.ask(answer{std::move(done),
-                         fail(errc::over_limit, "too many callers wait already: this one does "
-                                                "not; its change is made, unknown how far")});
+                         fail(errc::over_limit,
+                              "too many callers wait already, so this call does not wait; its "
+                              "change is made, but its durability is unknown")});
         return;
     }
     bool at_once = level.what == ack_level::kind::memory || change.end == change.first.counter;

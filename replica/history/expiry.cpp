@@ -326,8 +326,8 @@ void expiry::update_outlook(const std::vector<std::string>& awaited) {
                        " may have renewed them, and must first be linked, with a clock that is "
                        "right. 'weft member remove' takes out a member that is gone for good";
         if (!may_decide_without(awaited))
-            outlook_.why +=
-                ". --expired-wait counts only at a full member that hears half of the full members";
+            outlook_.why += ". --expired-wait applies only at a full member that is in contact "
+                            "with half of the full members";
     } else if (first_ms > trusted_ms_) {
         std::int64_t left_ms = limits::expired_kept_ms - step_.now.ms_since(clock_.since);
         outlook_.why = "the clock is " + std::to_string((now_ms - known_ms_) / 60'000) +

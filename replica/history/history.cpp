@@ -33,11 +33,11 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
     WEFT_CHECK(applied_.empty());
     image_header& header = image.header;
     if (image.objects.digest() != header.digest || image.objects.objects() != header.objects) {
-        return fail(errc::log_damaged,
-                    "the snapshot's objects are not those that it states: digest " +
-                        to_string(image.objects.digest()) + " of " +
-                        std::to_string(image.objects.objects()) + ", stated " +
-                        to_string(header.digest) + " of " + std::to_string(header.objects));
+        return fail(errc::log_damaged, "the snapshot's objects do not match its digest: digest " +
+                                           to_string(image.objects.digest()) + " of " +
+                                           std::to_string(image.objects.objects()) + ", stated " +
+                                           to_string(header.digest) + " of " +
+                                           std::to_string(header.objects));
     }
     if (image.objects.has_holes())
         return fail(errc::log_damaged, "a text or list of the snapshot lacks some of its items");
@@ -96,7 +96,7 @@ void history::start(const replica_identity& who, const version_vector& log_floor
     own_.start(who.id, applied_.at(who.id) + 1, dependencies_.open(who.id));
     started_after_ = last_operation();
     ids_.report_unclaimed(
-        state_, "not all that was spent under this replica's earlier ids may be known here");
+        state_, "this replica may not know all rights that were spent under its earlier ids");
 }
 
 // That id and the ids before it, oldest first: the first run of each id names the one before.
@@ -290,7 +290,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
                                           std::string(fork_remedy));
     };
     if (!replaying && is_void(state_, header.origin, run.view))
-        return forked("is void by a verdict");
+        return forked("was made void when a fork was mended");
     if (header.end <= expected) {
         // Only recent runs are compared. An older fork shows when the run behind it comes.
         origin_state end{header.origin, header.end - 1, hash_of(run.view)};

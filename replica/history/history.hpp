@@ -51,7 +51,8 @@ inline constexpr hlc any_stamp{UINT64_MAX}; // as a bound: none
 // Ends each message about two histories under one replica id.
 inline constexpr std::string_view fork_remedy =
     "A replica whose forked changes have not left it mends this by itself. Otherwise run 'weft "
-    "reset --from MEMBER' on the side that is to give way, and name a member whose history stays";
+    "reset --from MEMBER' on the side whose history is to be replaced, and name a member whose "
+    "history stays";
 
 // Owns the state and all that says how it came about: the version vector, the chain of hashes of each
 // origin, the newest runs of the log, the open run, and the runs that are held back. Decides whether a run

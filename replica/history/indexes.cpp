@@ -37,7 +37,8 @@ result<void> indexes::add(std::string_view prefix, std::string_view field) {
     if (field.empty() || field.find('\0') != field.npos)
         return fail(errc::invalid_argument, "an index needs the name of a field");
     if (field == "key")
-        return fail(errc::invalid_argument, "objects are in the order of their keys already");
+        return fail(errc::invalid_argument,
+                    "'key' needs no index: objects are in the order of their keys already");
     history_.apply_pending();
     std::vector<named> all = wanted();
     if (std::ranges::count(all, named{prefix, field}) > 0) return {};

@@ -37,8 +37,9 @@ bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
     if (awaits_ && !lacks) {
         bool alone = of_peers_.empty();
         bool is_unsure = alone && !dialed.all_linked;
-        std::string text = alone ? "no peer that was reached has anything: it goes on as the first"
-                                 : "has the state of its peers";
+        std::string text =
+            alone ? "no peer that was reached has any data: it goes on as the first member"
+                  : "has the state of its peers";
         if (is_unsure) text += ". A peer that has not answered may have data that is missing here";
         step_.report(is_unsure ? severity::warning : severity::info,
                      alone ? "state.none" : "state.here",

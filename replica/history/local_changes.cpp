@@ -16,10 +16,10 @@ namespace {
 result<void> check_value(const operation& op) {
     const value& v = op.argument;
     if (v.is_absent() && op.what != action::resolve)
-        return fail(errc::invalid_argument, "no value; remove it instead");
+        return fail(errc::invalid_argument, "an absent value cannot be written; remove it instead");
     if (op.what == action::resolve && (op.extra == nullptr || !is_utf8(op.extra->who) ||
                                        op.extra->who.size() > limits::who_bytes_max)) {
-        return fail(errc::invalid_argument, "who resolves it is said in at most " +
+        return fail(errc::invalid_argument, "the resolver's name ('who') must be at most " +
                                                 std::to_string(limits::who_bytes_max) +
                                                 " bytes of UTF-8");
     }
@@ -32,7 +32,8 @@ result<void> check_value(const operation& op) {
         return fail(errc::invalid_argument, "text that is not UTF-8; store it as bytes");
     }
     if (v.as_object())
-        return fail(errc::invalid_argument, "the name of an object in a list is no value");
+        return fail(errc::invalid_argument,
+                    "a reference to an object in a list cannot be written as a value");
     return {};
 }
 
@@ -56,7 +57,7 @@ result<void> check_path(std::span<const std::string_view> path) {
 // An edit of a text or list, which a caller may also give as bytes.
 result<void> check_edit(const operation& op, author_id author) {
     auto content = op.argument.as_binary();
-    if (!content) return fail(errc::invalid_argument, "an edit is given as bytes");
+    if (!content) return fail(errc::invalid_argument, "an edit must be given as bytes");
     byte_reader in(*content);
     if (op.what == action::insert) {
         (void)decode_insertion(in, author);
@@ -74,13 +75,13 @@ result<void> check_below_key(const operation& op) {
         if (op.what != action::write || !is_member_name(op.path[1])) return {};
         auto score = value_traits<double>::unwrap(op.argument);
         if (score && !std::isnan(*score)) return {};
-        why = "a score is a number";
+        why = "a score must be a number";
     } else if (kind == type_kind::expiry) {
-        why = "only a whole object expires, and no field of it";
+        why = "a field cannot expire, only a whole object";
     } else if (kind == type_kind::remove_wins_map) {
-        why = "a remove_wins_map has a key of its own, and is no field";
+        why = "a remove_wins_map cannot be a field: it needs a key of its own";
     } else {
-        why = "a sorted_set has a key of its own, and each of its members has a score and no more";
+        why = "a sorted_set needs a key of its own, and its members can hold only a score";
     }
     return fail(errc::invalid_argument, shown(op.path) + ": " + why);
 }
@@ -227,7 +228,8 @@ result<void> local_changes::apply(operation&& op) {
     op.moment = 0;
     if (auto good = check_path(op.path); !good) return good;
     if (is_reserved(op.path.front()) && !writes_reserved_)
-        return fail(errc::invalid_argument, "keys that begin so are weft's own: take another");
+        return fail(errc::invalid_argument,
+                    "keys with this prefix are weft's own: choose another key");
     if (auto good = check_value(op); !good)
         return fail(good.error().code, where() + good.error().detail);
     if (std::uint32_t level = level_of(op.argument.kind()); level > 1) {
@@ -262,7 +264,7 @@ result<void> local_changes::apply(operation&& op) {
         bool counts = applies_to(action::increment, op.type.kind) && !is_register(op.type.kind);
         return fail(errc::wrong_type,
                     where() +
-                        (for_ever ? "a bounded counter is never removed"
+                        (for_ever ? "a bounded counter cannot be removed"
                                   : "does not know " + std::string(to_string(op.what))) +
                         (counts && op.what == action::write ? "; 'weft incr' adds to it" : ""));
     }
@@ -274,7 +276,7 @@ result<void> local_changes::apply(operation&& op) {
     if (is_set(op.type.kind)
             ? op.type.element < element_kind::boolean || op.type.element > element_kind::any
             : op.type.element != element_kind::any) {
-        return fail(errc::wrong_type, where() + "no such type: its element kind is not one of it");
+        return fail(errc::wrong_type, where() + "invalid type: it cannot have that element kind");
     }
     if (op.type.kind == type_kind::bounded_counter && op.path.size() > 1) {
         return fail(errc::invalid_argument, where() + "a bounded counter cannot be in a map");
@@ -398,7 +400,7 @@ result<void> local_changes::write(operation&& op) {
                 // If this replica's disk was lost, its peers may know a counter of that name, whose rights
                 // are spent. Releases up to 0.2.0 could create it again meanwhile.
                 if (initial_sync_.awaits() && op.extra->spec.spends(op.amount))
-                    return not_yet(where() + "nothing is taken from it yet");
+                    return not_yet(where() + "its rights cannot be spent yet");
                 auto holder = [this](replica_id id) {
                     auto known = history_.origins().find(id);
                     if (known == history_.origins().end()) return to_string(id);
@@ -416,7 +418,7 @@ result<void> local_changes::write(operation&& op) {
                 if (there != nullptr &&
                     there->as<counter_store>().would_overflow(ids_.id(), op.amount)) {
                     return fail(errc::over_limit,
-                                where() + "this replica's sum would leave 64 bits");
+                                where() + "this replica's sum would overflow 64 bits");
                 }
             }
             return history_.apply_own(op);

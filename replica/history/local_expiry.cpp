@@ -122,7 +122,7 @@ result<void> local_changes::change_expiry(const operation& op) {
     if (op.what == action::remove)
         return state.moments_of(key).empty() ? result<void>() : remove_moment(key);
     if (!op.argument.as_time_ms())
-        return fail(errc::invalid_argument, shown(op.path) + ": an expiry is a timestamp");
+        return fail(errc::invalid_argument, shown(op.path) + ": an expiry must be a timestamp");
     if (state.shows_expirable(key))
         return write_moment(key, std::max<std::int64_t>(moment_in(op), 1));
     if (state.find(op.path, {type_kind::bounded_counter}) != nullptr)

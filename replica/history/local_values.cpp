@@ -61,15 +61,16 @@ result<void> local_changes::add_to_register(operation& op, const object* there) 
     value by = op.argument.kind() == value_kind::null ? value(op.amount) : op.argument;
     if (by.kind() != value_kind::integer && by.kind() != value_kind::real)
         return fail(errc::invalid_argument,
-                    to_string(by) + " is no integer of 64 bits, and no fraction");
+                    to_string(by) +
+                        " is neither an integer of 64 bits nor a floating-point number");
     const auto* newest = there == nullptr ? nullptr : latest(*there->writes());
     const value zero(0);
     const value& now = newest == nullptr ? zero : newest->payload.content;
     if (!sum_of(now, by)) {
-        if (sum_of(now, zero)) return fail(errc::over_limit, "the sum is no number of 64 bits");
+        if (sum_of(now, zero)) return fail(errc::over_limit, "the sum overflows 64 bits");
         return fail(errc::wrong_type,
                     "it holds a value of kind " + std::string(to_string(now.kind())) +
-                        ", and only a finite number is added to; set it to one first");
+                        ", and only a finite number can be incremented; set it to a number first");
     }
     bool is_whole = by.kind() == value_kind::integer;
     register_increment what;
@@ -94,9 +95,8 @@ result<void> local_changes::add_to_register(operation& op, const object* there) 
     auto after =
         ruled_number(arbiter_.conflicts(), op.path, history_.objects().find(op.path, op.type));
     if (!after || std::abs(*after - wanted) <= 1e-9 * std::abs(wanted)) return {};
-    return fail(errc::wrong_type,
-                "it holds concurrent values, and their rule would count the increment "
-                "otherwise than once; set it to one value first");
+    return fail(errc::wrong_type, "it holds concurrent values, and their rule would not count the "
+                                  "increment exactly once; set it to one value first");
 }
 
 result<void> local_changes::forget(std::span<const std::string_view> path, replica_id whose) {

@@ -65,9 +65,8 @@ void marks::report_concurrent_reverts() {
     step_.report(
         severity::warning, "revert.concurrent",
         "the reverts " + both +
-            " did not know of each other. What both took back or brought back of a counter, "
-            "text or list counts twice: check the keys that they share. 'weft revert --forget' "
-            "ends this warning");
+            " were concurrent. What both undid or restored in a counter, text or list counts "
+            "twice: check the keys that they share. 'weft revert --forget' ends this warning");
 }
 
 } // namespace weft

@@ -38,7 +38,7 @@ result<void> open_change::has_room() const {
         run_.change_bytes() < limits::change_bytes_max - limits::value_bytes_max * 2) {
         return {};
     }
-    return fail(errc::over_limit, "a transaction holds at most " +
+    return fail(errc::over_limit, "the transaction is too large: it may hold at most " +
                                       std::to_string(limits::change_operations_max) +
                                       " operations and about 6 MiB; split it");
 }

@@ -37,7 +37,7 @@ struct resolutions::piece {
 
 result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
     WEFT_CHECK(history_.own().is_open());
-    if (seen.path.empty()) return fail(errc::invalid_argument, "a conflict has a key");
+    if (seen.path.empty()) return fail(errc::invalid_argument, "the conflict's path is empty");
     if (how.take && how.content)
         return fail(errc::invalid_argument, "take a sibling, or give a value: not both");
     bool clash = seen.kind == conflict_kind::type_clash;
@@ -66,7 +66,7 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
         auto wanted = how.content ? how.content->as_int() : std::nullopt;
         if (!wanted) {
             return fail(errc::invalid_argument,
-                        "a counter beyond its bound is settled with a whole number");
+                        "a counter beyond its bound must be settled with a whole number");
         }
         if (auto within = check_bound(path, seen.type, *wanted); !within) return within;
         if (auto done = set_counter(path, seen.type, *wanted); !done) return done;
@@ -89,7 +89,7 @@ result<void> resolutions::check_bound(std::span<const std::string_view> path, ty
     std::string why = by == nullptr ? std::string() : by->outside(chosen);
     if (why.empty()) return {};
     return fail(errc::bound_exceeded, to_string(type) + " '" + std::string(path.back()) +
-                                          "' cannot be settled so: " + why);
+                                          "' cannot be settled with that value: " + why);
 }
 
 // Resets the counter, and adds the amount that it shall have. If two replicas do so at once, neither takes
@@ -99,7 +99,7 @@ result<void> resolutions::set_counter(std::span<const std::string_view> path, ty
     const object* there = history_.objects().find_record(path, type);
     std::string where = to_string(type) + " '" + std::string(path.back()) + "' ";
     if (type.kind == type_kind::grow_counter && amount < 0)
-        return fail(errc::invalid_argument, where + "is never below 0");
+        return fail(errc::invalid_argument, where + "cannot be below 0");
     if (there != nullptr && there->as<counter_store>().would_overflow(ids_.id(), amount))
         return fail(errc::over_limit, where + "would take this replica's sum beyond 64 bits");
     operation one;
@@ -122,10 +122,10 @@ result<void> resolutions::find_content(const object& here, type_id type,
     result<void> fits; // over_limit once it is more than one change can hold
     auto add = [&](action what, value content, std::int64_t amount = 0) {
         if (fits && out.size() == limits::change_operations_max) {
-            fits =
-                fail(errc::over_limit, "what is taken holds more than a change can write again, " +
-                                           std::to_string(limits::change_operations_max) +
-                                           " parts; remove the other types instead");
+            fits = fail(errc::over_limit,
+                        "the chosen object is too large to be written again in one change, limit " +
+                            std::to_string(limits::change_operations_max) +
+                            " parts; remove the other types instead");
         }
         if (fits) out.push_back({path, type, what, std::move(content), amount});
     };
@@ -183,8 +183,8 @@ result<void> resolutions::find_content(const object& here, type_id type,
 // chooses another type at the same time, and removes this one.
 result<void> resolutions::resolve_clash(const conflict& seen, const resolution& how) {
     if (!how.take) {
-        return fail(errc::invalid_argument,
-                    "of several types one is taken; its content can be written afterwards");
+        return fail(errc::invalid_argument, "a type clash can only be settled by taking one of the "
+                                            "types; its content can be written afterwards");
     }
     std::vector<std::string_view> path = path_views(seen.path);
     std::vector<type_id> types = history_.objects().types_at(path);

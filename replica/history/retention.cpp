@@ -46,7 +46,7 @@ std::vector<log_index> retention::drop_old(const fetchers& of) {
 std::vector<held_snapshot> retention::held_snapshots(const fetchers& of) const {
     std::vector<held_snapshot> out;
     for (std::size_t newer = snapshots_.size(); const snapshot_info& one : snapshots_) {
-        std::string why = "what a start reads";
+        std::string why = "the next start reads it";
         if (--newer == 1) why = "to fall back on if the newest is damaged";
         if (newer >= limits::snapshots_kept) {
             std::string names = of(one.at);

@@ -35,7 +35,7 @@ void state_transfer::drop_needless(const std::function<bool(replica_id)>& log_re
     if (receiving && log_reaches(incoming_->what.from)) { // others' logs brought what it lacks
         step_.report(severity::info, "transfer.needless",
                      "the state of '" + incoming_->peer +
-                         "': other logs brought what its log lacks");
+                         "': no longer needed, other peers sent the changes that its log lacks");
         incoming_.reset();
         step_.ask(discard_staged{});
     }
@@ -57,11 +57,11 @@ void state_transfer::fetch(session_id link, replica_id from, const std::string& 
             incoming_->of_earlier_life = true;
         }
         staged_.reset();
-        step_.report(severity::info, "transfer.begin",
-                     "the log of '" + member +
-                         "' does not reach this replica any more: its state is "
-                         "fetched" +
-                         (incoming_->staged > 0 ? " from where it was cut" : ""));
+        step_.report(
+            severity::info, "transfer.begin",
+            "the log of '" + member +
+                "' no longer reaches back to this replica's position: its state is fetched" +
+                (incoming_->staged > 0 ? " from where it was cut" : ""));
     }
     incoming_state& t = *incoming_;
     t.peer = member;

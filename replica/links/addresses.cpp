@@ -35,7 +35,7 @@ void addresses::ask(session& s) {
         if (own_address_.asks(s.id, !others(answers), step_.now))
             sessions_.send(s, address_message{own_address_.unknown(), {}, {}});
     } else if (!others(answers) && step_.now.ms_since(s.opened) >= limits::silence_ms_max) {
-        report_no_address("those that it is linked with run a release that cannot say how");
+        report_no_address("its peers run a release that cannot report its address");
     }
 }
 

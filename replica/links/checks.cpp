@@ -26,11 +26,11 @@ std::string keys_in(const std::vector<range_digest>& ranges) {
         out += (out.empty() ? "keys from '" : ", and from '") + r.first + "'";
         out += r.end.empty() ? " on" : " before '" + r.end + "'";
     }
-    return out.empty() ? "no key: only the sums of all differ" : out;
+    return out.empty() ? "no single key: only the overall digests differ" : out;
 }
 
 void answer_caller(step_context& step, const comparison_callback& callback,
-            const result<comparison>& outcome) {
+                   const result<comparison>& outcome) {
     step.ask(
         answer{[callback, outcome](const result<void>&) { callback(outcome); }, result<void>{}});
 }
@@ -60,7 +60,7 @@ std::string overdue(const checks::view& here, const state_check& its) {
             last = {e.replica, e.counter};
         return here.replica.why_missing(last);
     }
-    return its.ours ? "the peer did not tell its digest" : "the state was still being counted";
+    return its.ours ? "the peer did not send its digest" : "the digest was still being computed";
 }
 
 bool has_work(const state_check& its, log_index log_end) {
@@ -76,7 +76,8 @@ void checks::want(step_context& step, session_id with, instant deadline,
                   comparison_callback callback) {
     of_session& its = by_session_[with];
     if (its.waiting.size() >= limits::waiters_max)
-        return answer_caller(step, callback, fail(errc::over_limit, "too many callers wait already"));
+        return answer_caller(step, callback,
+                             fail(errc::over_limit, "too many callers wait already"));
     its.waiting.push_back({deadline, std::move(callback)});
 }
 
@@ -84,7 +85,7 @@ void checks::want(step_context& step, session_id with, instant deadline,
 
 std::optional<error> checks::cannot_check(const view& here, const session& s) {
     if ((s.greeting.features & feature_checks) == 0)
-        return error{errc::incompatible, "its version of weft knows no checks"};
+        return error{errc::incompatible, "its version of weft cannot compare states"};
     if (s.forked && s.blocked) return s.blocked;
     if ((s.state.below_floor && s.fork.compares == 0) || !s.known.covers(here.floor)) {
         return error{errc::outdated, "one of the two has to fetch a state first: no log leads both "
@@ -136,10 +137,10 @@ void checks::on_check(const view& here, session& s, const check_message& incomin
         bool both_began = now != nullptr && now->began && !now->point;
         if (both_began && here.self < s.their_id) return; // the peer answers our check
         if (now != nullptr && !both_began)
-            end_check(here, s, {errc::outdated, "the peer began another"}, false);
+            end_check(here, s, {errc::outdated, "the peer began another comparison"}, false);
         auto why = cannot_check(here, s);
         if (!why && !both_began && in_progress() >= limits::checks_max)
-            why = error{errc::over_limit, "it compares with as many others as it may"};
+            why = error{errc::over_limit, "it has reached its limit of concurrent comparisons"};
         if (why) return send(here, s, check_message{incoming.number, *why});
         state_check& its = both_began ? *now : freeze(here, s, incoming.number);
         its.number = incoming.number;
@@ -153,7 +154,8 @@ void checks::on_check(const view& here, session& s, const check_message& incomin
     } else if (const auto* digest = std::get_if<check_digest>(&incoming.step)) {
         if (!now->point || now->theirs) return;
         if (digest->applied_hash != now->point_hash)
-            return end_check(here, s, {errc::bad_message, "its digest is of another point"}, true);
+            return end_check(here, s,
+                             {errc::bad_message, "its digest is of another version vector"}, true);
         now->theirs = *digest;
         compare(here, s, *now);
     } else if (const auto* why = std::get_if<error>(&incoming.step)) {
@@ -211,8 +213,9 @@ void checks::tick(const view& here) {
             begin_check(here, s, its);
         std::erase_if(its.waiting, [&](const auto& waiter) {
             if (here.step.now < waiter.first) return false;
-            answer_caller(here.step, waiter.second,
-                   fail(errc::timed_out, "its turn did not come: others were compared"));
+            answer_caller(
+                here.step, waiter.second,
+                fail(errc::timed_out, "it timed out in the queue while other peers were compared"));
             return true;
         });
         if (!its.running || !slice || !has_work(*its.running, here.log.end())) continue;

@@ -328,7 +328,7 @@ void handshake::hear_tried(session& s, const message& incoming) {
               s.url + (hello == nullptr ? ": it is refused there"
                                         : ": it leads to '" + hello->name + "'")};
     s.tries = false; // session_teardown::forget has nothing to tell
-    teardown_.drop(s.id, {errc::closed, "the URL was tried"}, false);
+    teardown_.drop(s.id, {errc::closed, "the test of the URL is finished"}, false);
     if (entry != nullptr) addresses_.on_tried(*entry, there ? std::nullopt : std::optional(why));
 }
 

@@ -44,7 +44,8 @@ hello_verdict judge_hello(const hello_message& hello, const session& s,
         std::find(s.certified->begin(), s.certified->end(), hello.name) == s.certified->end())
         return not_certified(hello.name, *s.certified);
     if (!vector_of(hello.applied).covers(hello.floor))
-        return refusal(errc::bad_message, "it lacks some of its own floor");
+        return refusal(errc::bad_message,
+                       "invalid Hello: its floor is ahead of the changes that it has applied");
     if (hello.cluster != here.cluster) {
         return refusal(errc::wrong_cluster, "it is of cluster '" + hello.cluster + "', here is '" +
                                                 std::string(here.cluster) +

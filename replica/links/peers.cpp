@@ -148,7 +148,7 @@ void peers::mislead(peer_entry& p, const std::string& where) {
         p.dialing.dials = false;
         return;
     }
-    cannot_reach(p, {errc::unreachable, "it leads to " + where + ", and no more to '" + p.name +
+    cannot_reach(p, {errc::unreachable, "it leads to " + where + ", and no longer to '" + p.name +
                                             "'. That member will state its new address"});
 }
 
@@ -232,7 +232,7 @@ result<replica_id> peers::replica_of(std::string_view member) const {
     for (replica_id id : ids) list(to_string(id));
     return fail(errc::invalid_argument,
                 "member '" + std::string(member) + "' wrote as " + all +
-                    ", and is not linked with this one, which would tell its id of now: give the "
+                    ", and is not linked with this one, so its current id is unknown: give the "
                     "replica id that its own status shows");
 }
 

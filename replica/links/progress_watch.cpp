@@ -89,7 +89,7 @@ void progress_watch::poll(step_context& step, std::map<session_id, session>& ses
         result<void> outcome;
         if (!done)
             outcome = fail(errc::timed_out, with.empty() ? "there is no link with that peer"
-                                                         : "it did not get that far in time");
+                                                         : "the peer did not catch up in time");
         step.ask(answer{std::move(at->done), std::move(outcome)});
         at = waiting_.erase(at);
     }

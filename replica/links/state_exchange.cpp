@@ -96,9 +96,8 @@ void state_exchange::tick() {
     transfer_.join_when_ready();
     blame(transfer_.catch_up());
     if (!transfer_.stand_on_joined()) return;
-    digests_.end_all({errc::outdated,
-                      "a peer's state took the place of the one that was compared, and "
-                      "what it brought is in no log"});
+    digests_.end_all({errc::outdated, "a state transfer replaced the state that was being "
+                                      "compared, and its changes are in no log"});
     receiver_.retry_held_back();
     for (auto& [id, s] : sessions_) {
         s.state.below_floor = s.open && interests_.below_floor(s);
@@ -122,8 +121,8 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
     if (s.fork.gives_state) return std::nullopt;
     if (ids_.forked() != replica_id{}) {
         return error{errc::dot_reused, "replica id " + to_string(ids_.forked()) +
-                                           ", of its past, has two histories: it gives nobody its "
-                                           "state"};
+                                           ", an earlier id of the peer, has two histories: the "
+                                           "peer sends its state to nobody"};
     }
     if (s.forked) {
         return error{errc::dot_reused, "the two have two histories of a replica id: no state goes "
@@ -134,8 +133,8 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
         durability_.disk_full() ||
         step_.now.ms_since(std::max(s.opened, s.flow.last_run_at)) < limits::lost_end_wait_ms;
     if (!comes || !forks_.is_withheld(s, ids_.id())) return std::nullopt;
-    return error{errc::outdated, "it lost the end of its log, and gives its state when that came "
-                                 "back, or nothing came for " +
+    return error{errc::outdated, "it lost the end of its log, and sends its state once it has "
+                                 "recovered that, or has received nothing for " +
                                      std::to_string(limits::lost_end_wait_ms / 1000) + " s"};
 }
 

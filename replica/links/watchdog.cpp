@@ -77,7 +77,7 @@ void watchdog::tick() {
     }
     for (const auto& [id, why] : lost) teardown_.drop(id, why, false);
     for (session_id id : taking_nothing) {
-        error why{errc::over_limit, "nothing of what was sent was taken for " +
+        error why{errc::over_limit, "the peer accepted none of the data that was sent for " +
                                         std::to_string(limits::stall_ms_max / 1000) + " s"};
         step_.ask(close_link{id, notice_message{why.code, why.detail, true}});
         teardown_.forget(id, why);

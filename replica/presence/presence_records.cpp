@@ -81,7 +81,7 @@ result<presence_step> read_presence_step(byte_view content) {
     for (std::size_t left = in.count(2); left > 0 && in.good(); --left) {
         std::string name(in.text(limits::presence_name_bytes_max));
         if (!out.entries.emplace(std::move(name), decode_value(in)).second)
-            in.reject("an entry that stands twice");
+            in.reject("a duplicate entry");
     }
     out.after = read_earlier_writes(in);
     if (!in.good()) return fail(errc::bad_message, in.problem());
@@ -141,7 +141,7 @@ std::shared_ptr<const published_message> encode_published(published_message what
 
 result<void> check_entries(const presence_entries& all) {
     if (all.size() > limits::presence_entries_max) {
-        return fail(errc::over_limit, "a member's presence has at most " +
+        return fail(errc::over_limit, "a member's presence may have at most " +
                                           std::to_string(limits::presence_entries_max) +
                                           " entries: remove one first");
     }
@@ -158,10 +158,10 @@ result<void> check_entries(const presence_entries& all) {
         size += name.size() + content.content_bytes();
     }
     if (size <= limits::presence_bytes_max) return {};
-    return fail(errc::over_limit, "a member's presence would have " + std::to_string(size) +
-                                      " bytes, limit " +
-                                      std::to_string(limits::presence_bytes_max) +
-                                      ": every step sends all of it. Keep large values in objects");
+    return fail(errc::over_limit,
+                "a member's presence would have " + std::to_string(size) + " bytes, limit " +
+                    std::to_string(limits::presence_bytes_max) +
+                    ": every update sends all of it. Keep large values in objects");
 }
 
 result<void> check_topic(std::string_view topic) { return check_label(topic, "the topic"); }

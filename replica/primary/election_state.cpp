@@ -31,8 +31,7 @@ primary_record election_state::primary() const { return read_primary(history_.ob
 result<void> election_state::write_primary(const primary_record& what, std::uint64_t wall_ms) {
     return changes_.make(wall_ms, [&]() -> result<void> {
         const primary_record there = read_primary(history_.state());
-        if (there.group > what.group)
-            return fail(errc::outdated, "a newer group of voters is there");
+        if (there.group > what.group) return fail(errc::outdated, "a newer group of voters exists");
         if (std::tie(there.group, there.at) >= std::tie(what.group, what.at)) return {};
         // Voters are linked by the list of members, so a cluster without a list gets one.
         auto done = registration_.write_catalogue(membership_.listed().exists

@@ -165,8 +165,8 @@ std::string group_bootstrap::describe_lacking(const std::vector<std::string>& si
         }
     }
     if (attempt_->own.again) {
-        return "nothing begins anew: all members that are linked have to consent, and these did "
-               "not: " +
+        return "the election is not bootstrapped again: all members that are linked have to "
+               "consent, and these did not: " +
                names + ". They may still hear a primary: see 'weft primary' there";
     }
     return "there is no primary: more than half of " + std::to_string(cluster_.electorate.size()) +

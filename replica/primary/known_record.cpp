@@ -59,7 +59,7 @@ void known_record::on_copied(record_copied& copied) {
     if (!copied.outcome) {
         copy_retry_at_ = context_.now().after_ms(copy_retry_ms);
         context_.log(severity::warning, "primary.not_told",
-                     "who the primary is cannot be written into the data: " +
+                     "the record of the primary cannot be written: " +
                          to_string(copied.outcome.error()));
         return;
     }

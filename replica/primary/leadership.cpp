@@ -195,7 +195,7 @@ void leadership::note_caught_up(primary_record& next) {
         how.missing = old_operation_.counter - here;
         context_.log(severity::warning, "primary.changes_missing",
                      std::to_string(how.missing) + " operations of '" + how.from + "' from " +
-                         to_string(how.missing_first) + " on are at nobody who is there");
+                         to_string(how.missing_first) + " on are at no reachable member");
     }
     catch_up_target_.reset();
 }
@@ -221,7 +221,7 @@ void leadership::consider_handover(const primary_record& next, const std::vector
         auto heir = heir_of(next, own->second.priority, load_, context_.now().ms_since(elected_at_),
                             others);
         if (heir)
-            begin_handover(name_of(*heir), "'" + self + "' gave it to who is preferred",
+            begin_handover(name_of(*heir), "'" + self + "' handed the role to a preferred member",
                            next.settings.stop_ms);
     } else if (!cluster_.members.empty() && !in_order.empty()) {
         begin_handover(name_of(in_order.front()), "'" + self + "' is an observer",

@@ -117,8 +117,8 @@ std::optional<result<void>> primary_callers::poll(pending_request& one) {
     return result<void>(
         fail(errc::timed_out,
              current.holder.empty()
-                 ? "nobody leads the voters who could do it: 'weft primary' "
-                   "says how many are there"
+                 ? "the voters have no leader that could do it: 'weft primary' shows how many are "
+                   "reachable"
                  : "'" + current.holder + "' has not done it in time; it may do it yet"));
 }
 

@@ -97,8 +97,8 @@ std::optional<log_event> primary_reporter::describe_change(const primary_status&
         return log_event{severity::warning, "primary.lost", "this replica is the primary no more"};
     const failover* how = fresh.past.empty() ? nullptr : &fresh.past.front();
     return log_event{severity::info, "primary.elected",
-                     "this replica is the primary, with token " + std::to_string(fresh.token) +
-                         ": " + fresh.why +
+                     "this replica is the primary, with fencing token " +
+                         std::to_string(fresh.token) + ": " + fresh.why +
                          (how != nullptr && how->missed_ms < how->elected_ms
                               ? " for " + std::to_string(how->elected_ms - how->missed_ms) + " ms"
                               : "")};

@@ -31,7 +31,7 @@ void audit_writer::write() {
         waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(lost));
         parts_.environment.events.on(
             {severity::error, "audit.lost",
-             std::to_string(lost) + " decisions never came to the audit trail"});
+             std::to_string(lost) + " decisions could not be written to the audit trail"});
     }
 }
 

@@ -9,8 +9,8 @@ result<void> back_pressure::wait_for_room(loop& run) {
     if (run.in_loop_thread()) {
         if (has_room(limits::unlogged_on_loop_bytes_max)) return {};
         return fail(errc::over_budget,
-                    "callbacks on the loop wrote more than waits for the log at most; return from "
-                    "them, and go on in a later one");
+                    "callbacks on the event loop have filled the buffer of unlogged writes; return "
+                    "from them, and go on in a later callback");
     }
     mutex_lock hold(mutex_);
     ++waiting_;

@@ -139,8 +139,7 @@ result<void> driver::may_wait() {
     if (!within && !*looping) return {};
     error why{
         errc::invalid_argument,
-        "waiting here would stop what is waited for: neither in a transaction nor on the loop; "
-        "give a function to call back"};
+        "waiting in a transaction or on the event loop would deadlock; pass a callback instead"};
     return fail(within ? refuse_inside(std::move(why)) : why);
 }
 

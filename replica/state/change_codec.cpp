@@ -61,7 +61,7 @@ operation_lead decode_escaped_lead(byte_reader& in) {
     out.type = in.varint();
     out.what = in.varint();
     out.fields = in.varint();
-    if (out.fits_one_byte()) in.reject("escape of an operation that needs none");
+    if (out.fits_one_byte()) in.reject("needless escape of an operation");
     return out;
 }
 

@@ -201,9 +201,9 @@ result<image_header> join_headers(const image_header& mine, const image_header& 
         if (known && at->counter == other.counter && at->last != other.last) {
             return fail(errc::dot_reused,
                         "operation " + to_string(dot{other.id, other.counter}) +
-                            " has another content in the state that came: two histories under one "
-                            "replica id. Remedy: 'weft reset --from MEMBER' on the side that is to "
-                            "give way");
+                            " has another content in the received state: two histories under one "
+                            "replica id. Remedy: 'weft reset --from MEMBER' on the side whose "
+                            "history is to be replaced");
         }
         if (known && at->counter >= other.counter) continue;
         out.floor.advance(other.id, other.counter);

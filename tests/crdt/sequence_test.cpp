@@ -229,8 +229,7 @@ BOOST_AUTO_TEST_CASE(positions_count_characters_or_utf16_units) {
     BOOST_TEST(t.str() == "a\xF0\x9F\x98\x80!|z");
     BOOST_TEST(t.erase(utf16(1), 2).has_value());
     BOOST_TEST(t.str() == "a!|z");
-    BOOST_TEST(t.insert(me, 5, "x").error().detail ==
-               "position 5 is behind the end, which is at 4");
+    BOOST_TEST(t.insert(me, 5, "x").error().detail == "position 5 is past the end, which is at 4");
     BOOST_TEST((t.erase(3, 2).error().code == errc::invalid_argument));
     BOOST_TEST((t.insert(me, 0, "\xFF").error().code == errc::invalid_argument));
 }

@@ -399,7 +399,7 @@ class Tokens(Guarded):
         url = re.sub(r"//[^:]+", "//127.0.0.1", re.search(r"https://\S+", b.ready).group(0))
         self.refused(run("keys", "--url", url, "--token-file", file), NO_NODE, "another key")
         self.refused(run("keys", "--url", "https://127.0.0.1:1", "--token-file", file), NO_NODE, "--http")
-        self.refused(run("keys", "--url", url, "--token-file", os.devnull), DATA, "no token in it")
+        self.refused(run("keys", "--url", url, "--token-file", os.devnull), DATA, "no access token in it")
 
 
 if __name__ == "__main__":

@@ -190,7 +190,7 @@ class Words(Case):
 
     def test_one_grammar_for_times(self):
         self.a.do("set", "k", "1", "--timeout", "1m 30s")
-        self.assertNotIn("is no time", self.a.weft("revert", "k", "--to", "1h 30m", "--dry-run").err)
+        self.assertNotIn("is not a valid time", self.a.weft("revert", "k", "--to", "1h 30m", "--dry-run").err)
         self.assertEqual(run("help", "area", "remove").out, run("area", "remove", "--help").out)
 
     def test_bytes_come_back(self):

@@ -473,9 +473,9 @@ class Reverts(Archiving):
         a.do("incr", "stock", "5")
         self.refused(a.weft("revert", "stock", "--to", moment), DATA, "bounded_counter 'stock'")
         self.refused(a.weft("revert", "stock", "--to", "300d"), DATA, "--archive")
-        self.refused(a.weft("revert", "stock"), DATA, "to which moment")
+        self.refused(a.weft("revert", "stock"), DATA, "the moment to go back to is missing")
         self.refused(a.weft("revert", "stocks", "--to", moment), DATA, "no such key")
-        self.refused(a.weft("revert", "stock", "--to", "2099-01-01T00:00:00Z"), DATA, "yet to come")
+        self.refused(a.weft("revert", "stock", "--to", "2099-01-01T00:00:00Z"), DATA, "is in the future")
         self.refused(a.weft("revert", "--forget"), DATA, "no revert")
         self.refused(a.weft("revert", "--all", "stock", "--to", moment), USAGE)
 

@@ -218,7 +218,7 @@ class Stalled(Case):
         lines.write_text("".join(json.dumps({"id": n, "text": f"{n:01000}"}) + "\n" for n in range(20_000)))
         a.do("import", str(lines))  # far more than one link may have on its way
         self.assertLess(a.status()["sending_bytes"], 2 << 20)
-        eventually("dropped", lambda: "nothing of what was sent was taken for 30 s" in a.events())
+        eventually("dropped", lambda: "the peer accepted none of the data that was sent for 30 s" in a.events())
         proxy.deaf.clear()
         self.converged(a, b)
 
@@ -423,7 +423,7 @@ class OneRequest(Case):
 
     def test_numbers_at_the_edge(self):
         self.assertEqual(self.node.ops({"op": "incr", "key": "n"}, query=f"?timeout_ms={2**63 - 1}")[0], 200)
-        self.refuses(400, "after_s is at most", "POST", f"/v1/stop?after_s={2**63 - 1}")
+        self.refuses(400, "after_s must be at most", "POST", f"/v1/stop?after_s={2**63 - 1}")
         status, body = self.node.http("POST", "/v1/topology", json.dumps({"kind": "tree", "redundancy": 2**32 - 1}))
         self.assertEqual(status, 200, body)
         bounded = {"weft": 1, "key": "b", "type": "bounded_counter", "at_least": -2**62}

@@ -36,7 +36,7 @@ class Deletions(Case):
         self.assertEqual(outcome.returncode, DATA)
         self.assertIn("3 keys deleted", outcome.out)
         self.assertIn("'nothing'", outcome.err)
-        self.assertIn("never removed", outcome.err)
+        self.assertIn("cannot be removed", outcome.err)
         self.assertEqual(self.a.do("keys", "tmp:", "--count"), "2497")
         told = json.loads(self.a.do("delete", "tmp:4", "tmp:5", "--json"))
         self.assertEqual((told["keys"], told["changes"], told["refused"]), (2, 1, []))
@@ -124,7 +124,7 @@ class Reverts(Case):
         told = self.a.do("revert", "--change", self.accident)
         self.assertRegex(told, r"a +deleted .* 6 +1\n")
         self.assertRegex(told, r"b +wrote ")
-        self.assertIn("look again as without that change", told)
+        self.assertIn("look again as they would without that change", told)
         self.expect_all_there()
         self.assertIn("nothing to do", self.a.do("revert", "--change", self.accident, "order:0", "--yes"))
 

@@ -333,7 +333,7 @@ class Settling(Pair):
             self.assertEqual(len(self.trail(self.a, "--replica", writer)), 2, writer)
         self.assertEqual(self.trail(self.a, "--replica", "rome"), [])
         for time in ("yesterday", "2026-02-30T00:00:00Z", "2026-01-01T24:00:00Z"):
-            self.refused(self.a.weft("audit", "--since", time), USAGE, "is no time")
+            self.refused(self.a.weft("audit", "--since", time), USAGE, "is not a valid time")
 
     def test_what_others_wrote_makes_no_line_of_its_own(self):
         key = "k\x1b[2J\u009b1m\u202e\0"
@@ -397,7 +397,7 @@ class Configuration(Case):
         for text, line, why in [("nmae = 1", 1, "no option 'nmae'; did you mean 'name'? There are: advertise"),
                                 ("\nname = 5", 2, "text in quotes"),
                                 ('\n\n[[rule]]\nresolve = "coin"', 4, "no strategy 'coin'; there are"),
-                                ('[[rule]]\nkey = "a*b"', 1, "a star stands at the end"),
+                                ('[[rule]]\nkey = "a*b"', 1, "'*' is allowed only at the end"),
                                 ("[[rule]]\nsize = 1", 2, "no part of a rule 'size'"),
                                 ("[[rule]]\nreslove = 1", 2, "did you mean 'resolve'?"),
                                 ('[[rule]]\nresolve = "dominanec"', 2, "did you mean 'dominance'?"),
@@ -407,7 +407,7 @@ class Configuration(Case):
                                 ("audit_days = 0", 1, "a whole number from 1 to 36500"),
                                 ("audit_bytes_max = 10", 1, "a whole number from 2097152 to"),
                                 ('[[rule]]\ntype = "set"', 1, "rules are for register and mv_register"),
-                                ("log_bytes_max = -1", 1, "a whole number"), ("name =", 1, "no TOML")]:
+                                ("log_bytes_max = -1", 1, "a whole number"), ("name =", 1, "invalid TOML")]:
             outcome = run("serve", "--dir", self.place / "a", "--config", self.config(text))
             self.assertEqual(outcome.returncode, USAGE, text)
             self.assertIn(f"weft.toml:{line}: ", outcome.err, text)

@@ -81,7 +81,7 @@ class Names(Doors):
                 self.assertEqual((status, answer["error"]["code"]), (403, "forbidden"))
                 self.assertIn(f"open {self.http} on it", answer["error"]["detail"])
                 self.assertIn("--http-name", answer["error"]["detail"])
-                self.assertEqual("names no host" in answer["error"]["detail"], host == "")
+                self.assertEqual("has no Host header" in answer["error"]["detail"], host == "")
 
     def test_a_proxy_passes_on_a_name_that_the_node_was_told(self):
         config = self.place / "weft.toml"
@@ -95,7 +95,7 @@ class Names(Doors):
                     self.assertEqual(status_of(ask(node.http_url, header("GET", "/v1/status", Host=name))), 200)
             self.assertEqual(status_of(ask(node.http_url, header("GET", "/v1/status", Host="x.example"))), 403)
         outcome = run("serve", "--dir", self.place / "x", "--http-name", "https://weft.example.com")
-        self.refused(outcome, USAGE, "--http-name", "give it alone")
+        self.refused(outcome, USAGE, "--http-name", "give only the name")
         self.refused(run("serve", "--dir", self.place / "x", "--http", "127.0.0.1:99999999999"), USAGE, "99999999999")
 
     def test_a_token_is_enough_under_any_name(self):
@@ -238,7 +238,8 @@ class Packed(Doors):
             self.assertEqual(status_of(answer), 415)
             self.assertIn(b"Accept-Encoding: gzip\r\n", answer)
         packed = gzip.compress(self.lines)
-        for body, why in ((self.lines, "no gzip"), (packed + b"more", "no gzip"), (packed[:-9], "in the middle")):
+        for body, why in ((self.lines, "not valid gzip"), (packed + b"more", "not valid gzip"),
+                          (packed[:-9], "in the middle")):
             status, answer = self.imports(body)
             self.assertEqual(status, 400)
             self.assertIn(why, answer["error"]["detail"])

@@ -53,7 +53,7 @@ class Shown(Case):
         self.assertEqual(a.weft("health", "--strict").returncode, DATA)
         b = Node(self, "b", "--http", "127.0.0.1:0")
         self.assertEqual(b.status()["listen_missing"], [])
-        eventually("all is well", lambda: re.search("listen +pass +it is well", b.do("health")))
+        eventually("all is well", lambda: re.search("listen +pass +the check passed", b.do("health")))
 
 
 class OwnUrl(Case):

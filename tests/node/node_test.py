@@ -203,11 +203,12 @@ class Commands(Case):
         self.node.do("incr", "n", "5")
         self.assertRegex(self.node.do("snapshot"), r"^snapshot at log run 1, \d+ bytes$")
         status = self.node.status()
-        self.assertEqual([(one["log_run"], one["why"]) for one in status["snapshots"]], [(1, "what a start reads")])
+        self.assertEqual([(one["log_run"], one["why"]) for one in status["snapshots"]],
+                         [(1, "the next start reads it")])
         [held] = status["log_held"]
         self.assertEqual((held["first_run"], held["end_run"], held["bytes"]), (0, 1, status["log_bytes"]))
         self.assertIn(f"log runs 0 to 1, {held['bytes']} B: until there are two snapshots", self.node.do("status"))
-        self.assertRegex(self.node.do("status"), r"snapshot at log run 1, \d+ B: what a start reads")
+        self.assertRegex(self.node.do("status"), r"snapshot at log run 1, \d+ B: the next start reads it")
         self.assertFalse(status["snapshot_under_way"])
         self.assertEqual(status["snapshot_bytes_written"], 0)
         self.node.do("incr", "n")
@@ -591,7 +592,7 @@ class Import(Case):
         for line, options in [(b'{"id":1,"tags":[["d"]]}', ()), (b'{"id":2,"x":[["d"]]}', ("--arrays", "set"))]:
             outcome = self.node.weft("import", "-", *options, stdin=line)
             self.assertEqual(outcome.returncode, DATA)
-            self.assertIn("a set holds no arrays", outcome.err)
+            self.assertIn("a set cannot hold arrays", outcome.err)
         outcome = self.node.weft("import", "-", "--arrays", "set", stdin=b'{"id":1,"more":["d"]}')
         self.assertEqual(outcome.returncode, DATA)
         self.assertIn("'more' holds a register, and a set<string> is written; delete what is there first", outcome.err)
@@ -770,7 +771,7 @@ class Damage(Case):
         plan = run(*repair, "--dry-run")
         self.assertEqual(plan.returncode, DATA, plan.err)
         self.assertRegex(plan.out, rf"{log}: damaged at byte \d+: ")
-        lost = re.search(rf"operations {before}:(\d+) to 25 of this replica are lost but for what a peer has",
+        lost = re.search(rf"operations {before}:(\d+) to 25 of this replica are lost, unless a peer has",
                          plan.out)
         self.assertTrue(lost, plan.out)
         self.assertEqual((log.read_bytes(), self.names(b)), (damaged, there))

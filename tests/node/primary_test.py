@@ -209,7 +209,7 @@ class Programs(Electing):
         waiting = subprocess.Popen([WEFT, "primary", "run", "--dir", a.dir, "--", "sh", "-c", "exit 7"],
                                    stderr=subprocess.PIPE, text=True, env=clean_environment())
         self.assertIn("no node answers", waiting.stderr.readline())
-        self.assertIn("waits for that node", waiting.stderr.readline())
+        self.assertIn("waiting for that node", waiting.stderr.readline())
         a.start()
         self.assertEqual(waiting.wait(timeout=30), 7)
         waiting.stderr.close()
@@ -489,7 +489,7 @@ name = "third"
 weft = "set third ${{what}}"
 after = {{ weft = "get third" }}
 ''')
-        self.refused(b.weft("dr run", book), DATA, "what is 'what'?", "--set what=")
+        self.refused(b.weft("dr run", book), DATA, "the variable 'what' has no value", "--set what=")
         self.assertIn("echo first x", b.do("dr run", book, "--set", "what=x", "--dry-run"))
         asks = threading.Thread(target=lambda: b.weft("dr run", book, "--set", "what=x"))
         asks.start()

@@ -87,7 +87,8 @@ class OneMember(Case):
         self.assertEqual(b.client().all([["incr", "n"], ["get", "n"], ["incr", "n"]]), [1, b"1", 2])
         b.kill()
         self.assertEqual(b.start().value("n", "--area", "shop"), 2)
-        for options, why in ((["--redis-ack", "soon"], "--redis-ack is"), (["--redis-area", "redis:2"], "database 2")):
+        for options, why in ((["--redis-ack", "soon"], "--redis-ack must be"),
+                             (["--redis-area", "redis:2"], "database 2")):
             self.assertIn(why, run("serve", "--dir", self.place / "c", "--redis", "127.0.0.1:0", *options).err)
 
     def test_a_site_whose_area_has_not_come(self):

@@ -215,7 +215,7 @@ class Configured(Case):
     def test_what_a_restart_would_refuse_is_refused_at_once(self):
         self.config.write_text("")
         a = Node(self, "a", "--config", self.config)
-        for text, why in (('http_name = "https://x"', "no name of a host"),
+        for text, why in (('http_name = "https://x"', "invalid host name"),
                           ('listen = "tcp://0.0.0.0:0"', "can be reached from other machines")):
             self.config.write_text(text)
             self.refused(a.weft("reload"), DATA, why)

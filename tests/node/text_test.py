@@ -39,7 +39,7 @@ class Texts(Case):
         self.assertEqual(self.node.value("todo"), ["eggs", "[1,2]", [1, 2]])
         self.node.do("set", "todo", "--json", '["eggs","milk"]')
         self.assertEqual(self.node.value("todo"), ["eggs", "milk"])
-        for words, status, why in ((["remove", "todo", "--at", "2"], DATA, "behind the end"),
+        for words, status, why in ((["remove", "todo", "--at", "2"], DATA, "past the end"),
                                    (["remove", "todo"], USAGE, "--at N"),
                                    (["insert", "todo", "x", "--at", "-1"], USAGE, "--at"),
                                    (["set", "todo", "milk"], DATA, "is a list")):
@@ -65,9 +65,9 @@ class Texts(Case):
         self.node.do("insert", "todo", "x", "--at", "0")
         self.node.do("delete", "todo", "--field", "0")
         self.assertEqual(self.node.value("todo"), wanted)
-        for words, why in ((["put", "todo", "a", "1", "--field", "1"], "is a value: nothing lies below it"),
+        for words, why in ((["put", "todo", "a", "1", "--field", "1"], "is a value: it has no fields or elements"),
                            (["put", "todo", "x", "1"], "a position, counted from 0"),
-                           (["put", "todo", "9", "1"], "behind the end"),
+                           (["put", "todo", "9", "1"], "past the end"),
                            (["incr", "todo", "--field", "1"], "is a value"),
                            (["insert", "todo", "x", "--as", "map"], "'x'")):
             outcome = self.node.weft(*words)
@@ -114,7 +114,7 @@ class Texts(Case):
         self.node.do("insert", "list", "5")
         self.assertEqual(self.node.do("get", "list", "--field", "1"), "5")
         self.assertEqual(self.node.do("get", "list", "--field", "0"), "a")
-        self.assertIn("behind the end", self.node.weft("get", "list", "--field", "2").err)
+        self.assertIn("past the end", self.node.weft("get", "list", "--field", "2").err)
         self.assertIn("no object", self.node.weft("get", "page", "--field", "none").err)
 
     def test_long_lists_and_much_formatting_are_imported_and_come_back(self):
@@ -159,7 +159,7 @@ class Texts(Case):
         self.assertEqual(self.node.do("convert", "note", "--type", "text"), "1 converted")
         self.assertEqual(self.node.value("tags"), ["a", ["b"], {"c": 1}])
         outcome = self.node.weft("edit", "tags")
-        self.assertIn("is a list, no text", outcome.err)
+        self.assertIn("is a list, not a text", outcome.err)
         exported = self.node.do("export")
         formatted = {"weft": 1, "key": "rich", "type": "text", "parts": [
             {"text": "plain "}, {"text": "bold", "attributes": {"bold": True}}, {"embedded": {"image": "cat.png"}}]}

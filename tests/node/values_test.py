@@ -47,7 +47,7 @@ class Numbers(Values):
 
     def test_what_is_no_number_is_refused_with_the_cause(self):
         self.do("set", "name", "Ada")
-        self.refused(self.node.weft("incr", "name"), DATA, "kind string", "set it to one first")
+        self.refused(self.node.weft("incr", "name"), DATA, "kind string", "set it to a number first")
         self.do("incr", "visits")
         self.refused(self.node.weft("incr", "visits", "0.5"), DATA, "counter", "a register takes fractions")
         for wrong in ("1,5", "nan", "1e999", "five"):

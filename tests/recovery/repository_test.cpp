@@ -314,7 +314,7 @@ BOOST_AUTO_TEST_CASE(the_clock_of_a_bucket_counts) {
     BOOST_REQUIRE(there.has_value());
     auto gone = expire(in.store(), one_day, 1, *there + one_day * 5 * 365, false);
     BOOST_REQUIRE(gone.has_value());
-    BOOST_TEST(gone->doubt.find("which counts") != std::string::npos);
+    BOOST_TEST(gone->doubt.find("the archive's clock is used") != std::string::npos);
     BOOST_TEST(expire(in.store(), one_day, 1, *there, false)->doubt == "");
 }
 

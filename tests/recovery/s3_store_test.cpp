@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_service_that_falls_silent_is_given_up) {
     auto store = bucket.open(300);
     bucket.server.fail_next("GET", faults(4, s3_fault::silence));
     std::string text = refusal_of(store->get("a", 0, 1), errc::unreachable);
-    BOOST_TEST(says(text, "nothing moved for 300 ms, at the last of 4 tries"));
+    BOOST_TEST(says(text, "no data was transferred for 300 ms, at the last of 4 tries"));
 }
 
 // A busy machine may be silent for longer than the test allows. Then the answer comes at a second try, and
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(parts_that_cannot_be_removed_are_told_of) {
     bucket.server.fail_next("PUT", {s3_fault::refused});
     bucket.server.fail_next("DELETE", {s3_fault::refused});
     std::string text = refusal_of(store->put("a", large_object()));
-    BOOST_TEST(says(text, "the credentials need the right s3:PutObject"));
+    BOOST_TEST(says(text, "the credentials need the permission s3:PutObject"));
     BOOST_TEST(says(text, "the parts that were sent stay"));
     BOOST_TEST(bucket.server.unfinished_uploads() == 1U);
 }
@@ -203,9 +203,9 @@ BOOST_AUTO_TEST_CASE(each_refusal_names_its_remedy) {
     auto store = bucket.open();
     bucket.server.fail_next("GET", {s3_fault::refused, s3_fault::refused});
     bucket.server.fail_next("DELETE", {s3_fault::refused});
-    BOOST_TEST(says(refusal_of(store->get("a", 0, 1)), "need the right s3:GetObject"));
-    BOOST_TEST(says(refusal_of(store->list("")), "need the right s3:ListBucket"));
-    BOOST_TEST(says(refusal_of(store->remove("a")), "need the right s3:DeleteObject"));
+    BOOST_TEST(says(refusal_of(store->get("a", 0, 1)), "need the permission s3:GetObject"));
+    BOOST_TEST(says(refusal_of(store->list("")), "need the permission s3:ListBucket"));
+    BOOST_TEST(says(refusal_of(store->remove("a")), "need the permission s3:DeleteObject"));
 }
 
 BOOST_AUTO_TEST_CASE(a_wrong_clock_is_corrected_by_that_of_the_service) {
@@ -282,7 +282,7 @@ BOOST_AUTO_TEST_CASE(an_object_in_deep_storage_is_told_from_a_missing_right) {
     BOOST_TEST(says(text, "a rule of the bucket moved it to deep storage (GLACIER)"));
     BOOST_TEST(says(text, "restore-object --bucket bucket --key members/all/a "));
     BOOST_TEST(says(text, "let the rule leave out s3://bucket/members/all/"));
-    BOOST_TEST(text.find("need the right") == std::string::npos);
+    BOOST_TEST(text.find("need the permission") == std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(what_a_call_waits_for_is_told) {

@@ -129,15 +129,16 @@ BOOST_AUTO_TEST_CASE(what_cannot_be_meant_is_refused) {
         return made ? std::string("good") : to_string(made.error());
     };
     BOOST_TEST(why({with("a*b")}) ==
-               "invalid_argument: rule 'a*b: max': a star stands at the end of a key only");
-    BOOST_TEST(why({with("a", "na*")}) ==
-               "invalid_argument: rule 'a field na*: max': a star stands at the end of a key only; "
-               "name each field in a rule of its own");
+               "invalid_argument: rule 'a*b: max': '*' is allowed only at the end of a key");
+    BOOST_TEST(
+        why({with("a", "na*")}) ==
+        "invalid_argument: rule 'a field na*: max': '*' is allowed only at the end of a key; "
+        "name each field in a rule of its own");
     BOOST_TEST(why({with("", "", type_kind::counter)}) ==
-               "invalid_argument: rule '* type counter: max': counter settles by itself; it may "
-               "have bounds only");
+               "invalid_argument: rule '* type counter: max': counter merges without conflicts; "
+               "its rule may have bounds only");
     BOOST_TEST(why({with("", "", type_kind::map)}) ==
-               "invalid_argument: rule '* type map: max': map settles by itself; rules are "
+               "invalid_argument: rule '* type map: max': map merges without conflicts; rules are "
                "for register and mv_register");
     rule bounded{"n", {}, type_kind::counter, {}};
     bounded.min = value(5);
@@ -145,9 +146,9 @@ BOOST_AUTO_TEST_CASE(what_cannot_be_meant_is_refused) {
     bounded.max = value(4.5);
     BOOST_TEST(why({bounded}).find("min is above max") != std::string::npos);
     bounded.max = value("much");
-    BOOST_TEST(why({bounded}).find("a bound is a number") != std::string::npos);
+    BOOST_TEST(why({bounded}).find("a bound must be a number") != std::string::npos);
     BOOST_TEST(why({with("a", "", {}, "max"), with("b"), with("a", "", {}, "min")}) ==
-               "invalid_argument: rules 'a: max' and 'a: min' apply to the same: keep one");
+               "invalid_argument: rules 'a: max' and 'a: min' apply to the same objects: keep one");
     BOOST_TEST(why({with(""), with("*")}).find("apply to the same") != std::string::npos);
     BOOST_TEST(why({with(std::string(limits::key_bytes_max + 1, 'k'))}).starts_with("invalid"));
     BOOST_TEST(why({with("\xFF")}).starts_with("invalid"));

@@ -287,7 +287,7 @@ BOOST_AUTO_TEST_CASE(a_fold_of_kinds_that_do_not_mix_is_an_error_and_the_next_is
     BOOST_TEST(!alone.read);
     BOOST_TEST(alone.strategy == "manual");
     BOOST_TEST((alone.failed.at(0).code == errc::wrong_type));
-    BOOST_TEST(alone.failed.at(0).detail == "sum: it cannot fold int and string");
+    BOOST_TEST(alone.failed.at(0).detail == "sum: it cannot combine values of kind int and string");
     auto made = resolver({fold_max(), last_writer_wins()}).resolve(between(mixed));
     BOOST_TEST((read(made) == std::vector{value("a")}));
     BOOST_TEST(made.strategy == "last_writer_wins");

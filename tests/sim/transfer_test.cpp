@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(the_log_is_held_until_there_is_a_snapshot_to_fall_back_on_a
     BOOST_TEST(after.log_held[0].why == "what follows the oldest snapshot");
     BOOST_TEST(after.log_held[0].first > 0U);
     BOOST_TEST(after.snapshots[0].why == "to fall back on if the newest is damaged");
-    BOOST_TEST(after.snapshots[1].why == "what a start reads");
+    BOOST_TEST(after.snapshots[1].why == "the next start reads it");
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_without_its_disk_gets_the_state) {

@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(two_secrets_and_two_schemes_are_told_apart) {
     auto wss = make_wss_transport(rig.run, arriving, ours, &events);
     {
         said both = meeting(rig, *tls, *tcp, events, "tcp"); // waits for a greeting, as members do
-        check_contains(both.there, "a member that dials tcp: waits, too");
+        check_contains(both.there, "a member that dials tcp: by mistake");
         check_contains(both.here, "speaks TLS");
     }
     events.all.clear();
@@ -326,7 +326,7 @@ BOOST_AUTO_TEST_CASE(files_are_read_as_people_save_them) {
           {{.secret = here / "one.pem"}, "--tls-cert"},
           {{.cert = here / "plain"}, "it is not PEM"},
           {{.cert = here / "one.pem", .key = here / "two.pem"}, "give the key of this certificate"},
-          {{.secret = here / "plain", .cert = here / "one.pem"}, "by one of them"}}) {
+          {{.secret = here / "plain", .cert = here / "one.pem"}, "use only one of them"}}) {
         auto loaded = tls_keys::load(each.files, [](const auto&) {});
         BOOST_REQUIRE(!loaded);
         check_contains(loaded.error().detail, each.told);

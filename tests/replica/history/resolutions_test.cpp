@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(of_a_clash_with_a_bounded_counter_that_is_what_can_be_taken
     };
     auto refused = p.a.tries(takes(seen.siblings.front()));
     BOOST_REQUIRE(!refused);
-    BOOST_TEST(refused.error().detail.find("never removed") != std::string::npos);
+    BOOST_TEST(refused.error().detail.find("cannot be removed") != std::string::npos);
     p.a.writes(takes(seen.siblings.back()));
     p.sync();
     BOOST_TEST(p.b.all().empty());
@@ -535,15 +535,19 @@ BOOST_AUTO_TEST_CASE(what_settles_a_conflict_lies_within_the_bound) {
         return done ? std::string("settled") : to_string(done.error());
     };
     BOOST_TEST(refused(0, {.content = -1}) ==
-               "invalid_argument: grow_counter 'grows' is never below 0");
-    BOOST_TEST(refused(0, {.content = 11}) ==
-               "bound_exceeded: grow_counter 'grows' cannot be settled so: 11 is above 10");
-    BOOST_TEST(refused(1, {.content = 99}) ==
-               "bound_exceeded: mv_register 'places' cannot be settled so: 99 is above 10");
-    BOOST_TEST(refused(1, {.take = all[1].what.siblings.front().at}) ==
-               "bound_exceeded: mv_register 'places' cannot be settled so: 20 is above 10");
-    BOOST_TEST(refused(2, {.content = 400}) ==
-               "bound_exceeded: counter 'seats' cannot be settled so: 400 is above 100");
+               "invalid_argument: grow_counter 'grows' cannot be below 0");
+    BOOST_TEST(
+        refused(0, {.content = 11}) ==
+        "bound_exceeded: grow_counter 'grows' cannot be settled with that value: 11 is above 10");
+    BOOST_TEST(
+        refused(1, {.content = 99}) ==
+        "bound_exceeded: mv_register 'places' cannot be settled with that value: 99 is above 10");
+    BOOST_TEST(
+        refused(1, {.take = all[1].what.siblings.front().at}) ==
+        "bound_exceeded: mv_register 'places' cannot be settled with that value: 20 is above 10");
+    BOOST_TEST(
+        refused(2, {.content = 400}) ==
+        "bound_exceeded: counter 'seats' cannot be settled with that value: 400 is above 100");
     BOOST_TEST(p.a.all().size() == 3);
     BOOST_TEST(refused(1, {.take = all[1].what.siblings.back().at}) == "settled");
     BOOST_TEST(refused(2, {.content = 100}) == "settled");

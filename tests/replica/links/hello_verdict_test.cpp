@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_hello_is_taken_or_refused_with_its_reason) {
         {"a certificate without names", [](said_hello& s) { s.on.certified = certificate{}; },
          errc::invalid_argument, "is for no name"},
         {"a floor above its vector", [](said_hello& s) { s.hello.floor.set(replica_id{30}, 1); },
-         errc::bad_message, "its own floor"},
+         errc::bad_message, "its floor is ahead"},
         {"another name of the cluster", [](said_hello& s) { s.hello.cluster = "other"; },
          errc::wrong_cluster, "cluster 'other'"},
         {"the same list", [](said_hello& s) { s.hello.cluster_id = 5; }},
