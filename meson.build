@@ -27,6 +27,7 @@ endforeach
 
 if meson.get_compiler('cpp').get_id() == 'clang' # std::stable_sort of GCC's library uses what that library deprecates
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
+  add_project_arguments('-Wthread-safety', language: 'cpp') # base/thread_safety.hpp
 endif
 
 if get_option('b_sanitize') != 'none' # reports name functions and lines; more takes a fifth of the compilation
@@ -45,8 +46,10 @@ endif
 if get_option('b_sanitize') == 'thread' and meson.get_compiler('cpp').get_id() == 'gcc'
   add_project_arguments('-Wno-tsan', language: 'cpp')
 endif
-# What does little work of its own is compiled without optimization in the test build: that halves its time.
-without_work = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
+# A build of `./dev test`, with sanitizers or plain: its time counts.
+for_dev_test = get_option('b_sanitize') != 'none' or get_option('optimization') == '1'
+# There, what does little work of its own is compiled without optimization: that halves its time.
+without_work = for_dev_test ? ['optimization=0'] : []
 
 # Meson builds for debugging where a program names no build type. A subproject would then be many times slower.
 fast = []

@@ -80,7 +80,7 @@ public:
                 hold.push_back(areas[(3 * i + k) % areas.size()]);
             gateways_.push_back(join(place_, "gw" + std::to_string(i), "inproc:office", hold));
             for (const std::string& name : hold) {
-                must(gateways_.back()->wait_until_here(name));
+                must(gateways_.back()->wait_until_synced(name));
                 held_.push_back(must(gateways_.back()->open_area(name)));
             }
         }
@@ -260,7 +260,7 @@ void take_area(benchmark::State& state) {
             auto gateway = join(office.place, "gw", office.url, {""});
             auto began = bench::clock::now();
             must(gateway->hold(site(0)));
-            must(gateway->wait_until_here(site(0), 600'000));
+            must(gateway->wait_until_synced(site(0), 600'000));
             if (!has_key(*must(gateway->open_area(site(0))), bench::key(objects - 1)))
                 std::_Exit(1);
             return figures{bench::seconds_since(began)};

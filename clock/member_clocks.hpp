@@ -52,6 +52,7 @@ struct clock_report {
 //   cost   O(members linked here) for each report
 class member_clocks {
 public:
+    // Takes what a linked member reported of clocks. `wall_ms` and `now` are this replica's.
     void hear(const std::string& member, const clock_report& heard, std::uint64_t wall_ms,
               instant now);
     void forget(const std::string& member); // its link ended

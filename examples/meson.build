@@ -1,24 +1,25 @@
 # One idea each, whole programs; tests/examples/examples_test.py runs them and reads what they print.
 example_programs = []
 foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'places', 'simulated']
-  example_programs += executable('example_' + name, name + '.cpp', dependencies: weft, install: false)
+  example_programs += executable('example_' + name, name + '.cpp', dependencies: weft, override_options: without_work)
 endforeach
 
 example_programs += executable('example_compare', 'topologies/compare.cpp',
-  dependencies: weft, include_directories: root, install: false)
+  dependencies: weft, include_directories: root, override_options: without_work)
 
-example_programs += executable('example_sites', 'sites/office.cpp', dependencies: weft, install: false)
+example_programs += executable('example_sites', 'sites/office.cpp', dependencies: weft, override_options: without_work)
 
-example_programs += executable('example_robots', 'robots/robots.cpp', dependencies: weft, install: false)
+example_programs += executable('example_robots', 'robots/robots.cpp',
+  dependencies: weft, override_options: without_work)
 
-example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, install: false)
+example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, override_options: without_work)
 
 # The program of the README, as it stands there but for the directory of its data.
 example_programs += executable('example_readme',
   custom_target('readme_cpp',
     command: [import('python').find_installation('python3'), files('readme.py'), '@INPUT@', '@OUTPUT@'],
     input: '../README.md', output: 'readme.cpp', depend_files: files('readme.py')),
-  dependencies: weft, install: false)
+  dependencies: weft, override_options: without_work)
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

@@ -27,7 +27,7 @@ namespace weft {
 namespace json = boost::json;
 
 int complain(const error& why) {
-    say_error("weft: " + to_string(why));
+    print_error("weft: " + to_string(why));
     return why.code == errc::unreachable ? no_node : data_problem;
 }
 
@@ -108,7 +108,7 @@ result<json::value> value_from_args(const std::optional<std::string>& argument,
     if (how.as_string) return json::string(text);
     if (!how.as_json) {
         if (value::of_json(text)) // an array or object
-            say_error("weft: kept as text; --json keeps it as an array or object");
+            print_error("weft: kept as text; --json keeps it as an array or object");
         return scalar_from_text(text);
     }
     if (!value::of_json(text)) { // a scalar, or wrong
@@ -210,7 +210,7 @@ bool note_missing_area(client& node, const std::string& area) {
     // A partial member refuses an area that it does not hold, and says so itself.
     is_missing = is_missing && node.ask("GET", target_of({"areas", area}));
     if (is_missing)
-        say_error("weft: note: there is no area '" + area + "'; 'weft areas' lists them");
+        print_error("weft: note: there is no area '" + area + "'; 'weft areas' lists them");
     node.use_area(area);
     return is_missing;
 }
@@ -218,7 +218,7 @@ bool note_missing_area(client& node, const std::string& area) {
 void warn_if_state_is_awaited(client& node, const std::string& area) {
     note_missing_area(node, area);
     if (auto here = check_state_is_here(node, area); !here)
-        say_error("weft: warning: " + here.error().detail);
+        print_error("weft: warning: " + here.error().detail);
 }
 
 std::string area_option(const std::string& area) {
@@ -280,7 +280,7 @@ int run_operation(const write_options& to, std::string_view op, json::object ope
     return outcome ? done : complain(outcome.error());
 }
 
-int follow(client& node, std::string_view target) { return follow(node, target, say_content); }
+int follow(client& node, std::string_view target) { return follow(node, target, print_content); }
 
 int follow(client& node, std::string_view target,
            const std::function<void(std::string_view line)>& print) {
@@ -297,7 +297,7 @@ int follow(client& node, std::string_view target,
         }
         dropped = line.starts_with(R"({"error":)");
         if (dropped) {
-            say_error(line);
+            print_error(line);
         } else {
             print(line);
             flush_output();

@@ -74,7 +74,7 @@ public:
         args_after_dashes_ =
             static_cast<std::size_t>(std::max<std::ptrdiff_t>(argv + count - dashes - 1, 0));
         if (auto configured = read_config(count, argv); !configured) {
-            say_error("weft serve: " + configured.error().detail);
+            print_error("weft serve: " + configured.error().detail);
             return 1;
         }
         try {
@@ -103,8 +103,8 @@ public:
             } else if (dynamic_cast<const CLI::ExtrasError*>(&wrong) != nullptr) {
                 problem = unknown_option({argv + 2, argv + count}).value_or(problem);
             }
-            say_error(where + ": " + problem);
-            say_error("see '" + where + " --help'");
+            print_error(where + ": " + problem);
+            print_error("see '" + where + " --help'");
             return 1;
         }
         return make_();

@@ -32,7 +32,7 @@ void output_lost::explain() const {
         std::signal(SIGPIPE, SIG_DFL);
         std::raise(SIGPIPE);
     }
-    say_error("weft: " + std::string(what()) + "; a change that the command made stays made");
+    print_error("weft: " + std::string(what()) + "; a change that the command made stays made");
 }
 
 void flush_output() {
@@ -47,16 +47,16 @@ bool confirm(std::string_view question) {
     return answer[0] == 'y' || answer[0] == 'Y';
 }
 
-void say_as_is(std::string_view text) {
+void print_raw(std::string_view text) {
     if (!write_line(stdout, std::string(text))) throw output_lost(errno);
 }
 
-void say(std::string_view line) { say_as_is(one_line(line)); }
-void say_error(std::string_view line) { write_line(stderr, one_line(line)); }
+void print_line(std::string_view line) { print_raw(one_line(line)); }
+void print_error(std::string_view line) { write_line(stderr, one_line(line)); }
 
 void warn_of_exposed(const std::string& secret_file) {
     auto found = exposed_secret(secret_file);
-    if (found && found->level >= severity::warning) say_error("weft: " + found->text);
+    if (found && found->level >= severity::warning) print_error("weft: " + found->text);
 }
 
 namespace {
@@ -113,16 +113,16 @@ std::string line_with_tabs(std::string_view text) {
 
 } // namespace
 
-void say_content(std::string_view content) {
-    if (output_is_terminal()) return say(content);
-    say_as_is(content);
+void print_content(std::string_view content) {
+    if (output_is_terminal()) return print_line(content);
+    print_raw(content);
 }
 
-void say_lines(std::string_view text) {
+void print_lines(std::string_view text) {
     while (!text.empty()) {
         std::size_t end = std::min(text.find('\n'), text.size());
         std::string_view line = text.substr(0, end);
-        say_as_is(output_is_terminal() ? line_with_tabs(line) : std::string(line));
+        print_raw(output_is_terminal() ? line_with_tabs(line) : std::string(line));
         text.remove_prefix(std::min(end + 1, text.size()));
     }
 }
@@ -152,7 +152,7 @@ void print_table(const std::vector<std::vector<std::string>>& rows,
             std::string space(ends ? 0 : widths[at] - width_of(row[at]), ' ');
             line += (at == 0 ? "" : "  ") + (left ? row[at] + space : space + row[at]);
         }
-        say_as_is(line);
+        print_raw(line);
     }
 }
 

@@ -26,9 +26,10 @@ private:
 };
 void flush_output();
 
-// `say` prints a line on standard output, `say_error` on standard error. Both escape it with one_line.
-void say(std::string_view line);
-void say_error(std::string_view line);
+// `print_line` prints a line on standard output, `print_error` on standard error. Both escape it with
+// one_line.
+void print_line(std::string_view line);
+void print_error(std::string_view line);
 // Warns on standard error if every user of this machine can read or change that file.
 void warn_of_exposed(const std::string& secret_file);
 
@@ -37,7 +38,7 @@ void warn_of_exposed(const std::string& secret_file);
 [[nodiscard]] bool confirm(std::string_view question);
 
 // Prints the text unescaped, and a newline. Only for text that contains nothing that others wrote.
-void say_as_is(std::string_view text);
+void print_raw(std::string_view text);
 
 // The text with spaces appended, until it fills `width` columns of a terminal.
 [[nodiscard]] std::string padded(std::string text, std::size_t width);
@@ -56,8 +57,8 @@ void print_table(const std::vector<std::vector<std::string>>& rows,
 
 // Prints content that the user asked for, or JSON, and a newline. It is escaped with one_line for a terminal,
 // and left as it is for a pipe or a file.
-void say_content(std::string_view content);
+void print_content(std::string_view content);
 // The same for text of several lines, which stay lines.
-void say_lines(std::string_view text);
+void print_lines(std::string_view text);
 
 } // namespace weft

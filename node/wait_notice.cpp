@@ -60,7 +60,7 @@ void wait_notice::watch() {
         hold.unlock();
         if (::isatty(STDERR_FILENO) == 1)
             std::fputs("\r\033[K", stderr); // behind a line of progress
-        say_error(line);
+        print_error(line);
         hold.lock();
     }
 }

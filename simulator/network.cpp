@@ -174,7 +174,8 @@ private:
             return;
         }
         std::size_t size = size_of(queue_.front());
-        if (under_way_bytes_ > 0 && under_way_bytes_ + size > net_.options_.window_bytes) return;
+        if (in_progress_bytes_ > 0 && in_progress_bytes_ + size > net_.options_.window_bytes)
+            return;
         leaving_ = std::make_shared<bytes>(std::move(queue_.front()));
         queue_.pop_front();
         leave(leaving_, size);
@@ -211,7 +212,7 @@ private:
         queued_bytes_ -= size;
         left_bytes_ += size;
         parts_bytes_ = 0;
-        under_way_bytes_ += size;
+        in_progress_bytes_ += size;
         travel(parcel_kind::frame, std::move(body));
         if (queued_bytes_ <= peak_bytes_ / 2) {
             peak_bytes_ = queued_bytes_;
@@ -305,7 +306,7 @@ private:
         net_.all_.at({net_.all_.now().ns + latency_us * 1000},
                      [self = shared_from_this(), size, cuts = cuts_] {
                          if (self->cuts_ != cuts) return;
-                         self->under_way_bytes_ -= size;
+                         self->in_progress_bytes_ -= size;
                          self->transmit();
                      });
     }
@@ -346,7 +347,7 @@ private:
     std::uint64_t parts_bytes_ = 0; // of the parts of the frame that is leaving
     std::size_t queued_bytes_ = 0;
     std::size_t peak_bytes_ = 0; // since on_drained was last due
-    std::size_t under_way_bytes_ = 0;
+    std::size_t in_progress_bytes_ = 0;
     instant last_arrival_;
     std::shared_ptr<bytes> leaving_; // the frame that leaves now
     std::uint64_t cuts_ = 0; // how often it was cut: frames that left before a cut never arrive

@@ -2,8 +2,6 @@ boost_test = dependency('boost', version: '>=1.81', modules: ['unit_test_framewo
 rapidcheck = meson.get_compiler('cpp').find_library('rapidcheck')
 test_needs = [weft, boost_test, rapidcheck]
 test_arguments = ['-DBOOST_TEST_DYN_LINK']
-# A build of `./dev test`, with sanitizers or plain: its time counts.
-for_dev_test = get_option('b_sanitize') != 'none' or get_option('optimization') == '1'
 if for_dev_test
   test_arguments += '-DWEFT_TESTS_IN_PARTS'
 endif

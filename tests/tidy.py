@@ -226,7 +226,7 @@ def unwrapped(text):
 
 def classes(text):
     """The name and line of each class or struct, and the declarations of its data members."""
-    text = unwrapped(without_comments_and_strings(text))
+    text = unwrapped(re.sub(r"WEFT_\w+(\([^()]*\))? ?", "", without_comments_and_strings(text)))
     for head in re.finditer(r"^[ \t]*(?:class|struct) (\w+)[^;{()]*\{", text, re.M):
         depth, flat = 1, ""
         for letter in text[head.end():]:

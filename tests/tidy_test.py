@@ -92,14 +92,16 @@ class TidyTest(unittest.TestCase):
         def engine(name, count):
             members = "".join(f"    std::function<void(int)> m{n}_{{}};\n" for n in range(count - 1))
             text = (f"\nclass {name} {{\npublic:\n    int get() const {{ return 1; }}\n    void set(int to = 0);\n"
-                    f"private:\n    struct inner {{ int a; int b; }};\n    inner one_ = make();\n{members}}};\n")
+                    f"private:\n    struct inner {{ int a; int b; }};\n    inner one_ WEFT_GUARDED_BY(mutex_) = make();\n"
+                    f"{members}}};\n")
             return {"replica/meson.build": "files('large.cpp')\n", "replica/large.cpp": text}
         self.assertEqual(self.check(engine("large", 30)), [])
         self.finds("replica/large.cpp", 2, "large has 31 members", engine("large", 31))
         self.assertEqual(self.check(engine("replica_status", 31)), [])
         grouped = engine("large", 30)
         grouped["replica/large.cpp"] = grouped["replica/large.cpp"].replace(
-            "inner one_ = make();", "struct {\n        int a = 0;\n        struct { int b; int c; } more;\n    } one_;")
+            "inner one_ WEFT_GUARDED_BY(mutex_) = make();",
+            "struct {\n        int a = 0;\n        struct { int b; int c; } more;\n    } one_;")
         self.finds("replica/large.cpp", 2, "large has 32 members", grouped)
 
     def test_an_include_is_a_path_in_the_repository(self):

@@ -24,7 +24,7 @@ weft::durable_replica start_gateway(const std::filesystem::path& directory, cons
                                     const std::string& site) {
     auto gateway = must(weft::open_replica(
         directory.string(), {.name = name, .join = {"inproc:office"}, .hold = {site}}));
-    must(gateway->wait_until_here(site));
+    must(gateway->wait_until_synced(site));
     return gateway;
 }
 
@@ -76,7 +76,7 @@ void run_sites(const std::filesystem::path& place) {
 
     std::puts("gw1 takes site:2 too, and moves a pump there in one change");
     must(gw1->hold("site:2"));
-    must(gw1->wait_until_here("site:2"));
+    must(gw1->wait_until_synced("site:2"));
     share(must(gw1->transact({"site:1", "site:2"}, [](weft::transaction& t) {
         (void)t.area("site:1").counter("pumps").decrement();
         (void)t.area("site:2").counter("pumps").increment();

@@ -25,5 +25,6 @@
 #include "recovery/open_replica.hpp"
 #include "replica/api/area_move.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/api/replica_probe.hpp"
 #include "replica/api/scoped_subscription.hpp"
 // IWYU pragma: end_exports

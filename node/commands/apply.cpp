@@ -51,7 +51,8 @@ int run(const apply_command& args) {
                 waits_for = plain(answer->at("waits_for"));
             rest.remove_prefix(*size);
             if (rest.empty()) {
-                say(file + ": " + counted(changes, "new change") + ", " + std::to_string(known) +
+                print_line(
+                    file + ": " + counted(changes, "new change") + ", " + std::to_string(known) +
                     " known here before" +
                     (waits_for.empty() ? "" : "; the rest is kept, and waits for " + waits_for));
             }

@@ -57,14 +57,16 @@ void print_tally(const move_tally& tally, const area_move_command& args, bool dr
     constexpr std::size_t left_shown = 20;
     std::string verb = dry_run ? "would be left: " : "left: ";
     for (std::size_t at = 0; at < tally.left.size() && at < left_shown; ++at)
-        say(verb + plain(tally.left[at].at("key")) + ": " + plain(tally.left[at].at("detail")));
+        print_line(verb + plain(tally.left[at].at("key")) + ": " +
+                   plain(tally.left[at].at("detail")));
     if (tally.left.size() > left_shown)
-        say("… and " + std::to_string(tally.left.size() - left_shown) + " more; --json names all");
-    say(counted(tally.keys, "key") + " (" + bytes_text(static_cast<double>(tally.bytes)) + ") " +
-        (dry_run ? "would move" : "moved") + " from " + area_for_people(args.from.area) + " to " +
-        area_for_people(args.to) +
-        (args.strip_prefix ? ", without the prefix '" + args.prefix + "'" : "") +
-        (tally.left.empty() ? "" : "; " + counted(tally.left.size(), "key") + " left"));
+        print_line("… and " + std::to_string(tally.left.size() - left_shown) +
+                   " more; --json names all");
+    print_line(counted(tally.keys, "key") + " (" + bytes_text(static_cast<double>(tally.bytes)) +
+               ") " + (dry_run ? "would move" : "moved") + " from " +
+               area_for_people(args.from.area) + " to " + area_for_people(args.to) +
+               (args.strip_prefix ? ", without the prefix '" + args.prefix + "'" : "") +
+               (tally.left.empty() ? "" : "; " + counted(tally.left.size(), "key") + " left"));
 }
 
 } // namespace
@@ -79,24 +81,24 @@ int run(const area_move_command& args) {
         if (plan.keys == 0) return plan.left.empty() ? done : data_problem;
         if (!confirm("Only members that hold " + area_for_people(args.to) +
                      " will have these keys. Go on?")) {
-            say_error("weft: nothing was moved");
+            print_error("weft: nothing was moved");
             return data_problem;
         }
     }
     move_tally tally = move_keys(*node, args, args.dry_run);
     if (args.json) {
-        say_content(to_text(json::object{{"keys", tally.keys},
-                                         {"bytes", tally.bytes},
-                                         {"changes", tally.changes},
-                                         {"left", tally.left},
-                                         {"dry_run", args.dry_run}}));
+        print_content(to_text(json::object{{"keys", tally.keys},
+                                           {"bytes", tally.bytes},
+                                           {"changes", tally.changes},
+                                           {"left", tally.left},
+                                           {"dry_run", args.dry_run}}));
     } else if (!tally.failed || tally.keys > 0) {
         print_tally(tally, args, args.dry_run);
     }
     if (!tally.failed) return tally.left.empty() ? done : data_problem;
     int status = complain(*tally.failed);
     if (tally.keys > 0 && !args.dry_run)
-        say_error("weft: each key is in one of the two areas; the same command moves the rest");
+        print_error("weft: each key is in one of the two areas; the same command moves the rest");
     return status;
 }
 

@@ -16,7 +16,7 @@ int run(const area_remove_command& args) {
                        ", held by " + plain_list(area->at("holders"));
     if (args.dry_run) {
         if (note_missing_area(*node, args.area)) return data_problem;
-        say("would remove " + what);
+        print_line("would remove " + what);
         return done;
     }
     if (!args.yes && ::isatty(STDIN_FILENO) == 1 && !confirm("Remove " + what + "?"))
@@ -25,7 +25,7 @@ int run(const area_remove_command& args) {
         "DELETE", target_of({"areas", args.area},
                             {{"ack", args.ack}, {"timeout_ms", ms_parameter(args.timeout_s)}}));
     if (!removed) return complain(removed.error());
-    say("removed " + what);
+    print_line("removed " + what);
     return done;
 }
 

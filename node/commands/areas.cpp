@@ -24,7 +24,7 @@ int run(const areas_command& args) {
         {"AREA", "STATE", "HOLDERS", "OBJECTS", "ON DISK", "OPS ONLY HERE", "CONFLICTS"}};
     std::vector<std::string> problems;
     auto listed = each_area(*node, args.prefix, [&](const json::object& area) {
-        if (args.json) return say_content(to_text(area));
+        if (args.json) return print_content(to_text(area));
         table.push_back({plain(area.at("name")), plain(area.at("state")), holders_of(area),
                          plain(area.at("objects")),
                          bytes_text(area.at("disk_bytes").to_number<double>()),
@@ -37,10 +37,11 @@ int run(const areas_command& args) {
     if (table.size() > 1) {
         print_table(table, 3);
     } else {
-        say(args.prefix.empty() ? "the node holds only the common area"
-                                : "the node holds no area that begins with '" + args.prefix + "'");
+        print_line(args.prefix.empty()
+                       ? "the node holds only the common area"
+                       : "the node holds no area that begins with '" + args.prefix + "'");
     }
-    for (const std::string& line : problems) say(line);
+    for (const std::string& line : problems) print_line(line);
     return done;
 }
 

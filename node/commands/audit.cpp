@@ -51,8 +51,8 @@ void print_entry(const json::object& entry) {
         decided = "settled by " + who + ": " + result;
     }
     std::string at = plain(entry.at("at"));
-    say(at.substr(0, at.find('+')) + "  " + conflict_place(entry) + "  " + plain(entry.at("kind")) +
-        ": " + siblings + "; " + decided);
+    print_line(at.substr(0, at.find('+')) + "  " + conflict_place(entry) + "  " +
+               plain(entry.at("kind")) + ": " + siblings + "; " + decided);
 }
 
 } // namespace
@@ -79,13 +79,13 @@ int run(const audit_command& args) {
         if (!answer) return complain(answer.error());
         for (const json::value& entry : answer->at("entries").as_array()) {
             if (args.json) {
-                say_content(to_text(entry));
+                print_content(to_text(entry));
             } else {
                 print_entry(entry.as_object());
             }
         }
         for (const json::value& why : answer->at("damaged").as_array()) {
-            say_error("weft: " + plain(why));
+            print_error("weft: " + plain(why));
             damaged = true;
         }
         if (answer->at("next").is_null()) return damaged ? data_problem : done;

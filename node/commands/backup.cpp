@@ -48,7 +48,7 @@ private:
 
 void print(const json::object& made) {
     std::string note = plain(made.at("note"));
-    if (!note.empty()) say_error("weft: " + note);
+    if (!note.empty()) print_error("weft: " + note);
     std::string size = bytes_text(made.at("stored_bytes").to_number<double>()) +
                        (made.at("kind") == "full" ? " written" : " of changes");
     auto reused = made.at("reused_bytes").to_number<double>();
@@ -56,8 +56,8 @@ void print(const json::object& made) {
     const json::value* areas = made.if_contains("areas"); // a node of release 0.1.0 has none
     if (areas != nullptr && *areas != 0)
         size = "with " + counted(areas->to_number<std::uint64_t>(), "area") + ", " + size;
-    say(plain(made.at("name")) + ": " + plain(made.at("kind")) + " backup of " +
-        plain(made.at("moment")) + ", " + size);
+    print_line(plain(made.at("name")) + ": " + plain(made.at("kind")) + " backup of " +
+               plain(made.at("moment")) + ", " + size);
 }
 
 // A node with its own /tmp, or in a container, writes where the caller does not look.
@@ -110,7 +110,7 @@ int run(const backup_command& args) {
     if (auto seen = check_visible(args, plain(made->at("name"))); !seen)
         return complain(seen.error());
     if (args.json) {
-        say_content(to_text(*made));
+        print_content(to_text(*made));
     } else {
         print(made->as_object());
     }

@@ -86,18 +86,18 @@ int list(const backups_command& args, object_store& whole, object_store& store) 
                                          {"last", time_or_null(one.last_ms)}});
         json::object archived;
         for (const auto& [member, newest_ms] : *members) archived[member] = time_or_null(newest_ms);
-        say_content(to_text(json::object{{"cluster", common->about().cluster},
-                                         {"areas", json::array(areas->begin(), areas->end())},
-                                         {"backups", std::move(backups)},
-                                         {"restorable", std::move(times)},
-                                         {"archived_until", std::move(archived)}}));
+        print_content(to_text(json::object{{"cluster", common->about().cluster},
+                                           {"areas", json::array(areas->begin(), areas->end())},
+                                           {"backups", std::move(backups)},
+                                           {"restorable", std::move(times)},
+                                           {"archived_until", std::move(archived)}}));
         return done;
     }
-    say((args.area.empty() ? "" : "area '" + args.area + "' of ") + "cluster '" +
-        common->about().cluster + "', since " + time_text(archive->about().made_ms));
+    print_line((args.area.empty() ? "" : "area '" + args.area + "' of ") + "cluster '" +
+               common->about().cluster + "', since " + time_text(archive->about().made_ms));
     if (!areas->empty())
-        say(some_of(*areas) +
-            ". Sizes below are of the common area; --area NAME lists another one");
+        print_line(some_of(*areas) +
+                   ". Sizes below are of the common area; --area NAME lists another one");
     if (!archive->backups().empty()) {
         std::vector<std::vector<std::string>> table{
             {"BACKUP", "KIND", "MOMENT", "MEMBER", "NEEDS", "SIZE"}};
@@ -109,17 +109,18 @@ int list(const backups_command& args, object_store& whole, object_store& store) 
         }
         print_table(table, 5);
     }
-    for (const error& why : archive->damaged()) say("damaged: " + why.detail);
+    for (const error& why : archive->damaged()) print_line("damaged: " + why.detail);
     for (const time_range& one : *ranges)
-        say("every moment from " + time_text(one.first_ms) + " to " + time_text(one.last_ms) +
-            " can be restored");
+        print_line("every moment from " + time_text(one.first_ms) + " to " +
+                   time_text(one.last_ms) + " can be restored");
     if (ranges->empty())
-        say("only the moments of the backups can be restored: no node archived its changes here "
+        print_line(
+            "only the moments of the backups can be restored: no node archived its changes here "
             "yet");
     for (const auto& [member, newest_ms] : *members)
-        say(member + " " +
-            (newest_ms == 0 ? "has archived nothing yet"
-                            : "archived up to " + time_text(newest_ms)));
+        print_line(member + " " +
+                   (newest_ms == 0 ? "has archived nothing yet"
+                                   : "archived up to " + time_text(newest_ms)));
     return done;
 }
 
@@ -156,29 +157,30 @@ int show(const backups_command& args, object_store& store) {
         out["objects"] = json::array(objects.begin(), objects.end());
         out["digest"] = to_string(what.moment.digest);
         out["version_vector"] = json_of(what.moment.vector());
-        say_content(to_text(out));
+        print_content(to_text(out));
         return done;
     }
-    say("backup     " + one.name + ", " + std::string(to_string(what.kind)) + ", made by " +
-        what.member + " at " + time_text(what.made_ms));
-    say("moment     " + time_text(what.moment.wall_ms) + ": " +
-        counted(what.moment.vector().operations_beyond({}), "operation") + " of " +
-        counted(what.moment.applied.size(), "replica id") + ", digest " +
-        to_string(what.moment.digest));
+    print_line("backup     " + one.name + ", " + std::string(to_string(what.kind)) + ", made by " +
+               what.member + " at " + time_text(what.made_ms));
+    print_line("moment     " + time_text(what.moment.wall_ms) + ": " +
+               counted(what.moment.vector().operations_beyond({}), "operation") + " of " +
+               counted(what.moment.applied.size(), "replica id") + ", digest " +
+               to_string(what.moment.digest));
     if (what.state) {
-        say("holds      " + counted(what.state->objects, "object") + " in " +
-            counted(what.parts.size(), "part") + ", " + size_text(stored_bytes(what)) + " as " +
-            std::string(to_string(what.packed)));
+        print_line("holds      " + counted(what.state->objects, "object") + " in " +
+                   counted(what.parts.size(), "part") + ", " + size_text(stored_bytes(what)) +
+                   " as " + std::string(to_string(what.packed)));
     } else {
-        say("holds      the changes since " + what.base + ", in " +
-            std::to_string(what.packs.size()) + " packs of runs, " + size_text(what.pack_bytes));
+        print_line("holds      the changes since " + what.base + ", in " +
+                   std::to_string(what.packs.size()) + " packs of runs, " +
+                   size_text(what.pack_bytes));
     }
-    if (!areas.empty()) say("holds      " + some_of(areas));
+    if (!areas.empty()) print_line("holds      " + some_of(areas));
     for (const auto& [area, part] : *parts) {
-        if (part.name.empty()) say("left out   area " + area + ": " + part.left_out);
+        if (part.name.empty()) print_line("left out   area " + area + ": " + part.left_out);
     }
-    for (const std::string& name : chain) say("needs      " + name);
-    if (!needed_by.empty()) say("needed by  " + needed_by);
+    for (const std::string& name : chain) print_line("needs      " + name);
+    if (!needed_by.empty()) print_line("needed by  " + needed_by);
     return done;
 }
 
@@ -199,16 +201,16 @@ int verify_fast(const backups_command& args, object_store& store, wait_notice& w
         json::array damaged;
         for (const error& why : found->damaged) damaged.push_back(json::string(why.detail));
         json::array missing(found->missing.begin(), found->missing.end());
-        say_content(to_text(json::object{{"objects", found->objects},
-                                         {"bytes", found->bytes},
-                                         {"damaged", std::move(damaged)},
-                                         {"missing", std::move(missing)}}));
+        print_content(to_text(json::object{{"objects", found->objects},
+                                           {"bytes", found->bytes},
+                                           {"damaged", std::move(damaged)},
+                                           {"missing", std::move(missing)}}));
         return good ? done : data_problem;
     }
-    for (const error& why : found->damaged) say("damaged: " + why.detail);
-    for (const std::string& name : found->missing) say("missing: " + name);
-    say(counted(found->objects, "object") + ", " + size_text(found->bytes) + ": " +
-        (good ? "all are whole" : "not all are whole"));
+    for (const error& why : found->damaged) print_line("damaged: " + why.detail);
+    for (const std::string& name : found->missing) print_line("missing: " + name);
+    print_line(counted(found->objects, "object") + ", " + size_text(found->bytes) + ": " +
+               (good ? "all are whole" : "not all are whole"));
     return good ? done : data_problem;
 }
 
@@ -239,13 +241,13 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
                 {"newest_change", time_or_null(one.newest_ms)},
                 {"readable_ms", one.readable_ms}});
         } else if (one.problem) {
-            say((one.area.empty() ? "" : "area " + one.area + ", ") + one.name +
-                ": BROKEN: " + one.problem->detail);
+            print_line((one.area.empty() ? "" : "area " + one.area + ", ") + one.name +
+                       ": BROKEN: " + one.problem->detail);
         } else if (one.area.empty()) {
-            say(one.name + ": good; " + digest_text(one.compared, one.unchecked) + "; " +
-                counted(one.changes, "change") + " replayed" +
-                (one.newest_ms == 0 ? "" : ", the newest of " + time_text(one.newest_ms)) +
-                "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
+            print_line(one.name + ": good; " + digest_text(one.compared, one.unchecked) + "; " +
+                       counted(one.changes, "change") + " replayed" +
+                       (one.newest_ms == 0 ? "" : ", the newest of " + time_text(one.newest_ms)) +
+                       "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
         }
     }
     json::array missing;
@@ -253,21 +255,23 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     json::array gaps;
     for (const missing_runs& one : holes->gaps) gaps.push_back(json::string(to_string(one)));
     if (args.json) {
-        say_content(to_text(json::object{{"moments", std::move(listed)},
-                                         {"missing", std::move(missing)},
-                                         {"gaps", std::move(gaps)}}));
+        print_content(to_text(json::object{{"moments", std::move(listed)},
+                                           {"missing", std::move(missing)},
+                                           {"gaps", std::move(gaps)}}));
     } else {
         auto whole =
             std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
         if (!areas.empty())
-            say(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
+            print_line(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
         for (const missing_runs& one : holes->gaps) {
-            say("gap: no member had " + to_string(one) +
+            print_line(
+                "gap: no member had " + to_string(one) +
                 " in its log; a backup has their result, and the moments before and after can be "
                 "restored");
         }
         for (const missing_runs& one : holes->missing)
-            say("missing: " + to_string(one) + "; 'weft backups repair' has members bring them");
+            print_line("missing: " + to_string(one) +
+                       "; 'weft backups repair' has members bring them");
     }
     return good ? done : data_problem;
 }
@@ -283,13 +287,15 @@ int repair(const backups_command& args, object_store& store, wait_notice& waitin
         json::array missing;
         for (const missing_runs& one : outcome->left)
             missing.push_back(json::string(to_string(one)));
-        say_content(
+        print_content(
             to_text(json::object{{"found", outcome->found}, {"missing", std::move(missing)}}));
     } else {
-        for (const missing_runs& one : outcome->left) say("still missing: " + to_string(one));
-        say(outcome->found == 0 ? "nothing is missing"
-                                : std::to_string(outcome->found - outcome->left.size()) + " of " +
-                                      std::to_string(outcome->found) + " gaps were closed");
+        for (const missing_runs& one : outcome->left)
+            print_line("still missing: " + to_string(one));
+        print_line(outcome->found == 0
+                       ? "nothing is missing"
+                       : std::to_string(outcome->found - outcome->left.size()) + " of " +
+                             std::to_string(outcome->found) + " gaps were closed");
     }
     return outcome->left.empty() ? done : data_problem;
 }
@@ -297,7 +303,7 @@ int repair(const backups_command& args, object_store& store, wait_notice& waitin
 int print_expired(const backups_command& args, const expiry_report& r) {
     if (args.json) {
         json::array backups(r.backups.begin(), r.backups.end());
-        say_content(
+        print_content(
             to_text(json::object{{"backups", std::move(backups)},
                                  {"area_backups", r.area_backups},
                                  {"marked", r.marked},
@@ -308,22 +314,23 @@ int print_expired(const backups_command& args, const expiry_report& r) {
                                  {"restorable_from", time_or_null(r.keeps_from_ms)}}));
         return done;
     }
-    if (!r.doubt.empty()) say_error("weft: " + r.doubt);
+    if (!r.doubt.empty()) print_error("weft: " + r.doubt);
     std::string would = args.dry_run ? "would be " : "";
     for (const std::string& name : r.backups)
-        say("backup " + name + " " + (args.dry_run ? "would go" : "is gone"));
+        print_line("backup " + name + " " + (args.dry_run ? "would go" : "is gone"));
     if (r.area_backups > 0)
-        say(counted(r.area_backups, "backup") + " of areas " + would + "deleted");
+        print_line(counted(r.area_backups, "backup") + " of areas " + would + "deleted");
     if (r.deleted > 0)
-        say(counted(r.deleted, "object") + ", " + size_text(r.deleted_bytes) + ", " + would +
-            "deleted");
+        print_line(counted(r.deleted, "object") + ", " + size_text(r.deleted_bytes) + ", " + would +
+                   "deleted");
     if (r.marked > 0)
-        say(counted(r.marked, "object") + ", " + size_text(r.marked_bytes) +
-            ", no longer needed: " +
-            "they go with a later 'weft backups expire', an hour after they were marked");
-    if (r.backups.empty() && r.area_backups + r.deleted + r.marked == 0) say("nothing to delete");
+        print_line(counted(r.marked, "object") + ", " + size_text(r.marked_bytes) +
+                   ", no longer needed: " +
+                   "they go with a later 'weft backups expire', an hour after they were marked");
+    if (r.backups.empty() && r.area_backups + r.deleted + r.marked == 0)
+        print_line("nothing to delete");
     if (r.keeps_from_ms > 0)
-        say("moments from " + time_text(r.keeps_from_ms) + " on can be restored");
+        print_line("moments from " + time_text(r.keeps_from_ms) + " on can be restored");
     return done;
 }
 

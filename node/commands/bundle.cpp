@@ -52,8 +52,9 @@ std::FILE* open_private(const std::string& file) {
 int run(const bundle_command& args) {
     bool prints = args.file == "-";
     if (prints && ::isatty(STDOUT_FILENO) == 1) {
-        say_error("weft: a bundle is binary, and is not written to a terminal: name a file, or use "
-                  "a pipe");
+        print_error(
+            "weft: a bundle is binary, and is not written to a terminal: name a file, or use "
+            "a pipe");
         return wrong_usage;
     }
     auto node = client::connect(args.dir, args.area);
@@ -86,11 +87,11 @@ int run(const bundle_command& args) {
     }
     if (prints ? std::fflush(stdout) != 0 : std::fclose(out.release()) != 0) return unwritten();
     if (!prints) {
-        say(args.file + ": " +
-            (runs == 0
-                 ? "nothing is newer; the bundle holds only this node's position"
-                 : std::to_string(size) + " bytes; another node takes them with: weft apply " +
-                       word_for_shell(args.file) + area_option(args.area)));
+        print_line(args.file + ": " +
+                   (runs == 0 ? "nothing is newer; the bundle holds only this node's position"
+                              : std::to_string(size) +
+                                    " bytes; another node takes them with: weft apply " +
+                                    word_for_shell(args.file) + area_option(args.area)));
     }
     if (args.area.empty()) warn_of_other_areas(*node, "bundle");
     return done;

@@ -12,7 +12,7 @@ int run(const claim_command& args) {
     json::array gone(args.gone.begin(), args.gone.end());
     auto answer = node->ask("POST", target_of({"claim"}), to_text(json::object{{"gone", gone}}));
     if (!answer) return complain(answer.error());
-    say("claimed: this replica can now spend the rights of its earlier ids");
+    print_line("claimed: this replica can now spend the rights of its earlier ids");
     return done;
 }
 

@@ -4,7 +4,7 @@
 namespace weft {
 
 int run(const completion_command& args) {
-    say_as_is(args.script);
+    print_raw(args.script);
     return done;
 }
 

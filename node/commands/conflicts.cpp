@@ -36,22 +36,23 @@ void print_conflict(const json::object& one) {
     }
     bool clash = one.at("kind") == "type_clash"; // then siblings are types, without a writer
     std::string what = clash ? "" : plain_or_dash(one.at("type")) + " ";
-    say(conflict_place(one) + "  " + what + plain_or_dash(one.at("kind")) + ", " + decided +
-        " for " + age_of(one) + ", id " + plain_or_dash(one.at("id")));
-    for (const json::value& why : one.at("failed").as_array()) say("     " + plain_or_dash(why));
+    print_line(conflict_place(one) + "  " + what + plain_or_dash(one.at("kind")) + ", " + decided +
+               " for " + age_of(one) + ", id " + plain_or_dash(one.at("id")));
+    for (const json::value& why : one.at("failed").as_array())
+        print_line("     " + plain_or_dash(why));
     for (const json::value& s : one.at("siblings").as_array()) {
         std::string number = plain_or_dash(s.at("n"));
-        say((number.size() < 2 ? "   " : "  ") + number + " " +
-            (clash ? plain_or_dash(s.at("value")) : sibling_line(s.as_object())));
+        print_line((number.size() < 2 ? "   " : "  ") + number + " " +
+                   (clash ? plain_or_dash(s.at("value")) : sibling_line(s.as_object())));
     }
     if (const json::value* left_out = one.if_contains("siblings_left_out"))
-        say("     and " + plain_or_dash(*left_out) + " more");
+        print_line("     and " + plain_or_dash(*left_out) + " more");
 }
 
 void print_all(const json::array& conflicts, bool as_json) {
     for (const json::value& one : conflicts) {
         if (as_json) {
-            say_content(to_text(one));
+            print_content(to_text(one));
         } else {
             print_conflict(one.as_object());
         }
@@ -69,9 +70,9 @@ void warn_of_conflicts_in_areas(client& node) {
         count += waiting->to_number<std::uint64_t>();
     });
     if (count == 0) return;
-    say_error("weft: this list is of the common area alone. The other areas have " +
-              counted(count, "waiting conflict") + "; see: weft conflicts list" +
-              area_option(first));
+    print_error("weft: this list is of the common area alone. The other areas have " +
+                counted(count, "waiting conflict") + "; see: weft conflicts list" +
+                area_option(first));
 }
 
 std::string user_name() {
@@ -147,7 +148,8 @@ int run(const conflicts_command& args) {
     bool decides =
         args.take > 0 || args.remove || !args.merge_file.empty() || args.value.has_value();
     if (args.asked == what::resolve && !decides) {
-        say_error("weft conflicts resolve: one of --take, --value, --merge and --remove is needed");
+        print_error(
+            "weft conflicts resolve: one of --take, --value, --merge and --remove is needed");
         return wrong_usage;
     }
     auto node = args.asked == what::resolve ? connect_to_write(args.to)
@@ -178,7 +180,7 @@ int run(const conflicts_command& args) {
         }
         if (args.limit > 0) left -= page.size();
         if (args.limit > 0 && left == 0) {
-            say_error("weft: there are more; raise --limit, or name a prefix");
+            print_error("weft: there are more; raise --limit, or name a prefix");
             return done;
         }
         after = next.as_string();

@@ -7,7 +7,7 @@ namespace weft {
 int run(const convert_command& args) {
     auto count = commit_operation(args.to, "convert", {});
     if (!count) return complain(count.error());
-    say(to_text(*count) + " converted");
+    print_line(to_text(*count) + " converted");
     return done;
 }
 

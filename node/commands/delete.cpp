@@ -47,7 +47,7 @@ public:
             if (*all > 0 && !args_.dry_run && !args_.yes &&
                 !confirm("Delete " + part_phrase() + counted(*all, "key") + prefix_phrase() +
                          "?")) {
-                say_error("weft: nothing was deleted");
+                print_error("weft: nothing was deleted");
                 return data_problem;
             }
             failed = each_page(*all);
@@ -62,7 +62,7 @@ public:
         // One key was asked for, so there is nothing to count.
         bool is_plain = !args_.prefix && args_.members.size() == 1 && !args_.dry_run;
         if (args_.json) {
-            say_content(to_text(summary()));
+            print_content(to_text(summary()));
         } else if (!is_plain) {
             print_summary();
         }
@@ -192,18 +192,18 @@ private:
     }
 
     void print_summary() const {
-        for (const std::string& key : shown_) say(key);
+        for (const std::string& key : shown_) print_line(key);
         if (keys_ > shown_.size() && args_.dry_run)
-            say("… and " + std::to_string(keys_ - shown_.size()) + " more");
+            print_line("… and " + std::to_string(keys_ - shown_.size()) + " more");
         std::string what = args_.to.fields.empty() ? "" : "a field of ";
-        if (args_.dry_run) return say(what + counted(keys_, "key") + " would be deleted");
-        say(what + counted(keys_, "key") + " deleted" +
-            (changes_ > 1 ? ", in " + counted(changes_, "change") : ""));
+        if (args_.dry_run) return print_line(what + counted(keys_, "key") + " would be deleted");
+        print_line(what + counted(keys_, "key") + " deleted" +
+                   (changes_ > 1 ? ", in " + counted(changes_, "change") : ""));
         if (args_.prefix && !first_change_.empty()) {
-            say("to bring them back: weft revert " +
-                (args_.prefix->empty() ? std::string("--all")
-                                       : "--prefix " + word_for_shell(*args_.prefix)) +
-                " --deleted --before " + first_change_ + area_option(args_.to.area));
+            print_line("to bring them back: weft revert " +
+                       (args_.prefix->empty() ? std::string("--all")
+                                              : "--prefix " + word_for_shell(*args_.prefix)) +
+                       " --deleted --before " + first_change_ + area_option(args_.to.area));
         }
     }
 

@@ -20,8 +20,8 @@ void print_steps(const json::object& book) {
         table.push_back({plain(one.at("name")), plain(one.at("state")), plain(one.at("said")),
                          plain(one.at("took_ms")) + " ms"});
     print_table(table, 3);
-    say("");
-    say(plain(book.at("name")) + ": " + (book.at("done").as_bool() ? "done" : "not done"));
+    print_line("");
+    print_line(plain(book.at("name")) + ": " + (book.at("done").as_bool() ? "done" : "not done"));
 }
 
 void print_regions(const json::object& now) {
@@ -37,7 +37,7 @@ void print_regions(const json::object& now) {
                          bytes_text(missing.at("bytes").to_number<double>()), unknown});
     }
     if (table.size() == 1) {
-        say("no list of members yet: regions are known once one member joined another");
+        print_line("no list of members yet: regions are known once one member joined another");
         return;
     }
     print_table(table, 5);
@@ -48,26 +48,27 @@ int print_status(const dr_command& args, const json::object& now) {
     if (args.json) {
         json::object all = now;
         all["last_drill"] = last ? *last : json::value();
-        say_content(to_text(all));
+        print_content(to_text(all));
         return done;
     }
     print_regions(now);
-    say("");
+    print_line("");
     if (const json::value* areas = now.if_contains("areas"); areas != nullptr && *areas != 0) {
-        say("other areas    not counted above. Only this member has " +
-            counted(now.at("only_here_in_areas").to_number<std::uint64_t>(), "operation") +
-            " of them; see 'weft areas' at each member");
+        print_line("other areas    not counted above. Only this member has " +
+                   counted(now.at("only_here_in_areas").to_number<std::uint64_t>(), "operation") +
+                   " of them; see 'weft areas' at each member");
     }
     if (const json::value& how = now.at("last_failover"); how.is_object()) {
-        say("last failover  " + plain_or_dash(how.at("elected")) + ": " + plain(how.at("to")) +
-            " after " + plain(how.at("elected_after_ms")) + " ms; " + plain(how.at("why")));
+        print_line("last failover  " + plain_or_dash(how.at("elected")) + ": " +
+                   plain(how.at("to")) + " after " + plain(how.at("elected_after_ms")) + " ms; " +
+                   plain(how.at("why")));
     }
-    say("last drill     " + (last ? plain(last->at("at")) + ": " + plain(last->at("verdict"))
-                                  : std::string("none yet: 'weft dr drill'")));
+    print_line("last drill     " + (last ? plain(last->at("at")) + ": " + plain(last->at("verdict"))
+                                         : std::string("none yet: 'weft dr drill'")));
     if (!now.at("runbook").is_object()) return done;
-    say(std::string("runbook        ") +
-        (now.at("runbook_runs").as_bool() ? "under way" : "the last one"));
-    say("");
+    print_line(std::string("runbook        ") +
+               (now.at("runbook_runs").as_bool() ? "under way" : "the last one"));
+    print_line("");
     print_steps(now.at("runbook").as_object());
     return done;
 }
@@ -75,12 +76,12 @@ int print_status(const dr_command& args, const json::object& now) {
 int print_plan(const runbook& book) {
     auto line = [](const char* name, const runbook_action& one) {
         if (one.what != runbook_action::kind::none)
-            say("     " + padded(name, 7) + " " + to_string(one));
+            print_line("     " + padded(name, 7) + " " + to_string(one));
     };
-    say(book.name);
+    print_line(book.name);
     for (std::size_t at = 0; at < book.steps.size(); ++at) {
         const runbook_step& step = book.steps[at];
-        say(padded(std::to_string(at + 1) + ".", 4) + " " + step.name);
+        print_line(padded(std::to_string(at + 1) + ".", 4) + " " + step.name);
         line("before", step.before);
         line("does", step.action);
         line("after", step.after);
@@ -91,7 +92,7 @@ int print_plan(const runbook& book) {
 
 int show(const dr_command& args, const json::object& book) {
     if (args.json) {
-        say_content(to_text(book));
+        print_content(to_text(book));
     } else {
         print_steps(book);
     }
@@ -114,7 +115,7 @@ int run_by_primary(const dr_command& args, const runbook_progress& asked) {
     if (!begun) return complain(begun.error());
     auto role = node->ask("GET", target_of({"primary"}));
     if (role && role->at("primary").is_null())
-        say_error(
+        print_error(
             "weft: nobody is the primary: the runbook waits for the next one. 'weft dr run --here' "
             "works through it at this node");
     progress_line line = progress_line::for_terminal();
@@ -149,7 +150,7 @@ bool understands(const runbook& book, const std::string& dir) {
             for (const std::string& arg : one->argv) argv.push_back(arg.c_str());
             auto read = parse_command_line(static_cast<int>(argv.size()), argv.data());
             if (std::holds_alternative<command>(read)) continue;
-            say_error("weft: the step '" + step.name + "' says: " + to_string(*one));
+            print_error("weft: the step '" + step.name + "' says: " + to_string(*one));
             return false;
         }
     }
@@ -163,14 +164,15 @@ int run(const dr_command& args) {
     if (args.asked == what::list) {
         for (std::string_view name : shipped_runbooks()) {
             std::string_view text = shipped_runbook(name);
-            say(padded(std::string(name), 14) + std::string(text.substr(2, text.find('\n') - 2)));
+            print_line(padded(std::string(name), 14) +
+                       std::string(text.substr(2, text.find('\n') - 2)));
         }
         return done;
     }
     if (args.asked == what::clean) {
         auto removed = clean_drills(args.dir);
         if (!removed) return complain(removed.error());
-        say(std::to_string(*removed) + (*removed == 1 ? " copy" : " copies") + " removed");
+        print_line(std::to_string(*removed) + (*removed == 1 ? " copy" : " copies") + " removed");
         return done;
     }
     if (args.asked == what::status) {
@@ -183,7 +185,7 @@ int run(const dr_command& args) {
     auto text = read_runbook(args.book);
     if (!text) return complain(text.error());
     if (args.asked == what::show) {
-        say_lines(*text);
+        print_lines(*text);
         return done;
     }
     if (args.asked == what::drill) return run_drill(args, *text);

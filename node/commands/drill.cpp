@@ -518,9 +518,9 @@ int run_drill(const dr_command& given, const std::string& text) {
     (void)write_report((drills_folder(given.dir) / "last").string());
     auto written = given.report.empty() ? result<void>() : write_report(given.report);
     if (given.json) {
-        say_content(to_text(*report));
+        print_content(to_text(*report));
     } else {
-        say_lines(readable);
+        print_lines(readable);
     }
     if (!written) return complain(written.error());
     return report->at("wrong").as_array().empty() ? done : data_problem;

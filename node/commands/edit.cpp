@@ -89,7 +89,7 @@ int run(const edit_command& args) {
     // Runs through a shell, because the variable may hold options.
     int ended = std::system((std::string(editor) + " " + word_for_shell(*file)).c_str());
     auto keep = [&](const error& why) {
-        say_error("weft: what you wrote is kept in " + *file);
+        print_error("weft: what you wrote is kept in " + *file);
         return complain(why);
     };
     if (ended != 0)
@@ -115,7 +115,7 @@ int run(const edit_command& args) {
         auto merged = commit_operation(args.to, "edit", std::move(edit));
         if (!merged) return keep(merged.error());
     } else {
-        say_error("weft: nothing was changed");
+        print_error("weft: nothing was changed");
     }
     std::error_code unused;
     std::filesystem::remove(*file, unused);

@@ -27,12 +27,12 @@ int run(const export_command& args) {
         for (const json::value& one : page->at("objects").as_array()) {
             if (const json::value* why = one.as_object().if_contains("error")) {
                 progress.clear();
-                say_error("weft: left out: " + plain(why->at("detail")));
+                print_error("weft: left out: " + plain(why->at("detail")));
                 ++left_out;
                 continue;
             }
             for (const json::object& part : parts_of_exported(one.as_object()))
-                say_content(to_text(part));
+                print_content(to_text(part));
             ++written;
         }
         if (page->at("next").is_null()) break;
@@ -41,8 +41,8 @@ int run(const export_command& args) {
     }
     flush_output();
     if (written + left_out == 0 && !args.prefix.empty()) {
-        say_error("weft: nothing is exported: no key begins with '" + args.prefix +
-                  "'. To export into a file, write: weft export > FILE");
+        print_error("weft: nothing is exported: no key begins with '" + args.prefix +
+                    "'. To export into a file, write: weft export > FILE");
     }
     if (args.area.empty() && args.prefix.empty()) warn_of_other_areas(*node, "export");
     return left_out == 0 ? done : data_problem;

@@ -36,10 +36,10 @@ void print_fields(const json::object& fields, std::size_t indent) {
     for (const auto& field : fields) {
         std::string name = std::string(indent, ' ') + std::string(field.key());
         if (auto nested = nested_map(field.value())) {
-            say(name);
+            print_line(name);
             print_fields(*nested, indent + 2);
         } else {
-            say(padded(name, indent + width) + "  " + plain(field.value()));
+            print_line(padded(name, indent + width) + "  " + plain(field.value()));
         }
     }
 }
@@ -69,30 +69,31 @@ int run(const get_command& args) {
         for (const json::value& type : types) {
             if (type != answer->at("type")) others += (others.empty() ? "" : ", ") + plain(type);
         }
-        say_error("weft: this is the " + plain(answer->at("type")) +
-                  " of that key; there is also: " + others + "; --type picks");
+        print_error("weft: this is the " + plain(answer->at("type")) +
+                    " of that key; there is also: " + others + "; --type picks");
     }
     if (args.json) {
         text->pop_back(); // its newline
-        say_content(*text);
+        print_content(*text);
     } else if (const json::value* siblings = answer->as_object().if_contains("siblings")) {
-        for (const json::value& one : siblings->as_array()) say(sibling_line(one.as_object()));
+        for (const json::value& one : siblings->as_array())
+            print_line(sibling_line(one.as_object()));
     } else if (const json::value* fields = answer->as_object().if_contains("field_siblings")) {
         for (const json::value& field : fields->as_array()) {
             std::string place = plain_list(field.at("field"), "/");
-            say(place + "  " + plain(field.at("type")));
+            print_line(place + "  " + plain(field.at("type")));
             for (const json::value& one : field.at("siblings").as_array())
-                say("   " + sibling_line(one.as_object()));
+                print_line("   " + sibling_line(one.as_object()));
         }
     } else if (const json::object* map = parts->if_object()) {
         print_fields(*map, 0);
     } else if (const json::array* items = parts->if_array()) {
-        for (const json::value& item : *items) say_content(plain(item));
+        for (const json::value& item : *items) print_content(plain(item));
     } else if (auto data = bytes_in(content); data && ::isatty(STDOUT_FILENO) != 1) {
         if (std::fwrite(data->data(), 1, data->size(), stdout) != data->size())
             throw output_lost(errno);
     } else {
-        say_content(plain(content));
+        print_content(plain(content));
     }
     return done;
 }

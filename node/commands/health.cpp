@@ -12,7 +12,7 @@ int run(const health_command& args) {
     bool good = now.at("ready").as_bool() && now.at("status") != "fail" &&
                 !(args.strict && now.at("status") == "warn");
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
         return good ? done : data_problem;
     }
     std::vector<std::vector<std::string>> table{{"CHECK", "", "WHAT"}};
@@ -24,9 +24,9 @@ int run(const health_command& args) {
             failed += (failed.empty() ? ": " : ", ") + std::string(name) + " failed";
     }
     print_table(table, 3);
-    say("");
-    say(plain(now.at("serviceId")) + ": " + plain(now.at("status")) +
-        (now.at("ready").as_bool() ? ", ready" : ", not ready") + failed);
+    print_line("");
+    print_line(plain(now.at("serviceId")) + ": " + plain(now.at("status")) +
+               (now.at("ready").as_bool() ? ", ready" : ", not ready") + failed);
     return good ? done : data_problem;
 }
 

@@ -67,10 +67,10 @@ int run(const hold_command& args) {
         std::string area = plain(taken.at("name"));
         auto now = args.no_wait ? result<json::value>(taken) : wait_for_area(*node, area, end);
         if (!now) return complain(now.error());
-        say(now->at("state") == "here"
-                ? area + " is here: " +
-                      counted(now->at("objects").to_number<std::uint64_t>(), "object")
-                : area + " is held: " + plain(now->at("state")));
+        print_line(now->at("state") == "here"
+                       ? area + " is here: " +
+                             counted(now->at("objects").to_number<std::uint64_t>(), "object")
+                       : area + " is held: " + plain(now->at("state")));
     }
     return done;
 }

@@ -48,20 +48,20 @@ std::string options_for(const std::vector<text_column>& columns, bool comma) {
 // What the user may not have expected.
 void explain(const import_outcome& outcome, const import_command& args, const key_counter& keys) {
     if (outcome.keys_repeated > 0)
-        say_error("weft: " + args.file + ": " + counted(outcome.keys_repeated, "key") +
-                  " came twice" +
-                  (keys.times_repeated() > outcome.keys_repeated ? " or more" : "") +
-                  ": lines with the same key became one record, in which the later line has the "
-                  "last word. If these are different things, name a field with --key that tells "
-                  "them apart");
-    for (const std::string& note : outcome.notes) say_error("weft: " + args.file + ": " + note);
+        print_error("weft: " + args.file + ": " + counted(outcome.keys_repeated, "key") +
+                    " came twice" +
+                    (keys.times_repeated() > outcome.keys_repeated ? " or more" : "") +
+                    ": lines with the same key became one record, in which the later line has the "
+                    "last word. If these are different things, name a field with --key that tells "
+                    "them apart");
+    for (const std::string& note : outcome.notes) print_error("weft: " + args.file + ": " + note);
     if (outcome.text_columns.empty()) return;
     std::string columns;
     for (const text_column& one : outcome.text_columns)
         columns += (columns.empty() ? "" : ", ") + one.name + " ('" + one.example + "')";
-    say_error("weft: " + args.file + ": kept as text, though it looks like numbers: " + columns +
-              ". To read it as numbers, import again with" +
-              options_for(outcome.text_columns, false) + options_for(outcome.text_columns, true));
+    print_error("weft: " + args.file + ": kept as text, though it looks like numbers: " + columns +
+                ". To read it as numbers, import again with" +
+                options_for(outcome.text_columns, false) + options_for(outcome.text_columns, true));
 }
 
 std::string summary_of(const import_outcome& outcome) {
@@ -119,8 +119,8 @@ int run(const import_command& args) {
     import_outcome all;
     auto on_refusal = [&](const import_outcome::refused_line& one) {
         progress.clear();
-        say_error("weft: " + args.file + " line " + std::to_string(one.line) + ": " +
-                  to_string(one.why) + (one.field ? "; the other fields are imported" : ""));
+        print_error("weft: " + args.file + " line " + std::to_string(one.line) + ": " +
+                    to_string(one.why) + (one.field ? "; the other fields are imported" : ""));
     };
     auto summary = [&] {
         progress.clear();
@@ -128,9 +128,9 @@ int run(const import_command& args) {
         all.text_columns = source->text_columns();
         all.notes = source->notes();
         if (args.json)
-            say_as_is(to_text(json_of(all, true)));
+            print_raw(to_text(json_of(all, true)));
         else
-            say(summary_of(all));
+            print_line(summary_of(all));
         explain(all, args, source->keys());
     };
 

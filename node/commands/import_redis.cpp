@@ -44,16 +44,16 @@ public:
 
     void leave_out_database(int database, std::uint64_t keys) {
         progress_.clear();
-        say_error("weft: database " + std::to_string(database) + " is left out with its " +
-                  counted(keys, "key") + ": weft has " + std::to_string(redis_bounds::databases) +
-                  " databases. Name it in the URL, and give it an --area");
+        print_error("weft: database " + std::to_string(database) + " is left out with its " +
+                    counted(keys, "key") + ": weft has " + std::to_string(redis_bounds::databases) +
+                    " databases. Name it in the URL, and give it an --area");
         keys_seen_ += keys;
         left_out_ += keys;
     }
 
     void leave_out_shard(const std::string& address) {
-        say_error("weft: this is one server of a Redis Cluster, and the keys of " + address +
-                  " are left out: import redis://" + address + ", too");
+        print_error("weft: this is one server of a Redis Cluster, and the keys of " + address +
+                    " are left out: import redis://" + address + ", too");
         shards_left_out_.emplace_back(address);
     }
 
@@ -61,16 +61,16 @@ public:
     int summary() {
         progress_.clear();
         if (args_.json) {
-            say_as_is(to_text(json::object{{"imported", imported_},
+            print_raw(to_text(json::object{{"imported", imported_},
                                            {"left_out", left_out_},
                                            {"servers_left_out", shards_left_out_},
                                            {"errors", errors_}}));
         } else {
-            say(counted(imported_, "key") + " imported, " + std::to_string(left_out_) +
-                " left out" +
-                (shards_left_out_.empty()
-                     ? ""
-                     : "; not read: " + counted(shards_left_out_.size(), "other server")));
+            print_line(counted(imported_, "key") + " imported, " + std::to_string(left_out_) +
+                       " left out" +
+                       (shards_left_out_.empty()
+                            ? ""
+                            : "; not read: " + counted(shards_left_out_.size(), "other server")));
         }
         return left_out_ == 0 && shards_left_out_.empty() ? done : data_problem;
     }
@@ -125,8 +125,8 @@ private:
         errors_.push_back(
             {{"database", database_}, {"key", name}, {"detail", escaped(why, store)}});
         progress_.clear();
-        say_error("weft: database " + std::to_string(database_) + ", '" + presentable(key, 100) +
-                  "' did not come over: " + presentable(why, 300));
+        print_error("weft: database " + std::to_string(database_) + ", '" + presentable(key, 100) +
+                    "' did not come over: " + presentable(why, 300));
     }
 
     const import_command& args_;

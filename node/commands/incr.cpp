@@ -29,7 +29,7 @@ int run(const incr_command& args) {
         value = commit_operation(args.to, "incr", operation);
     }
     if (!value) return complain(value.error());
-    say_content(to_text(*value));
+    print_content(to_text(*value));
     return done;
 }
 

@@ -12,7 +12,7 @@ namespace json = boost::json;
 namespace {
 
 void print_indexes(const json::array& all) {
-    if (all.empty()) return say("no indexes; 'weft index add PREFIX FIELD' makes one");
+    if (all.empty()) return print_line("no indexes; 'weft index add PREFIX FIELD' makes one");
     std::vector<std::vector<std::string>> table{{"PREFIX", "FIELD", "STATE", "KEYS", "MEMORY"}};
     for (const json::value& one : all) {
         table.push_back({plain(one.at("prefix")), plain(one.at("field")),
@@ -37,8 +37,8 @@ result<json::value> list_when_built(client& node, const index_command& args) {
         if (own->at("ready") == true) {
             progress.clear();
             if (own->at("finds_field") == false)
-                say_error("weft: note: no map whose key begins with '" + args.prefix +
-                          "' has a field '" + args.field + "' yet");
+                print_error("weft: note: no map whose key begins with '" + args.prefix +
+                            "' has a field '" + args.field + "' yet");
             return list;
         }
         if (progress.due())
@@ -62,7 +62,7 @@ int run(const index_command& args) {
     auto list = list_when_built(*node, args);
     if (!list) return complain(list.error());
     if (args.json) {
-        say_content(to_text(*list));
+        print_content(to_text(*list));
     } else if (args.asked != what::remove) {
         print_indexes(list->at("indexes").as_array());
     }

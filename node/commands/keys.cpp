@@ -18,10 +18,10 @@ int print_values(client& node, const keys_command& args) {
         for (const json::value& each : page->at("objects").as_array()) {
             const json::object& one = each.as_object();
             if (const json::value* why = one.if_contains("error")) {
-                say_error("weft: " + plain(why->at("detail")));
+                print_error("weft: " + plain(why->at("detail")));
                 status = data_problem;
             } else if (args.json) {
-                say_content(to_text(each));
+                print_content(to_text(each));
             } else {
                 table.push_back({plain(one.at("key")), plain(one.at("value"))});
             }
@@ -43,14 +43,14 @@ int run(const keys_command& args) {
         auto answer =
             node->ask("GET", target_of({"keys"}, {{"prefix", args.prefix}, {"count", "true"}}));
         if (!answer) return complain(answer.error());
-        say_content(to_text(answer->at("count")));
+        print_content(to_text(answer->at("count")));
         return done;
     }
     for (std::string after;;) {
         auto answer =
             node->ask("GET", target_of({"keys"}, {{"prefix", args.prefix}, {"after", after}}));
         if (!answer) return complain(answer.error());
-        for (const auto& key : answer->at("keys").as_array()) say(key.as_string());
+        for (const auto& key : answer->at("keys").as_array()) print_line(key.as_string());
         if (answer->at("next").is_null()) return done;
         after = answer->at("next").as_string();
     }

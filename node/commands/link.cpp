@@ -10,7 +10,7 @@ int run(const link_command& args) {
     auto answer =
         node->ask("POST", target_of({"link", args.peer, args.pause ? "pause" : "resume"}));
     if (!answer) return complain(answer.error());
-    say((args.pause ? "paused " : "resumed ") + args.peer);
+    print_line((args.pause ? "paused " : "resumed ") + args.peer);
     return done;
 }
 

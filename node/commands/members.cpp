@@ -31,11 +31,11 @@ void print_no_list(client& node) {
         }
     }
     if (unreached.empty()) {
-        return say("no list of members: nobody joined yet ('weft serve --join URL'). "
-                   "'weft status' shows the peers of this node");
+        return print_line("no list of members: nobody joined yet ('weft serve --join URL'). "
+                          "'weft status' shows the peers of this node");
     }
-    say("no list of members here: this node has not reached");
-    for (const std::string& one : unreached) say("  " + one);
+    print_line("no list of members here: this node has not reached");
+    for (const std::string& one : unreached) print_line("  " + one);
 }
 
 void print(const cluster_status& now, bool all) {
@@ -60,7 +60,7 @@ void print(const cluster_status& now, bool all) {
     }
     print_table(table, 5);
     report_sole_servers(servers);
-    if (hidden > 0) say(counted(hidden, "removed member") + " left out: --all shows all");
+    if (hidden > 0) print_line(counted(hidden, "removed member") + " left out: --all shows all");
 }
 
 json::object fields_of(const member_settings& settings) {
@@ -80,8 +80,8 @@ json::object fields_of(const member_settings& settings) {
 int run(const members_command& args) {
     using what = members_command::what;
     if (args.asked == what::change && fields_of(args.settings).empty()) {
-        say_error("weft member set: nothing to change: give --region, --cost, --url, --priority, "
-                  "--observer or --http");
+        print_error("weft member set: nothing to change: give --region, --cost, --url, --priority, "
+                    "--observer or --http");
         return wrong_usage;
     }
     auto node = client::connect(args.dir);
@@ -93,11 +93,11 @@ int run(const members_command& args) {
                       : node->ask("DELETE", target_of({"members", args.name}));
     if (!answer) return complain(answer.error());
     if (args.asked == what::remove) {
-        say("removed " + args.name + " for good");
+        print_line("removed " + args.name + " for good");
         return done;
     }
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
         return done;
     }
     auto now = read_cluster(*answer);
@@ -107,8 +107,9 @@ int run(const members_command& args) {
     } else {
         print(*now, args.all);
     }
-    if (!now->older_members.empty()) say("");
-    for (const std::string& name : now->older_members) say("WARNING: " + held_back_for(name));
+    if (!now->older_members.empty()) print_line("");
+    for (const std::string& name : now->older_members)
+        print_line("WARNING: " + held_back_for(name));
     return done;
 }
 

@@ -15,9 +15,9 @@ inline void warn_of_other_areas(client& node, const std::string& what) {
         if (count++ == 0) first = one.at("name").as_string();
     });
     if (count == 0) return;
-    say_error("weft: this " + what + " is of the common area alone. The node holds " +
-              std::to_string(count) + " more areas, which need " + what +
-              "s of their own, as with" + area_option(first) + "; 'weft areas' lists them");
+    print_error("weft: this " + what + " is of the common area alone. The node holds " +
+                std::to_string(count) + " more areas, which need " + what +
+                "s of their own, as with" + area_option(first) + "; 'weft areas' lists them");
 }
 
 } // namespace weft

@@ -56,17 +56,20 @@ json::object to_json(const costed& one, bool chosen) {
 }
 
 void print(const std::vector<costed>& all) {
-    say("  plan     links   hops mean, most   copies of a change   between regions   busiest "
+    print_line(
+        "  plan     links   hops mean, most   copies of a change   between regions   busiest "
         "member");
     for (const costed& one : all) {
         const plan_cost& c = one.cost;
-        say((&one == &all.front() ? "> " : "  ") +
-            padded(std::string(to_string(one.shape.kind)), 9) + padded(std::to_string(c.links), 8) +
-            padded(fixed_number(c.hops_mean) + ", " + std::to_string(c.hops_max), 18) +
-            padded(fixed_number(c.copies), 21) +
-            padded(fixed_number(c.copies_between_regions), 18) + c.busiest + ", " +
-            counted(c.links_of_busiest, "link"));
-        if (c.cut_off > 0) say("    cut off, no path leads there: " + counted(c.cut_off, "member"));
+        print_line((&one == &all.front() ? "> " : "  ") +
+                   padded(std::string(to_string(one.shape.kind)), 9) +
+                   padded(std::to_string(c.links), 8) +
+                   padded(fixed_number(c.hops_mean) + ", " + std::to_string(c.hops_max), 18) +
+                   padded(fixed_number(c.copies), 21) +
+                   padded(fixed_number(c.copies_between_regions), 18) + c.busiest + ", " +
+                   counted(c.links_of_busiest, "link"));
+        if (c.cut_off > 0)
+            print_line("    cut off, no path leads there: " + counted(c.cut_off, "member"));
     }
 }
 
@@ -89,9 +92,9 @@ void report_sole_servers(const std::map<std::string, std::string>& servers) {
     std::map<std::string, std::vector<std::string>> served;
     for (const auto& [name, server] : servers) served[server].push_back(name);
     for (const auto& [server, names] : served) {
-        say(counted(names.size(), "partial member") +
-            (names.size() == 1 ? " depends on " : " depend on ") + server +
-            " alone: " + comma_list(names, names_max));
+        print_line(counted(names.size(), "partial member") +
+                   (names.size() == 1 ? " depends on " : " depend on ") + server +
+                   " alone: " + comma_list(names, names_max));
     }
 }
 
@@ -129,7 +132,7 @@ int report_plans(const std::vector<member>& members, const plan_shape& chosen,
             json::value& known = out["depends_on"];
             (known.is_null() ? known.emplace_object() : known.as_object())[name] = server;
         }
-        say_content(to_text(out));
+        print_content(to_text(out));
     } else {
         print(all);
         report_sole_servers(sole_servers(members, *made));

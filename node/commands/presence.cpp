@@ -11,7 +11,7 @@ int show_presence(client& node, bool as_json) {
     auto text = node.ask_text("GET", target_of({"presence"}));
     if (!text) return complain(text.error());
     if (as_json) {
-        say_content(std::string_view(*text).substr(0, text->size() - 1)); // without its newline
+        print_content(std::string_view(*text).substr(0, text->size() - 1)); // without its newline
         return done;
     }
     auto answer = parse_json(*text);
@@ -25,7 +25,7 @@ int show_presence(client& node, bool as_json) {
     if (table.size() > 1) {
         print_table(table, 4);
     } else {
-        say("nobody is present; 'weft presence put NAME VALUE' gives this node an entry");
+        print_line("nobody is present; 'weft presence put NAME VALUE' gives this node an entry");
     }
     return done;
 }

@@ -37,12 +37,12 @@ std::string weakness(const json::object& now) {
 
 void print_primary(const json::object& now) {
     if (!now.at("enabled").as_bool()) {
-        say("no primary is wanted in this cluster: every member takes writes. 'weft primary "
-            "enable' has one elected, for work that may happen in one place only");
+        print_line("no primary is wanted in this cluster: every member takes writes. 'weft primary "
+                   "enable' has one elected, for work that may happen in one place only");
         return;
     }
     auto line = [](const char* name, const std::string& text) {
-        say(padded(name, 9) + "  " + text);
+        print_line(padded(name, 9) + "  " + text);
     };
     const json::value& name = now.at("primary");
     line("primary",
@@ -73,7 +73,7 @@ void print_primary(const json::object& now) {
                          ms_or_dash(one.at("caught_up_after_ms")),
                          plain(one.at("missing_operations")), plain(one.at("why"))});
     }
-    say("");
+    print_line("");
     print_table(table, 7);
 }
 
@@ -92,7 +92,8 @@ json::object settings_of(const primary_command& args) {
 int check_fencing_token(const json::object& now, std::uint64_t fencing_token) {
     auto newest = now.at("token").to_number<std::uint64_t>();
     if (fencing_token >= newest) {
-        say("no later fencing token than " + std::to_string(fencing_token) + " is known here");
+        print_line("no later fencing token than " + std::to_string(fencing_token) +
+                   " is known here");
         return done;
     }
     return complain({errc::stale_token, "fencing token " + std::to_string(fencing_token) +
@@ -106,7 +107,7 @@ int run(const primary_command& args) {
     using what = primary_command::what;
     json::object settings = settings_of(args);
     if (args.asked == what::set && settings.empty()) {
-        say_error("weft primary set: nothing to change; see 'weft primary set --help'");
+        print_error("weft primary set: nothing to change; see 'weft primary set --help'");
         return wrong_usage;
     }
     auto node = client::connect(args.dir);
@@ -136,12 +137,13 @@ int run(const primary_command& args) {
     if (args.asked == what::check) return check_fencing_token(now, args.fencing_token);
     if (args.asked == what::is) {
         std::string name = plain_or_dash(now.at("primary"));
-        say(now.at("primary").is_null() ? "nobody is the primary" : name + " is the primary");
+        print_line(now.at("primary").is_null() ? "nobody is the primary"
+                                               : name + " is the primary");
         bool yes = !now.at("primary").is_null() && (args.name.empty() || args.name == name);
         return yes ? done : data_problem;
     }
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
     } else {
         print_primary(now);
     }

@@ -134,8 +134,8 @@ public:
             {{"name", args_.job}, {"run", id_}, {"token", fencing_token}, {"once", args_.once}});
         if (!answer) {
             if (answer.error().code == errc::invalid_argument) {
-                say_error("weft: the node at " + args_.dir +
-                          " is of a release that knows no --job: restart it with this one");
+                print_error("weft: the node at " + args_.dir +
+                            " is of a release that knows no --job: restart it with this one");
                 return {.ends_with_status = data_problem};
             }
             return waited_too_long() ? decision_{.ends_with_status = complain(answer.error())}
@@ -154,16 +154,16 @@ public:
         if (job != nullptr && job->at("runs").as_bool()) {
             waits_since_ = steady::now();
             if (waits_since_ < began_ + std::chrono::hours(24)) return {};
-            say_error("weft: " + begun + ", and has not ended for a day");
+            print_error("weft: " + begun + ", and has not ended for a day");
             return {.ends_with_status = data_problem};
         }
         if (job != nullptr && args_.once) {
-            say_error("weft: " + begun + ", and did not come to its end");
+            print_error("weft: " + begun + ", and did not come to its end");
             return {.ends_with_status = data_problem};
         }
         if (!waited_too_long()) return {};
         const json::value& primary = answer->at("primary");
-        say_error(
+        print_error(
             "weft: " +
             (job == nullptr ? "nobody has begun '" + args_.job + "'"
                             : begun + ", did not come to its end, and nobody began it again") +
@@ -177,8 +177,8 @@ public:
         auto noted =
             ask({{"name", args_.job}, {"run", id_}, {"token", fencing_token}, {"status", status}});
         if (noted) return;
-        say_error("weft: '" + args_.job + "' has ended, and the others may not know: " +
-                  noted.error().detail + ". If this node is lost now, another one runs it again");
+        print_error("weft: '" + args_.job + "' has ended, and the others may not know: " +
+                    noted.error().detail + ". If this node is lost now, another one runs it again");
     }
 
 private:
@@ -207,10 +207,11 @@ private:
                            plain(job.at("status"));
         auto age = std::chrono::seconds(job.at("ended_s_ago").to_number<std::int64_t>());
         if (age - (steady::now() - began_) > std::chrono::hours(1)) {
-            say_error(when + ". A name is remembered for a week: to run it again, give it another "
-                             "one, as in --job nightly-$(date +%F)");
+            print_error(when +
+                        ". A name is remembered for a week: to run it again, give it another "
+                        "one, as in --job nightly-$(date +%F)");
         } else if (::isatty(STDERR_FILENO) == 1) {
-            say_error(when);
+            print_error(when);
         }
     }
 
@@ -227,8 +228,8 @@ private:
 
 int run(const primary_run_command& args) {
     if (args.program.empty()) {
-        say_error("weft primary run: which program? Give it after --, as in 'weft primary run -- "
-                  "./pay.sh'");
+        print_error("weft primary run: which program? Give it after --, as in 'weft primary run -- "
+                    "./pay.sh'");
         return wrong_usage;
     }
     sigset_t awaited;
@@ -243,18 +244,18 @@ int run(const primary_run_command& args) {
         std::error_code ignored;
         if (args.once || !args.job.empty() || !std::filesystem::is_directory(args.dir, ignored))
             return status;
-        say_error("weft: waiting for that node to start");
+        print_error("weft: waiting for that node to start");
     } else if (auto now = node->ask("GET", target_of({"primary"})); !now) {
         int status = complain(now.error());
         if (args.once || !args.job.empty()) return status;
-        say_error("weft: waiting for that node to start");
+        print_error("weft: waiting for that node to start");
     } else if (!now->at("enabled").as_bool()) {
         if (!args.job.empty()) {
-            say_error("weft: this cluster elects no primary, which would run '" + args.job +
-                      "': run 'weft primary enable' once, at one member");
+            print_error("weft: this cluster elects no primary, which would run '" + args.job +
+                        "': run 'weft primary enable' once, at one member");
             return data_problem;
         }
-        say_error(
+        print_error(
             "weft: waiting: this cluster elects no primary until you run 'weft primary enable'");
     }
     auto allowed = std::make_shared<permission>(std::move(node));
@@ -283,15 +284,15 @@ int run(const primary_run_command& args) {
                 std::uint64_t ran = std::exchange(running_fencing_token, 0);
                 if (job && !stop_requested) job->ended(ran, *status);
                 if (!stop_requested || leaving) return *status;
-                say_error("weft: this node is the primary no more, and the program has ended");
+                print_error("weft: this node is the primary no more, and the program has ended");
                 if (args.once) return data_problem;
                 allowed->ended();
                 continue;
             }
         } else if (leaving) {
             if (!job) return done;
-            say_error("weft: stopped while it waited for '" + args.job +
-                      "', which may not have run");
+            print_error("weft: stopped while it waited for '" + args.job +
+                        "', which may not have run");
             return data_problem;
         } else {
             cluster_job::decision_ decision_;

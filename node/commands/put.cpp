@@ -37,8 +37,8 @@ int run(const put_command& args) {
     int status =
         run_operation(args.to, "put", {{"field", args.field}, {"value", std::move(*content)}});
     if (status == done && surprises) {
-        say_error("weft: '" + args.to.key + "' is a new map, with the field '" + args.field +
-                  "'; 'weft insert' makes a list");
+        print_error("weft: '" + args.to.key + "' is a new map, with the field '" + args.field +
+                    "'; 'weft insert' makes a list");
     }
     return status;
 }

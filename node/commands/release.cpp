@@ -14,7 +14,7 @@ int run(const release_command& args) {
         wait_notice waiting("a full member, to confirm that it has all of " + area);
         auto answer = node->ask("POST", target_of({"release", area}, {{"timeout_ms", timeout_ms}}));
         if (answer) {
-            say(area + " is released: erased here, kept by the other holders");
+            print_line(area + " is released: erased here, kept by the other holders");
             continue;
         }
         status = complain(answer.error());

@@ -11,9 +11,9 @@ int run(const reload_command& args) {
     if (!answer) return complain(answer.error());
     std::string applied = plain_list(answer->at("applied"));
     std::string waiting = plain_list(answer->at("need_restart"));
-    if (!applied.empty()) say("changed: " + applied);
-    if (!waiting.empty()) say("needs a restart: " + waiting);
-    if (applied.empty() && waiting.empty()) say("nothing changed");
+    if (!applied.empty()) print_line("changed: " + applied);
+    if (!waiting.empty()) print_line("needs a restart: " + waiting);
+    if (applied.empty() && waiting.empty()) print_line("nothing changed");
     return done;
 }
 

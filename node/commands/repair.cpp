@@ -10,16 +10,17 @@ int run(const repair_command& args) {
     options.cluster = cluster_name_or_default(args.cluster, args.dir);
     auto report = repair_replica(args.dir, options, args.dry_run);
     if (!report) return complain(report.error());
-    for (const std::string& line : describe(*report)) say(line);
+    for (const std::string& line : describe(*report)) print_line(line);
     if (!report->needed && !(report->regained.empty() && report->of_areas.empty())) {
-        say(args.dir + " opens");
+        print_line(args.dir + " opens");
     } else if (!report->needed) {
-        say("nothing to repair: " + args.dir + " opens");
+        print_line("nothing to repair: " + args.dir + " opens");
     } else if (args.dry_run) {
-        say("nothing was changed; what is good would be kept, and the rest put aside");
+        print_line("nothing was changed; what is good would be kept, and the rest put aside");
         return data_problem;
     } else {
-        say("repaired: 'weft serve' starts it under a new replica id, and peers bring what they "
+        print_line(
+            "repaired: 'weft serve' starts it under a new replica id, and peers bring what they "
             "have");
     }
     return done;

@@ -18,19 +18,23 @@ std::string text_field(const json::value& answer, std::string_view name) {
 void print_reset(const json::value& summary, const reset_command& args, bool is_plan) {
     std::string what = args.area.empty() ? "the common area" : "area '" + args.area + "'";
     std::string be = is_plan ? " would be " : " ";
-    say((is_plan ? "would replace " : "replaced ") + what + " here by that of '" + args.from + "'");
+    print_line((is_plan ? "would replace " : "replaced ") + what + " here by that of '" +
+               args.from + "'");
     for (const json::value& one : summary.at("void_ids").as_array()) {
-        say("  void: what '" + text_field(one, "member") + "' wrote after " +
-            text_field(one, "replica_id") + ":" + std::to_string(count_at(one, "last_valid")));
+        print_line("  void: what '" + text_field(one, "member") + "' wrote after " +
+                   text_field(one, "replica_id") + ":" +
+                   std::to_string(count_at(one, "last_valid")));
     }
-    say("  " + counted(count_at(summary, "kept"), "valid change") + be + "kept");
-    say("  " + counted(count_at(summary, "written_again"), "void change") + be + "written again");
+    print_line("  " + counted(count_at(summary, "kept"), "valid change") + be + "kept");
+    print_line("  " + counted(count_at(summary, "written_again"), "void change") + be +
+               "written again");
     if (std::uint64_t listed = count_at(summary, "listed"); listed > 0) {
-        say("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
-            (args.area.empty() ? "" : " --area " + args.area) + "'");
+        print_line("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
+                   (args.area.empty() ? "" : " --area " + args.area) + "'");
     }
     if (std::uint64_t lost = count_at(summary, "lost_operations"); lost > 0) {
-        say("  at least " + counted(lost, "operation") + be +
+        print_line(
+            "  at least " + counted(lost, "operation") + be +
             "LOST: no log here has them any more" +
             (is_plan ? ". Save what matters with 'weft export', then give --accept-loss" : ""));
     }
@@ -55,7 +59,7 @@ result<std::uint64_t> print_void(client& node, bool as_json) {
             std::vector<std::string> keys;
             for (const json::value& key : one.at("keys").as_array())
                 keys.push_back(text_field(key, "key"));
-            if (as_json) say_content(to_text(one));
+            if (as_json) print_content(to_text(one));
             rows.push_back({text_field(one, "change"), text_field(one, "origin"),
                             comma_list(keys, 3), text_field(one, "why")});
         }
@@ -77,14 +81,14 @@ int run(const reset_command& args) {
         print_reset(*plan, args, true);
         bool loses = count_at(*plan, "lost_operations") > 0 && !args.accept_loss;
         if (loses || !confirm("Go on?")) {
-            say_error("weft: nothing was changed");
+            print_error("weft: nothing was changed");
             return data_problem;
         }
     }
     auto summary = ask_reset(*node, args, args.dry_run);
     if (!summary) return complain(summary.error());
     if (args.json) {
-        say_content(to_text(*summary));
+        print_content(to_text(*summary));
     } else {
         print_reset(*summary, args, args.dry_run);
     }
@@ -98,18 +102,18 @@ int run(const void_command& args) {
     if (!drops && args.retry.empty()) {
         auto count = print_void(*node, args.json);
         if (!count) return complain(count.error());
-        if (*count == 0 && !args.json) say("no void changes are listed");
+        if (*count == 0 && !args.json) print_line("no void changes are listed");
         if (!args.area.empty()) return done;
         (void)each_area(*node, "", [](const json::object& one) {
             const json::value* listed = one.if_contains("void_changes");
             if (listed == nullptr || *listed == 0) return;
-            say_error("weft: note: there are " + plain(*listed) + " more with" +
-                      area_option(plain(one.at("name"))));
+            print_error("weft: note: there are " + plain(*listed) + " more with" +
+                        area_option(plain(one.at("name"))));
         });
         return done;
     }
     if (drops && !args.yes && !args.json && !confirm("Dropped changes are lost for good. Go on?")) {
-        say_error("weft: nothing was changed");
+        print_error("weft: nothing was changed");
         return data_problem;
     }
     auto answer =
@@ -117,15 +121,15 @@ int run(const void_command& args) {
     if (!answer) return complain(answer.error());
     std::uint64_t count = count_at(*answer, drops ? "dropped" : "written_again");
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
     } else {
-        say(counted(count, "change") + (drops ? " dropped" : " written again"));
+        print_line(counted(count, "change") + (drops ? " dropped" : " written again"));
     }
     if (drops || (args.retry != "all" && count > 0)) return done;
     auto left = node->ask("GET", target_of({"void"}, {{"limit", "1"}}));
     if (!left) return complain(left.error());
     if (count_at(*left, "count") == 0) return done;
-    say_error("weft: refused again, and still listed: 'weft void' says why");
+    print_error("weft: refused again, and still listed: 'weft void' says why");
     return data_problem;
 }
 

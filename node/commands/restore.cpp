@@ -20,51 +20,55 @@ std::string seconds_text(std::int64_t ms) {
 
 void print(const restore_command& args, const restore_report& r) {
     bool dry = args.options.dry_run;
-    say((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
-        (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " + args.dir +
-        ", as cluster '" + r.cluster + "'");
-    say("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) +
-        (r.areas > 1 ? " (areas may begin with backups of their own), " : ", ") +
-        counted(r.changes, "change") + " replayed");
-    if (r.newest_ms > 0) say("newest     change of " + time_text(r.newest_ms));
-    say("complete   " +
-        (r.complete_ms == 0 ? std::string("not known: some members have archived nothing yet")
-                            : "until " + time_text(r.complete_ms) +
-                                  (r.areas == 0 ? ": all that members did up to then is in it"
-                                                : ": all that full members had by then is in it")));
-    for (const std::string& member : r.open) say("missing?   later changes of " + member);
+    print_line((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
+               (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " +
+               args.dir + ", as cluster '" + r.cluster + "'");
+    print_line("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) +
+               (r.areas > 1 ? " (areas may begin with backups of their own), " : ", ") +
+               counted(r.changes, "change") + " replayed");
+    if (r.newest_ms > 0) print_line("newest     change of " + time_text(r.newest_ms));
+    print_line("complete   " +
+               (r.complete_ms == 0
+                    ? std::string("not known: some members have archived nothing yet")
+                    : "until " + time_text(r.complete_ms) +
+                          (r.areas == 0 ? ": all that members did up to then is in it"
+                                        : ": all that full members had by then is in it")));
+    for (const std::string& member : r.open) print_line("missing?   later changes of " + member);
     for (const std::string& member : r.by_own_clock) {
-        say("too new?   changes of " + member +
-            ": no other member had them at that time, so only its own clock dates them");
+        print_line("too new?   changes of " + member +
+                   ": no other member had them at that time, so only its own clock dates them");
     }
     if (r.left_out_operations > 0) {
-        say("left out   " + std::to_string(r.left_out_operations) +
+        print_line(
+            "left out   " + std::to_string(r.left_out_operations) +
             " later operations, for others before them are missing; 'weft backups repair' has "
             "members bring them");
     }
-    for (const std::string& area : r.unknown_areas) say("left out   area " + area);
-    for (const std::string& change : r.torn_changes) say("only       " + change);
+    for (const std::string& area : r.unknown_areas) print_line("left out   area " + area);
+    for (const std::string& change : r.torn_changes) print_line("only       " + change);
     std::string writers;
     for (const auto& [member, ids] : r.writers)
         writers += (writers.empty() ? "" : ", ") + member +
                    (ids == 1 ? "" : " (" + std::to_string(ids) + " ids)");
-    if (!writers.empty()) say("written by " + writers);
-    say("checked    " + digest_text(r.compared, r.unchecked));
-    say("took       " + seconds_text(r.readable_ms) + " until it could be read" +
-        (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
+    if (!writers.empty()) print_line("written by " + writers);
+    print_line("checked    " + digest_text(r.compared, r.unchecked));
+    print_line("took       " + seconds_text(r.readable_ms) + " until it could be read" +
+               (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir);
     if (args.options.replace.empty()) {
         const std::string& name = args.options.name;
-        say(start + (name.empty() ? "" : " --name " + word_for_shell(name)));
-        say("note       this is a new cluster. If other members still run, restore with --replace "
+        print_line(start + (name.empty() ? "" : " --name " + word_for_shell(name)));
+        print_line(
+            "note       this is a new cluster. If other members still run, restore with --replace "
             "NAME");
     } else {
-        say(start + " --cluster " + word_for_shell(r.cluster) + " --name " +
-            word_for_shell(args.options.replace) +
-            " …, as before; see 'weft claim --help' for its bounded counters");
+        print_line(start + " --cluster " + word_for_shell(r.cluster) + " --name " +
+                   word_for_shell(args.options.replace) +
+                   " …, as before; see 'weft claim --help' for its bounded counters");
         if (r.areas > 0)
-            say("note       this is a full member. A partial one starts empty, with its --hold");
+            print_line(
+                "note       this is a full member. A partial one starts empty, with its --hold");
     }
 }
 
@@ -109,7 +113,7 @@ int run(const restore_command& args) {
     line.clear();
     if (!made) return complain(made.error());
     if (args.json) {
-        say_content(to_text(json_of(*made)));
+        print_content(to_text(json_of(*made)));
     } else {
         print(args, *made);
     }

@@ -30,7 +30,7 @@ void print_deeds(const json::object& plan) {
                          plain(one.at("changes"))});
     }
     print_table(table, 5);
-    say("");
+    print_line("");
 }
 
 void print_keys(const json::object& plan, std::size_t most) {
@@ -52,7 +52,8 @@ void print_keys(const json::object& plan, std::size_t most) {
     }
     print_table(table, 5);
     auto keys = number_in(plan, "keys");
-    if (keys + 1 > table.size()) say("… and " + std::to_string(keys + 1 - table.size()) + " more");
+    if (keys + 1 > table.size())
+        print_line("… and " + std::to_string(keys + 1 - table.size()) + " more");
 }
 
 void print_plan(const json::object& plan, const revert_request& asked, std::size_t keys_shown) {
@@ -60,10 +61,10 @@ void print_plan(const json::object& plan, const revert_request& asked, std::size
     print_keys(plan, keys_shown);
     auto going = number_in(plan, "going");
     if (going > 0 && asked.change.empty()) {
-        say("WARNING: " + counted(going, "key") +
-            (going == 1 ? " is newer than that moment, and would be deleted"
-                        : " are newer than that moment, and would be deleted") +
-            "; --deleted only brings back what was deleted since");
+        print_line("WARNING: " + counted(going, "key") +
+                   (going == 1 ? " is newer than that moment, and would be deleted"
+                               : " are newer than that moment, and would be deleted") +
+                   "; --deleted only brings back what was deleted since");
     }
 }
 
@@ -74,34 +75,35 @@ void print_end(const json::object& done, const revert_request& asked) {
                                                   : " as they would without that change";
     if (const json::value* others = done.if_contains("other_areas");
         others != nullptr && *others != 0) {
-        say_error("weft: warning: that change wrote in " +
-                  counted(number_in(done, "other_areas"), "more area") +
-                  ", where it stays; 'weft revert --area AREA' undoes it there");
+        print_error("weft: warning: that change wrote in " +
+                    counted(number_in(done, "other_areas"), "more area") +
+                    ", where it stays; 'weft revert --area AREA' undoes it there");
     }
-    if (keys == 0 && asked.deleted) return say("nothing to do: nothing was deleted since");
-    if (keys == 0) return say("nothing to do: all keys look" + to);
+    if (keys == 0 && asked.deleted) return print_line("nothing to do: nothing was deleted since");
+    if (keys == 0) return print_line("nothing to do: all keys look" + to);
     std::string operations = counted(number_in(done, "operations"), "operation");
     if (asked.deleted) {
-        say(counted(keys, "key") +
-            (asked.dry_run ? " would come back: "
-             : keys == 1   ? " is there again: "
-                           : " are there again: ") +
-            operations);
+        print_line(counted(keys, "key") +
+                   (asked.dry_run ? " would come back: "
+                    : keys == 1   ? " is there again: "
+                                  : " are there again: ") +
+                   operations);
     } else {
-        say(counted(keys, "key") + " " +
-            (asked.dry_run ? "would look again"
-             : keys == 1   ? "looks again"
-                           : "look again") +
-            to + ": " + operations +
-            (asked.dry_run ? "" : ", in " + plain(done.at("took_ms")) + " ms"));
+        print_line(counted(keys, "key") + " " +
+                   (asked.dry_run ? "would look again"
+                    : keys == 1   ? "looks again"
+                                  : "look again") +
+                   to + ": " + operations +
+                   (asked.dry_run ? "" : ", in " + plain(done.at("took_ms")) + " ms"));
     }
     auto kept = number_in(done, "kept");
     if (kept > 0 && asked.deleted) {
-        say("what was written there since stays; increments since are added to the old numbers");
+        print_line(
+            "what was written there since stays; increments since are added to the old numbers");
     } else if (kept > 0 && !asked.change.empty()) {
-        say("what was written there since stays");
+        print_line("what was written there since stays");
     } else if (kept > 0) {
-        say(counted(kept, "part") + " not reverted: somebody wrote there meanwhile");
+        print_line(counted(kept, "part") + " not reverted: somebody wrote there meanwhile");
     }
 }
 
@@ -121,7 +123,7 @@ int run(const revert_command& args) {
     if (args.forget) {
         auto forgotten = node->ask("DELETE", target_of({"revert"}));
         if (!forgotten) return complain(forgotten.error());
-        say(args.json ? "{}" : "the unfinished revert is forgotten; another one can begin");
+        print_line(args.json ? "{}" : "the unfinished revert is forgotten; another one can begin");
         return done;
     }
     revert_request wanted = args.what;
@@ -134,7 +136,7 @@ int run(const revert_command& args) {
         const json::object& would = plan->as_object();
         print_plan(would, wanted, keys_shown);
         if (wanted.change.empty() && number_in(would, "going") > 0 && !confirm("Go on?")) {
-            say_error("weft: nothing was changed");
+            print_error("weft: nothing was changed");
             return data_problem;
         }
         wanted.dry_run = false;
@@ -153,7 +155,7 @@ int run(const revert_command& args) {
     if (!answer) return complain(answer.error());
     if (previews) answer->as_object()["moment"] = moment; // as it was typed
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
     } else {
         if (wanted.dry_run) print_plan(answer->as_object(), wanted, SIZE_MAX - 1);
         print_end(answer->as_object(), wanted);

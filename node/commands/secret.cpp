@@ -27,11 +27,12 @@ result<void> write_secret(const std::string& file, std::string_view text) {
 int run(const secret_command& args) {
     std::string secret = new_tls_secret();
     if (args.file.empty()) {
-        say_as_is(std::string_view(secret).substr(0, secret.size() - 1));
+        print_raw(std::string_view(secret).substr(0, secret.size() - 1));
         return done;
     }
     if (auto written = write_secret(args.file, secret); !written) return complain(written.error());
-    say(args.file + ": give a copy to every member, and start it with --secret " + args.file);
+    print_line(args.file + ": give a copy to every member, and start it with --secret " +
+               args.file);
     return done;
 }
 

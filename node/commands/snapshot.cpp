@@ -32,7 +32,8 @@ int snapshot_areas(client& node) {
     }
     progress.clear();
     if (written > 0)
-        say("snapshots of " + counted(written, "area") + ", " + std::to_string(size) + " bytes");
+        print_line("snapshots of " + counted(written, "area") + ", " + std::to_string(size) +
+                   " bytes");
     return status;
 }
 
@@ -44,8 +45,8 @@ int run(const snapshot_command& args) {
     auto answer = node->ask("POST", target_of({"snapshot"}, {{"area", args.area.value_or("")}}));
     if (!answer) return complain(answer.error());
     const auto& written = answer->as_object();
-    say("snapshot at log run " + plain(written.at("log_run")) + ", " + plain(written.at("bytes")) +
-        " bytes");
+    print_line("snapshot at log run " + plain(written.at("log_run")) + ", " +
+               plain(written.at("bytes")) + " bytes");
     return args.area ? done : snapshot_areas(*node);
 }
 

@@ -113,8 +113,9 @@ public:
         return follow(node_,
                       target_of({"watch"}, {{"sql", *args_.query + ' '}, {"parameters", values}}),
                       [&](std::string_view line) {
-                          if (redraws) say_as_is("\x1b[H\x1b[2J" + one_line(*args_.query) + "\n");
-                          if (!redraws && !args_.json && !std::exchange(is_first, false)) say("");
+                          if (redraws) print_raw("\x1b[H\x1b[2J" + one_line(*args_.query) + "\n");
+                          if (!redraws && !args_.json && !std::exchange(is_first, false))
+                              print_line("");
                           print(line, false);
                       });
     }
@@ -122,7 +123,7 @@ public:
     // Without a person the first error ends it.
     int read_statements() {
         const prompt input("sql_history");
-        if (input.is_for_person()) say("A query ends with ';'. .help lists the commands.");
+        if (input.is_for_person()) print_line("A query ends with ';'. .help lists the commands.");
         std::string begun;
         while (auto line = input.read_line(begun.empty() ? "sql> " : "...> ")) {
             if (line->starts_with("\xEF\xBB\xBF")) line->erase(0, 3);
@@ -141,7 +142,7 @@ public:
             flush_output();
             if (status != done && (!input.is_for_person() || status == no_node)) return status;
         }
-        if (input.is_for_person()) say("");
+        if (input.is_for_person()) print_line("");
         return first_statement(begun).has_content ? ask(begun, args_.plan) : done;
     }
 
@@ -162,7 +163,7 @@ public:
             return complain({errc::invalid_argument,
                              "no command '" + std::string(line) + "'; .help lists the commands"});
         }
-        say_as_is(prompt_help);
+        print_raw(prompt_help);
         return done;
     }
 
@@ -172,12 +173,12 @@ private:
     }
 
     void print(std::string_view line, bool plan) const {
-        if (args_.json) return say_content(line);
+        if (args_.json) return print_content(line);
         json::value answer = parse_json(line).value();
         const json::array& columns = answer.at("columns").as_array();
         const json::array& rows = answer.at("rows").as_array();
         if (plan) {
-            for (const json::value& row : rows) say(plain(row.at(0)));
+            for (const json::value& row : rows) print_line(plain(row.at(0)));
         } else if (args_.csv) {
             print_csv(columns, rows);
         } else {
@@ -188,7 +189,7 @@ private:
             std::string text = plain(note);
             if (text.starts_with("no key begins with") && text.find(';') == text.npos)
                 text += "; 'weft areas' lists the areas, and --area names one or several";
-            say_error("weft: note: " + text);
+            print_error("weft: note: " + text);
         }
     }
 
@@ -196,14 +197,14 @@ private:
         std::uint64_t formulas = 0;
         auto print_row = [&](const json::array& cells) {
             formulas += static_cast<std::uint64_t>(std::ranges::count_if(cells, is_formula));
-            say_content(csv_line(cells, args_.spreadsheet));
+            print_content(csv_line(cells, args_.spreadsheet));
         };
         print_row(columns);
         for (const json::value& row : rows) print_row(row.as_array());
         if (formulas == 0 || args_.spreadsheet) return;
         flush_output();
-        say_error("weft: note: a spreadsheet would read " + counted(formulas, "text") +
-                  " as a formula; --spreadsheet escapes them");
+        print_error("weft: note: a spreadsheet would read " + counted(formulas, "text") +
+                    " as a formula; --spreadsheet escapes them");
     }
 
     // Asks the statements that have their ';', and leaves the rest in `text`.
@@ -230,12 +231,12 @@ private:
         if (!list) return complain(list.error());
         for (const json::value& name : list->at("tables").as_array()) {
             if (!with_schema) {
-                say(plain(name));
+                print_line(plain(name));
             } else if (int status = show_schema(plain(name)); status != done) {
                 return status;
             }
         }
-        if (list->at("more") == true) say_error("weft: note: there are more tables");
+        if (list->at("more") == true) print_error("weft: note: there are more tables");
         return done;
     }
 
@@ -247,12 +248,12 @@ private:
         if (!notes.empty() && plain(notes.front()).starts_with("no key begins with"))
             return complain({errc::not_found, plain(notes.front())});
         std::string columns = plain_list(answer->at("columns"));
-        say(table + " (" + columns + ")");
+        print_line(table + " (" + columns + ")");
         auto indexes = node_.ask("GET", target_of({"indexes"}));
         if (!indexes) return done; // an access token for a prefix does not see them
         for (const json::value& one : indexes->at("indexes").as_array()) {
             if ((table + ':').starts_with(plain(one.at("prefix"))))
-                say("  index of " + plain(one.at("field")));
+                print_line("  index of " + plain(one.at("field")));
         }
         return done;
     }

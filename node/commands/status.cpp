@@ -107,7 +107,7 @@ void print_links(const json::array& peers) {
         }
         table.push_back(std::move(row));
     }
-    say("");
+    print_line("");
     print_table(table, 1);
 }
 
@@ -403,7 +403,7 @@ void print_status(const json::object& status) {
                                           (keys.empty() ? "" : "; in: " + keys));
     }
     lines.emplace(lines.begin(), "status", verdict_of(status, lines));
-    for (const auto& [name, content] : lines) say(padded(name, 9) + "  " + content);
+    for (const auto& [name, content] : lines) print_line(padded(name, 9) + "  " + content);
 
     const json::array& peers = status.at("peers").as_array();
     if (peers.empty()) return;
@@ -416,12 +416,12 @@ void print_status(const json::object& status) {
                          bytes_of(p.at("bytes_out")), plain_or_dash(p.at("changes_in")),
                          plain_or_dash(p.at("changes_out"))});
     }
-    say("");
+    print_line("");
     print_table(table);
     for (std::size_t at = 0; at < peers.size(); ++at) {
         const json::object& p = peers[at].as_object();
         if (is_unreachable(p) && !p.at("error").is_null()) {
-            say(table[at + 1][0] + ": " + plain_or_dash(p.at("error")));
+            print_line(table[at + 1][0] + ": " + plain_or_dash(p.at("error")));
         }
     }
     print_links(peers);
@@ -433,7 +433,7 @@ int run(const status_command& args) {
     auto answer = ask_at_once(args.dir, "status", args.area);
     if (!answer) return complain(answer.error());
     if (args.json) {
-        say_content(to_text(*answer));
+        print_content(to_text(*answer));
     } else {
         print_status(answer->as_object());
     }

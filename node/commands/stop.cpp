@@ -67,7 +67,7 @@ int run(const stop_command& args) {
         has_stopped = *waited;
     }
     if (has_stopped) {
-        say("the node at " + args.dir + " has stopped");
+        print_line("the node at " + args.dir + " has stopped");
         return done;
     }
     std::string when;
@@ -75,7 +75,7 @@ int run(const stop_command& args) {
         when = (args.when_idle ? " once no client is connected, at the latest in " : " in ") +
                counted(args.after_s, "second");
     }
-    say("the node at " + args.dir + " stops" + when);
+    print_line("the node at " + args.dir + " stops" + when);
     return done;
 }
 

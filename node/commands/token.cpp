@@ -10,14 +10,15 @@ namespace {
 
 int list(const json::value& answer, bool as_json) {
     if (as_json) {
-        say_content(json::serialize(answer));
+        print_content(json::serialize(answer));
         return done;
     }
     const json::array& all = answer.at("tokens").as_array();
-    if (all.empty()) say("no access tokens; 'weft token create NAME' makes one");
+    if (all.empty()) print_line("no access tokens; 'weft token create NAME' makes one");
     for (const json::value& one : all) {
         std::string prefix = plain(one.at("prefix"));
-        say(plain(one.at("name")) + "  " + plain(one.at("role")) +
+        print_line(
+            plain(one.at("name")) + "  " + plain(one.at("role")) +
             (prefix.empty() ? "" : "  keys " + prefix + "…") + "  made " +
             to_string(hlc::at_ms(one.at("made_ms").to_number<std::uint64_t>())).substr(0, 19) +
             " at " + plain(one.at("made_at")));
@@ -49,12 +50,12 @@ int run(const token_command& args) {
                                                                          : "every member") +
                    " is known to curl by -k --pinnedpubkey " + plain(*pin);
     if (args.file.empty()) {
-        say_as_is(bearer_token); // alone on standard output, for scripts
-        if (!for_curl.empty()) say_error("weft: " + for_curl);
+        print_raw(bearer_token); // alone on standard output, for scripts
+        if (!for_curl.empty()) print_error("weft: " + for_curl);
         return done;
     }
     auto written = write_secret(args.file, bearer_token + "\n");
-    if (written && !for_curl.empty()) say(for_curl);
+    if (written && !for_curl.empty()) print_line(for_curl);
     if (written) return done;
     (void)node->ask("DELETE", target_of({"tokens", args.name})); // nobody got the token
     return complain(written.error());

@@ -60,34 +60,34 @@ int simulate(scenario what, const plan_report& how) {
         }
         json::value recovered;
         if (came->recovered_ms) recovered = *came->recovered_ms;
-        say_content(to_text(json::object{{"p50_ms", p50},
-                                         {"p99_ms", p99},
-                                         {"max_ms", most},
-                                         {"hops_mean", cost.hops_mean},
-                                         {"hops_max", cost.hops_max},
-                                         {"messages", came->messages},
-                                         {"bytes", came->bytes},
-                                         {"busiest", came->busiest},
-                                         {"busiest_bytes", came->busiest_bytes},
-                                         {"duplicates", came->duplicates},
-                                         {"recovered_ms", std::move(recovered)},
-                                         {"arrivals_ms", std::move(arrivals)},
-                                         {"sent", std::move(sent)}}));
+        print_content(to_text(json::object{{"p50_ms", p50},
+                                           {"p99_ms", p99},
+                                           {"max_ms", most},
+                                           {"hops_mean", cost.hops_mean},
+                                           {"hops_max", cost.hops_max},
+                                           {"messages", came->messages},
+                                           {"bytes", came->bytes},
+                                           {"busiest", came->busiest},
+                                           {"busiest_bytes", came->busiest_bytes},
+                                           {"duplicates", came->duplicates},
+                                           {"recovered_ms", std::move(recovered)},
+                                           {"arrivals_ms", std::move(arrivals)},
+                                           {"sent", std::move(sent)}}));
         return done;
     }
-    say(describe(what.shape) + " of " + std::to_string(what.members.size()) + " members");
-    say("a change is at half of them after  " + ms_text(p50));
-    say("at 99 %, and at all, after         " + ms_text(p99) + ", " + ms_text(most));
+    print_line(describe(what.shape) + " of " + std::to_string(what.members.size()) + " members");
+    print_line("a change is at half of them after  " + ms_text(p50));
+    print_line("at 99 %, and at all, after         " + ms_text(p99) + ", " + ms_text(most));
     char hops[64];
     std::snprintf(hops, sizeof hops, "%.1f, %u", cost.hops_mean, cost.hops_max);
-    say("links on its way, mean and most    " + std::string(hops));
-    say("sent                               " + counted(came->messages, "time") + ", " +
-        std::to_string(came->bytes) + " bytes; most by " + came->busiest + ", " +
-        std::to_string(came->busiest_bytes) + " bytes");
-    say("came twice                         " + counted(came->duplicates, "time"));
+    print_line("links on its way, mean and most    " + std::string(hops));
+    print_line("sent                               " + counted(came->messages, "time") + ", " +
+               std::to_string(came->bytes) + " bytes; most by " + came->busiest + ", " +
+               std::to_string(came->busiest_bytes) + " bytes");
+    print_line("came twice                         " + counted(came->duplicates, "time"));
     if (came->recovered_ms) {
-        say("once " + what.dies + " was killed, the next change was at all others after " +
-            ms_text(*came->recovered_ms));
+        print_line("once " + what.dies + " was killed, the next change was at all others after " +
+                   ms_text(*came->recovered_ms));
     }
     return done;
 }
@@ -150,25 +150,27 @@ int run(const topology_command& args) {
         }
         if (auto good = check_possible(members, *args.set); !good) return complain(good.error());
     } else if (!args.set && members.empty() && args.how.json) {
-        say_as_is(R"({"plans":[],"links":[]})");
+        print_raw(R"({"plans":[],"links":[]})");
         return done;
     } else if (!args.set && members.empty()) {
-        say("no plan: nobody joined yet, so each node links with the peers that it was given. "
+        print_line(
+            "no plan: nobody joined yet, so each node links with the peers that it was given. "
             "'weft topology set PLAN' begins a list of members");
         return done;
     }
     const plan_shape& shape = args.set ? *args.set : now->shape;
     if (!args.how.json) {
-        say((!args.set      ? "plan: "
-             : args.dry_run ? "nothing was changed. It would be: "
-                            : "the cluster follows: ") +
-            describe(shape));
-        if (!away.empty() && !args.set) say("not linked, though the plan says so: " + away);
+        print_line((!args.set      ? "plan: "
+                    : args.dry_run ? "nothing was changed. It would be: "
+                                   : "the cluster follows: ") +
+                   describe(shape));
+        if (!away.empty() && !args.set) print_line("not linked, though the plan says so: " + away);
         if (!shape.hub.empty() && !check_names(members, shape))
-            say("'" + shape.hub + "' is no member any more: the cheapest one takes its place");
+            print_line("'" + shape.hub +
+                       "' is no member any more: the cheapest one takes its place");
         if (!check_hub(members, shape))
-            say("'" + shape.hub +
-                "' is a partial member now: the cheapest full one takes its place");
+            print_line("'" + shape.hub +
+                       "' is a partial member now: the cheapest full one takes its place");
     }
     if (members.empty()) return done; // they are about to list themselves
     return report_plans(members, shape, args.how);

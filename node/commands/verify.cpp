@@ -64,8 +64,8 @@ void print_verified_areas(const json::array& areas) {
         std::string place = "area " + plain(area.at("area"));
         const json::array& peers = area.at("peers").as_array();
         if (const json::object* why = area.at("error").if_object()) {
-            say(place + ": not compared: " + plain(why->at("code")) + ": " +
-                plain(why->at("detail")));
+            print_line(place + ": not compared: " + plain(why->at("code")) + ": " +
+                       plain(why->at("detail")));
         } else if (peers.empty()) {
             ++alone;
         }
@@ -73,12 +73,15 @@ void print_verified_areas(const json::array& areas) {
             if (peer.at("outcome") == "equal") {
                 ++equal[plain(peer.at("peer"))];
             } else {
-                say(plain(peer.at("peer")) + ", " + place + ": " + line_of(peer.as_object()));
+                print_line(plain(peer.at("peer")) + ", " + place + ": " +
+                           line_of(peer.as_object()));
             }
         }
     }
-    for (const auto& [peer, count] : equal) say(peer + ": equal in " + counted(count, "area"));
-    if (alone > 0) say(counted(alone, "area") + " that no peer holds: nothing to compare with");
+    for (const auto& [peer, count] : equal)
+        print_line(peer + ": equal in " + counted(count, "area"));
+    if (alone > 0)
+        print_line(counted(alone, "area") + " that no peer holds: nothing to compare with");
 }
 
 } // namespace
@@ -92,8 +95,8 @@ int run(const verify_command& args) {
     const json::array peers = answer->at("peers").as_array();
     if (!args.json) {
         for (const json::value& one : peers)
-            say(plain(one.at("peer")) + ": " + line_of(one.as_object()));
-        if (peers.empty()) say_error("weft: there is no peer to compare with");
+            print_line(plain(one.at("peer")) + ": " + line_of(one.as_object()));
+        if (peers.empty()) print_error("weft: there is no peer to compare with");
     }
     bool differs = any_is(peers, "differs");
     bool unknown = peers.empty() || any_is(peers, "not_compared");
@@ -114,7 +117,7 @@ int run(const verify_command& args) {
         if (!args.json) print_verified_areas(*areas);
         if (!areas->empty()) answer->as_object()["areas"] = std::move(*areas);
     }
-    if (args.json) say_content(to_text(*answer));
+    if (args.json) print_content(to_text(*answer));
     return differs ? data_problem : unknown ? no_node : done;
 }
 

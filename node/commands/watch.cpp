@@ -11,7 +11,7 @@ int run(const watch_command& args) {
     int status =
         follow(*node, target_of({"watch"}, {{"prefix", args.prefix}, {"from", args.from}}));
     if (status == no_node && !args.from.empty())
-        say_error("weft: to resume without a gap, pass the last position to --from");
+        print_error("weft: to resume without a gap, pass the last position to --from");
     return status;
 }
 

@@ -51,7 +51,7 @@ void api::tokens(const http_request& request, const reply_function& reply) {
         acknowledge({ack_level::disk()}, std::move(then), reply);
     };
     if (request.method == "DELETE") {
-        auto done = node_.revoke_token(request.path[2]);
+        auto done = node_.revoke_access_token(request.path[2]);
         return answer(done, done ? listing() : http_response());
     }
     auto parsed = parse_json(request.body);
@@ -70,7 +70,7 @@ void api::tokens(const http_request& request, const reply_function& reply) {
           }}});
     if (!read) return reply(refusal(read.error()));
     std::string bearer_token = new_access_token(key_pin ? key_pin() : "");
-    auto done = node_.allow_token(hash_of_access_token(bearer_token), wanted);
+    auto done = node_.allow_access_token(hash_of_access_token(bearer_token), wanted);
     json::object out{{"token", bearer_token}};
     if (std::string pin = curl_pin ? curl_pin() : ""; !pin.empty()) out["pin"] = pin;
     answer(done, ok(out));

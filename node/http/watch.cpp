@@ -82,7 +82,7 @@ net::awaitable<void> http_connection::watch(http_request request, std::string be
         }
         if (!sent) co_return;
     }
-    box->say(chunk_size(0) + "\r\n\r\n");
+    box->print_line(chunk_size(0) + "\r\n\r\n");
     co_await write_slice(box.shared().get());
 }
 

@@ -338,9 +338,9 @@ struct watcher : mailbox {
         at = from_log_at = 0;
     }
     void append_lines(const std::string& lines) {
-        if (!lines.empty()) say(chunk_size(lines.size()) + "\r\n" + lines + "\r\n");
+        if (!lines.empty()) print_line(chunk_size(lines.size()) + "\r\n" + lines + "\r\n");
     }
-    void say(std::string text) {
+    void print_line(std::string text) {
         slice = std::move(text);
         *counted->bytes += slice.size();
     }

@@ -13,7 +13,7 @@ constexpr std::int64_t holder_dead_ms = 30'000; // then its holder is taken for 
 // In some stores several members can write one name. What came last stays, and is there after this time.
 constexpr std::int64_t settle_ms = 2'000;
 
-std::string lease_name(std::uint64_t number) { return std::string(turns_prefix) + to_hex(number); }
+std::string lease_name(std::uint64_t number) { return std::string(leases_prefix) + to_hex(number); }
 
 } // namespace
 
@@ -25,11 +25,11 @@ backup_lease::backup_lease(const std::shared_ptr<engine_port>& from, std::string
 // ---- the objects
 
 result<backup_lease::claim> backup_lease::read(object_store& store) {
-    auto all = store.list(turns_prefix);
+    auto all = store.list(leases_prefix);
     if (!all && all.error().code == errc::not_found) return claim{}; // there is no archive yet
     if (!all) return fail(all.error());
     for (auto one = all->rbegin(); one != all->rend(); ++one) {
-        auto number = parse_hex(std::string_view(one->name).substr(turns_prefix.size()));
+        auto number = parse_hex(std::string_view(one->name).substr(leases_prefix.size()));
         if (!number || *number == 0) continue;
         auto holder = store.get(one->name, 0, holder_bytes_max);
         if (!holder && holder.error().code == errc::not_found) continue; // it has just ended
@@ -40,7 +40,7 @@ result<backup_lease::claim> backup_lease::read(object_store& store) {
 }
 
 result<void> backup_lease::remove_before(object_store& store, std::uint64_t number) {
-    auto all = store.list(turns_prefix);
+    auto all = store.list(leases_prefix);
     if (!all) return fail(all.error());
     for (const stored_object& one : *all) {
         if (one.name >= lease_name(number)) continue;

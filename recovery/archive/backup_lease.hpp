@@ -14,7 +14,7 @@ namespace weft {
 class engine_port;
 
 // The objects that say who holds the lease. Release 0.1.0 ignores them.
-inline constexpr std::string_view turns_prefix = "turns/";
+inline constexpr std::string_view leases_prefix = "turns/";
 
 struct lease_claim {
     std::uint64_t number = 0; // 0: nobody has the lease

@@ -118,7 +118,7 @@ public:
         writer_.reset();
         if (auto stored = identities_.store(writer); !stored) return stored;
         if (auto settled = settle_afresh(files_, writer.base); !settled) return settled;
-        if (auto listed = snapshots_.look_again(); !listed) return listed;
+        if (auto listed = snapshots_.rescan(); !listed) return listed;
         return log_.begin_anew(header_);
     }
 

@@ -335,10 +335,10 @@ public:
             if (!alive.expired()) begin();
         });
     }
-    std::uint64_t under_way_bytes() const override { return in_progress_bytes_; }
+    std::uint64_t in_progress_bytes() const override { return in_progress_bytes_; }
     const std::vector<snapshot_info>& kept() const override { return kept_; }
 
-    result<void> look_again() override {
+    result<void> rescan() override {
         auto there = list_snapshots(files_);
         if (!there) return fail(there.error());
         kept_ = std::move(*there);

@@ -35,7 +35,7 @@ public:
         return opened;
     }
 
-    void tell(listener callback) override {
+    void set_listener(listener callback) override {
         listener_ = std::move(callback);
         reported_full_ = false;
         if (log_.full() || log_.broken()) work_soon();

@@ -141,7 +141,7 @@ private:
 
     void start(std::uint64_t token) {
         turn_ = std::make_shared<turn>();
-        tell([self = shared_from_this(), token, of = turn_] {
+        deliver([self = shared_from_this(), token, of = turn_] {
             auto expected = stage::asked;
             if (self->ended_) return;
             if (of->now.compare_exchange_strong(expected, stage::begun)) self->what_.start(token);
@@ -150,19 +150,19 @@ private:
     void stop(std::int64_t ms) {
         auto expected = stage::asked;
         if (turn_->now.compare_exchange_strong(expected, stage::dropped)) return unstarted_();
-        tell([self = shared_from_this(), end = end_of(ms)] {
+        deliver([self = shared_from_this(), end = end_of(ms)] {
             self->what_.stop(self->left_ms(end));
         });
     }
     void renew(std::int64_t ms) {
         if (turn_->renewed_until.exchange(end_of(ms)) != 0) return;
-        tell([self = shared_from_this(), of = turn_] {
+        deliver([self = shared_from_this(), of = turn_] {
             std::int64_t left = self->left_ms(of->renewed_until.exchange(0));
             if (left > 0 && of->now == stage::begun) self->what_.renew(left);
         });
     }
 
-    void tell(std::function<void()> what) const {
+    void deliver(std::function<void()> what) const {
         if (auto here = engine_.lock())
             here->outward<bool>([what = std::move(what)](bool) { what(); })(true);
     }

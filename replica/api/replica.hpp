@@ -593,6 +593,7 @@ public:
     // The same without waiting; `done` is called once, on the loop.
     void close_then(std::function<void(result<void>)> done);
 
+    // For weft's own parts. It is no part of the API, and libweft.so does not export the driver.
     [[nodiscard]] driver& engine() { return *driver_; }
 
 private:

@@ -43,13 +43,13 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
     pace_.next = member->run().make_timer([this] { tick(); });
-    store_->tell({.before_record = [this] { joints_.before_record_ends(); },
-                  .disk_full =
-                      [this](bool full) {
-                          disk_.full = full;
-                          tick_soon();
-                      },
-                  .failed = [this](const error& why) { member_->fatal(why); }});
+    store_->set_listener({.before_record = [this] { joints_.before_record_ends(); },
+                          .disk_full =
+                              [this](bool full) {
+                                  disk_.full = full;
+                                  tick_soon();
+                              },
+                          .failed = [this](const error& why) { member_->fatal(why); }});
     member->before_close([this](std::function<void()> over) { finish(std::move(over)); });
 
     for (const std::string& name : store_->names()) {

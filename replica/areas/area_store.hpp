@@ -31,7 +31,7 @@ public:
         std::function<void(bool full)> disk_full; // at each change
         std::function<void(const error&)> failed; // once; every later write and sync fails
     };
-    virtual void tell(listener callback) = 0;
+    virtual void set_listener(listener callback) = 0;
 
     // The directories that have files, sorted. The empty name is a directory like any other.
     [[nodiscard]] virtual std::vector<std::string> names() const = 0;

@@ -6,7 +6,7 @@ namespace weft {
 
 std::vector<primary_callback> published_primary::publish(const primary_status& status,
                                                          bool notifies) {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     status_ = status;
     std::vector<primary_callback> out;
     if (!notifies) return out;
@@ -16,7 +16,7 @@ std::vector<primary_callback> published_primary::publish(const primary_status& s
 }
 
 primary_status published_primary::read(time_source& clock) const {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     primary_status out = status_;
     if (out.here && clock.now().ns >= lease_end_ns_) {
         out.here = false;
@@ -26,13 +26,13 @@ primary_status published_primary::read(time_source& clock) const {
 }
 
 std::uint64_t published_primary::subscribe(primary_callback callback) {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     subscribers_[next_id_] = std::move(callback);
     return next_id_++;
 }
 
 void published_primary::unsubscribe(std::uint64_t id) {
-    std::lock_guard hold(mutex_);
+    mutex_lock hold(mutex_);
     subscribers_.erase(id);
 }
 

@@ -1,11 +1,11 @@
 #pragma once
 #include "base/env.hpp"
+#include "base/thread_safety.hpp"
 #include "replica/api/primary_status.hpp"
 
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <vector>
 
 namespace weft {
@@ -26,10 +26,10 @@ public:
 
 private:
     std::atomic<std::int64_t> lease_end_ns_{0};
-    mutable std::mutex mutex_; // guards the rest
-    primary_status status_;
-    std::map<std::uint64_t, primary_callback> subscribers_;
-    std::uint64_t next_id_ = std::uint64_t{1} << 63U;
+    mutable checked_mutex mutex_;
+    primary_status status_ WEFT_GUARDED_BY(mutex_);
+    std::map<std::uint64_t, primary_callback> subscribers_ WEFT_GUARDED_BY(mutex_);
+    std::uint64_t next_id_ WEFT_GUARDED_BY(mutex_) = std::uint64_t{1} << 63U;
 };
 
 } // namespace weft

@@ -43,7 +43,7 @@ void callbacks::add_events(std::vector<event> all) {
 }
 
 void callbacks::deliver(event& one) const {
-    if (auto* change = std::get_if<notify>(&one)) return change->callback->tell(change->what);
+    if (auto* change = std::get_if<notify>(&one)) return change->callback->notify(change->what);
     auto& conflict = std::get<notify_conflict>(one);
     (*conflict.callback)(conflict.what);
 }

@@ -264,7 +264,7 @@ public:
     [[nodiscard]] result<void> wait_for_room() { return writers_.wait_for_room(run()); }
     [[nodiscard]] std::size_t writers_waiting() const { return writers_.writers_waiting(); }
     [[nodiscard]] std::uint64_t snapshot_bytes_written() const {
-        return parts_.snapshots->under_way_bytes();
+        return parts_.snapshots->in_progress_bytes();
     }
 
     [[nodiscard]] std::uint64_t audit_bytes() const { return parts_.audits->size_bytes(); }

@@ -9,7 +9,7 @@
 namespace weft {
 
 // The snapshots of a replica. recovery/disk/snapshot implements it on a disk. Loop thread only, except
-// under_way_bytes.
+// in_progress_bytes.
 class snapshot_store {
 public:
     virtual ~snapshot_store() = default;
@@ -19,11 +19,11 @@ public:
     virtual void write_later(state_image image,
                              std::function<void(result<snapshot_info>)> done) = 0;
     // Bytes written of the one that is being written; 0 if none is. From any thread.
-    [[nodiscard]] virtual std::uint64_t under_way_bytes() const = 0;
+    [[nodiscard]] virtual std::uint64_t in_progress_bytes() const = 0;
 
     [[nodiscard]] virtual const std::vector<snapshot_info>& kept() const = 0; // oldest first
     // Somebody else has replaced the files: lists them again.
-    [[nodiscard]] virtual result<void> look_again() = 0;
+    [[nodiscard]] virtual result<void> rescan() = 0;
     [[nodiscard]] virtual result<void> remove(log_index at) = 0;
     // Renames a damaged one so that nothing reads it any more; gives the file's new name.
     [[nodiscard]] virtual result<std::string> put_aside(log_index at) = 0;

@@ -225,13 +225,13 @@ BOOST_AUTO_TEST_CASE(a_snapshot_under_way_tells_how_far_it_is) {
                              });
     std::vector<std::uint64_t> reported{0};
     while (world.loop.run_one()) {
-        std::uint64_t now = world.store->under_way_bytes();
+        std::uint64_t now = world.store->in_progress_bytes();
         if (now > reported.back()) reported.push_back(now);
     }
     BOOST_REQUIRE(written);
     BOOST_TEST(reported.size() > 3U);
     BOOST_TEST(reported.back() == written->size_bytes);
-    BOOST_TEST(world.store->under_way_bytes() == 0U);
+    BOOST_TEST(world.store->in_progress_bytes() == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_stop_at_any_moment_leaves_no_half_of_a_snapshot) {

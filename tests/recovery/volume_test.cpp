@@ -29,9 +29,9 @@ struct volume_trial {
     result<void> open() {
         if (auto opened = world.open(); !opened) return opened;
         failed = false;
-        world.store->tell({.before_record = [this] { at_records.push_back(model); },
-                           .disk_full = {},
-                           .failed = [this](const error&) { failed = true; }});
+        world.store->set_listener({.before_record = [this] { at_records.push_back(model); },
+                                   .disk_full = {},
+                                   .failed = [this](const error&) { failed = true; }});
         return {};
     }
 
@@ -319,7 +319,7 @@ BOOST_AUTO_TEST_CASE(on_a_full_disk_writes_wait_in_memory_and_can_be_read) {
     volume_world world;
     world.open().value();
     std::vector<bool> reported;
-    world.store->tell({{}, [&](bool full) { reported.push_back(full); }, {}});
+    world.store->set_listener({{}, [&](bool full) { reported.push_back(full); }, {}});
     world.directory.limit_to(100);
     world.append("a", "f", std::string(500, 'x'));
     bool durable = false;
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(a_torn_volume_opens_on_a_full_disk_and_keeps_its_doubt) {
         BOOST_TEST(world.store->doubted().cuts == 1U);
     }
     bool full = false;
-    world.store->tell({{}, [&](bool now) { full = now; }, {}});
+    world.store->set_listener({{}, [&](bool now) { full = now; }, {}});
     world.run_for_ms(1);
     BOOST_TEST(full);
     world.directory.limit_to(0);
@@ -371,7 +371,7 @@ BOOST_AUTO_TEST_CASE(after_a_failed_sync_every_write_and_sync_fails) {
     volume_world world;
     world.open().value();
     int reported = 0;
-    world.store->tell({{}, {}, [&](const error&) { ++reported; }});
+    world.store->set_listener({{}, {}, [&](const error&) { ++reported; }});
     world.append("a", "f", "x");
     world.directory.fail(sim_fault{.code = errc::disk_full, .of = sim_operations::syncs});
     BOOST_TEST((world.sync().error().code == errc::io_failed));
@@ -495,12 +495,12 @@ BOOST_AUTO_TEST_CASE(an_identity_is_no_copy_after_cleaning_and_file_numbers_are_
 BOOST_AUTO_TEST_CASE(callbacks_may_write_sync_and_destroy_the_store) {
     volume_world world;
     world.open().value();
-    world.store->tell({[&] {
-                           world.append("a", "f", "+");
-                           world.store->sync_now().value();
-                       },
-                       {},
-                       {}});
+    world.store->set_listener({[&] {
+                                   world.append("a", "f", "+");
+                                   world.store->sync_now().value();
+                               },
+                               {},
+                               {}});
     world.append("a", "f", "x");
     auto files = world.store->directory("a");
     auto open = files->open("f").value();

@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(each_hears_of_the_keys_that_it_asked_for) {
     auto users = all.add({"user:", true}, as("users"));
     auto one = all.add({"user:1", false}, as("one"));
     BOOST_REQUIRE(users && one);
-    all.tell(step, change_of({"user:1", "user:10", "visits"}));
+    all.notify(step, change_of({"user:1", "user:10", "visits"}));
     BOOST_TEST(step.unnotified_bytes > 0U);
     BOOST_TEST(hear(step, heard) ==
                    (std::vector<std::string>{"users user:1 user:10", "one user:1"}),
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(each_hears_of_the_keys_that_it_asked_for) {
     BOOST_TEST(step.unnotified_bytes == 0U);
 
     all.remove(*users);
-    all.tell(step, change_of({"user:1"}));
+    all.notify(step, change_of({"user:1"}));
     BOOST_TEST(hear(step, heard) == std::vector<std::string>{"one user:1"},
                boost::test_tools::per_element());
     all.remove(*one);
@@ -175,9 +175,9 @@ BOOST_AUTO_TEST_CASE(beyond_the_bound_subscribers_are_told_later_which_keys_chan
     BOOST_REQUIRE(added);
     empty_state nothing;
     all.count_waiting(101, 100);
-    all.tell(step, change_of({"a2"}));
-    all.tell(step, change_of({"a1", "b"}));
-    all.tell(step, change_of({"a2"}));
+    all.notify(step, change_of({"a2"}));
+    all.notify(step, change_of({"a1", "b"}));
+    all.notify(step, change_of({"a2"}));
     all.notify_states(step, nothing.view);
     BOOST_TEST(hear(step, heard).empty());
     BOOST_TEST((all.due() == instant::never()));
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(beyond_the_bound_subscribers_are_told_later_which_keys_chan
 
     all.count_waiting(*all.waits_for_drain(), 100);
     all.notify_states(step, nothing.view);
-    all.tell(step, change_of({"a3"}));
+    all.notify(step, change_of({"a3"}));
     std::vector<std::string> expected{"state a1", "state a2", " a3"};
     BOOST_TEST(hear(step, heard) == expected, boost::test_tools::per_element());
     BOOST_TEST(!all.waits_for_drain().has_value());
@@ -206,9 +206,9 @@ BOOST_AUTO_TEST_CASE(of_very_many_keys_the_removed_ones_are_named_and_all_others
     const std::string long_name(limits::key_bytes_max - 10, 'x');
     std::size_t count = limits::late_keys_bytes_max / limits::key_bytes_max / 3;
     all.count_waiting(101, 100);
-    all.tell(step, change_of({"there"}));
+    all.notify(step, change_of({"there"}));
     for (std::size_t i = 0; i < count; ++i)
-        all.tell(step, change_of({long_name + std::to_string(i)}));
+        all.notify(step, change_of({long_name + std::to_string(i)}));
     all.notify_states(step, now.view);
     all.count_waiting(0, 100);
     std::vector<std::string> unused;
@@ -233,7 +233,7 @@ BOOST_AUTO_TEST_CASE(of_each_conflict_the_newest_event_waits_for_an_application_
         conflict_event one;
         one.happened = what;
         one.now.what.path = {key};
-        all.tell(step, one);
+        all.notify(step, one);
     };
     all.count_waiting(101, 100);
     tell("b", conflict_event::kind::opened);

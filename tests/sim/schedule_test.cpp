@@ -38,7 +38,7 @@ struct scheduled_world : archived_world {
     }
     [[nodiscard]] bool is_held() const {
         return std::any_of(store.objects.begin(), store.objects.end(),
-                           [](const auto& one) { return one.first.starts_with(turns_prefix); });
+                           [](const auto& one) { return one.first.starts_with(leases_prefix); });
     }
     // The first one within a third of an interval, then one in each; nobody reports anything.
     void expect_one_at_a_time() {

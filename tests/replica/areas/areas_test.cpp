@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_gateway_and_the_office_share_one_area) {
     BOOST_REQUIRE(office().area("site:42").counter("n").increment(40));
     BOOST_REQUIRE(office().counter("n").increment(1));
     auto gw = gateway("gw42", {"site:42"});
-    BOOST_REQUIRE(gw->wait_until_here("site:42"));
+    BOOST_REQUIRE(gw->wait_until_synced("site:42"));
     BOOST_TEST(count_in(*gw, "site:42") == 40);
     BOOST_REQUIRE(gw->area("site:42").counter("n").increment(2));
     BOOST_REQUIRE(gw->wait_for_peer("hub", peer_wait::until_it_has_all));
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(without_a_full_member_it_writes_and_says_what_is_not_here) 
     BOOST_TEST(code_of(gw->area("a").text("t").str()) == errc::not_here_yet);
     BOOST_TEST(code_of(gw->area("a").keys()) == errc::not_here_yet);
     BOOST_TEST(code_of(gw->area("a").freeze()) == errc::not_here_yet);
-    BOOST_TEST(code_of(gw->wait_until_here("a", 10)) == errc::timed_out);
+    BOOST_TEST(code_of(gw->wait_until_synced("a", 10)) == errc::timed_out);
     BOOST_TEST(code_of(gw->release("a", 10)) == errc::timed_out);
 
     std::atomic<int> here = 0;
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_release_erases_here_and_deletes_nowhere) {
     auto gw = gateway("gw", {""});
     BOOST_TEST(code_of(gw->open_area("lab")) == errc::not_held);
     BOOST_REQUIRE(gw->hold("lab"));
-    BOOST_REQUIRE(gw->wait_until_here("lab"));
+    BOOST_REQUIRE(gw->wait_until_synced("lab"));
     auto seats = gw->area("lab").bounded_counter("seats");
     BOOST_REQUIRE(seats.create_at_least(0, 10));
     BOOST_REQUIRE(gw->transact({"lab"}, [](transaction& t) {
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(a_release_erases_here_and_deletes_nowhere) {
     BOOST_TEST(code_of(office().release("lab")) == errc::invalid_argument);
 
     BOOST_REQUIRE(gw->hold("lab"));
-    BOOST_REQUIRE(gw->wait_until_here("lab"));
+    BOOST_REQUIRE(gw->wait_until_synced("lab"));
     BOOST_TEST(gw->area("lab").map("m").get<std::string>("k").value().value() == "QZJX-kept");
 }
 
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(what_is_held_outlives_the_process) {
         auto gw = gateway("gw", {"a"});
         BOOST_REQUIRE(gw->hold("b"));
         BOOST_REQUIRE(gw->area("b").counter("n").increment(5));
-        BOOST_REQUIRE(gw->wait_until_here("b"));
+        BOOST_REQUIRE(gw->wait_until_synced("b"));
     }
     BOOST_TEST(count_in(office(), "b") == 5); // the close waited for the office
     BOOST_REQUIRE(office().area("c").counter("n").increment());
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(what_is_held_outlives_the_process) {
 }
 
 BOOST_AUTO_TEST_CASE(a_replaced_gateway_is_no_holder_of_what_it_held) {
-    BOOST_REQUIRE(gateway("gw", {"a"})->wait_until_here("a"));
+    BOOST_REQUIRE(gateway("gw", {"a"})->wait_until_synced("a"));
     BOOST_TEST(office().areas()->front().holders == (area_names{"gw", "hub"}));
     std::filesystem::remove_all(path / "gw");
     auto gw = gateway("gw", {"b"});
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_replaced_gateway_is_no_holder_of_what_it_held) {
 
 BOOST_AUTO_TEST_CASE(an_area_keeps_little_of_its_log_in_memory) {
     auto gw = gateway("gw", {"a"});
-    BOOST_REQUIRE(gw->wait_until_here("a"));
+    BOOST_REQUIRE(gw->wait_until_synced("a"));
     BOOST_REQUIRE(gw->pause_peer("hub"));
     auto area = office().area("a");
     for (int i = 0; i < 1'000; ++i) { // a transaction that names areas begins a run
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(an_area_keeps_little_of_its_log_in_memory) {
 
 BOOST_AUTO_TEST_CASE(nobody_reads_half_of_a_change_in_several_areas) {
     auto gw = gateway("gw", {"a", "b"});
-    BOOST_REQUIRE(gw->wait_until_here("a") && gw->wait_until_here("b"));
+    BOOST_REQUIRE(gw->wait_until_synced("a") && gw->wait_until_here("b"));
     auto sum_at = [](replica& of) {
         std::int64_t sum = 0;
         auto looked = of.transact({"a", "b"}, [&](transaction& t) {
@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_new_member_waits_for_no_part_before_its_first_state) {
     auto gw = open_replica(
         (path / "gw").string(), {.name = "gw", .peers = {socket("hub")}, .hold = {"a"}},
         [&](const log_event& e) { missed += e.what == "change.part_missing" ? 1 : 0; });
-    BOOST_REQUIRE((*gw)->wait_until_here("a"));
+    BOOST_REQUIRE((*gw)->wait_until_synced("a"));
     BOOST_TEST(count_in(**gw, "a") + count_in(**gw, "") == 2);
     BOOST_REQUIRE((*gw)->close());
     BOOST_TEST(missed == 0);
@@ -232,7 +232,7 @@ BOOST_AUTO_TEST_CASE(a_new_member_waits_for_no_part_before_its_first_state) {
 
 BOOST_AUTO_TEST_CASE(the_last_commit_stands_for_earlier_changes) {
     auto gw = gateway("gw", {"a"});
-    BOOST_REQUIRE(gw->wait_until_here("a"));
+    BOOST_REQUIRE(gw->wait_until_synced("a"));
     BOOST_CHECK(gw->area("a").check_synced());
     BOOST_CHECK(office().area("a").last_commit()->wait(ack_level::replicated(9))); // there are none
     BOOST_REQUIRE(gw->pause_peer("hub"));

@@ -39,7 +39,7 @@ struct links_of_one {
     connections all{limits::buffer_bytes_min};
 
     links_of_one() {
-        all.tell(
+        all.set_listener(
             {.owner = owner,
              .happened = [this](decltype(event::what) what) { told.push_back(std::move(what)); },
              .drained = [] {}});
