@@ -105,7 +105,7 @@ private:
 
 } // namespace
 
-// Destroyed from the last to the first: the replica before the doors it borrows.
+// Destroyed from the last to the first: the replica before the environment that it borrows.
 struct durable_replica::parts {
     home_process home;
     asio_loop run;

@@ -21,7 +21,7 @@ constexpr std::string_view partial_name = "partial.weft";
 constexpr std::uint64_t area_segment_bytes = 128U << 10U;
 constexpr std::uint64_t area_log_bytes_max = 64U << 20U;
 
-// The doors that an area has of its own.
+// The parts of the environment that an area has of its own.
 class area_environment final : public time_source, public event_sink {
 public:
     area_environment(const env& member, area_opening& how)

@@ -25,7 +25,7 @@
 #include <array>
 #include <unistd.h>
 
-// How a replica opens in a directory, on whatever doors. durable_replica.cpp gives it real ones.
+// How a replica opens in a directory, in any environment. durable_replica.cpp gives it the real one.
 namespace weft {
 namespace {
 

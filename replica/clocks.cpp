@@ -107,7 +107,7 @@ void clocks::forget(const std::string& member) {
 }
 
 void clocks::follow_median() {
-    if (!options_.area.empty()) return;
+    if (!options_.is_common()) return;
     std::int64_t median_ms = members_.median_offset_ms();
     if (std::abs(median_ms) < offset_ms_min) median_ms = 0;
     // A delayed heartbeat makes its sender's clock look earlier. So a median that is a little earlier counts

@@ -10,7 +10,7 @@ namespace weft {
 core::core(replica_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics, [this] { return links.peers.unmet(); }),
       links(basics, data) {
-    if (basics.options.area.empty()) {
+    if (basics.options.is_common()) {
         common.emplace(basics, data, links);
     } else {
         area.emplace(basics, data, links);

@@ -6,9 +6,9 @@ namespace weft {
 
 basic_parts::basic_parts(replica_options chosen, std::uint64_t seed)
     : options(std::move(chosen)), random(seed),
-      readers(options.area.empty() ? read_gate::many_places : read_gate::few_places),
+      readers(options.is_common() ? read_gate::many_places : read_gate::few_places),
       clocks(options, step), presence(options, random, step), messages(options, random, step) {
-    if (!options.area.empty()) formats.leave_to_member();
+    if (!options.is_common()) formats.leave_to_member();
 }
 
 history_parts::history_parts(basic_parts& basics, std::function<std::string()> unmet_peer)

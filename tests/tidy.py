@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The rules about code that a program can hold: who may include whom, what stays outside the doors,
+"""The rules about code that a program can hold: who may include whom, what needs the environment,
 headers that stand alone, files that nothing builds, and size. Prints file:line: rule; exits 1 if any.
 
 usage: tests/tidy.py [--no-compile | --turn=N] [root]
@@ -37,7 +37,7 @@ LAYERS = {
     "json": ["replica"],
     "find": ["json"],
     "node": ["find", "health", "json", "recovery", "simulator", "transport"],
-    # The library's own builder of real doors: a directory in, a running replica out.
+    # The library's own builder of the real environment: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
     # It connects to a service of its own.
@@ -106,10 +106,10 @@ FOREIGN = [
 ]
 STANDARD = r"[a-z_0-9]+$"
 
-# What only the real doors do: below them runs must replay from a seed.
-DOORLESS = ["base", "clock", "crdt", "election", "resolve", "topology", "replica"]
-THE_DOORS = ["clock/system_time.cpp", "crdt/value_types.hpp"]  # which only names the clock's type
-DOORS = re.compile(
+# What only the real environment does: all below it must replay from a seed.
+REPLAYABLE = ["base", "clock", "crdt", "election", "resolve", "topology", "replica"]
+THE_ENVIRONMENT = ["clock/system_time.cpp", "crdt/value_types.hpp"]  # which only names the clock's type
+TIME_AND_CHANCE = re.compile(
     r"\b(system_clock|steady_clock|high_resolution_clock|random_device|mt19937(_64)?|"
     r"default_random_engine|\w+_distribution|random_shuffle|sleep_for|sleep_until|nanosleep|usleep|"
     r"clock_gettime|gettimeofday|getrandom)\b|(?<![\w.>])(s?rand|sleep|time)\s*\(|std::shuffle\b"
@@ -269,12 +269,12 @@ def check_parts(tree):
                     tree.report(path, number, f"{name} reaches a part that stands behind this one in {PARTS_FILE}")
 
 
-def check_doors(tree):
+def check_environment(tree):
     for path in tree.named(".cpp", ".hpp"):
-        if folder_of(path) not in DOORLESS or path in THE_DOORS:
+        if folder_of(path) not in REPLAYABLE or path in THE_ENVIRONMENT:
             continue
         for number, line in enumerate(without_comments_and_strings(tree.text[path]).split("\n"), 1):
-            match = DOORS.search(line)
+            match = TIME_AND_CHANCE.search(line)
             if match:
                 tree.report(path, number, f"{match.group(0).strip('( ')} bypasses the environment of base/env.hpp")
 
@@ -416,8 +416,8 @@ def check_versions(tree):
             tree.report(path, 1, f"its version is {found.group(1) if found else 'missing'}, that of {header} {version}")
 
 
-CHECKS = [check_layers, check_parts, check_members, check_doors, check_linux, check_names, check_size, check_marks,
-          check_dead_files, check_planted, check_versions, check_core_reach]
+CHECKS = [check_layers, check_parts, check_members, check_environment, check_linux, check_names, check_size,
+          check_marks, check_dead_files, check_planted, check_versions, check_core_reach]
 
 
 def main(arguments):

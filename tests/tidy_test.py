@@ -92,7 +92,8 @@ class TidyTest(unittest.TestCase):
         def engine(name, count):
             members = "".join(f"    std::function<void(int)> m{n}_{{}};\n" for n in range(count - 1))
             text = (f"\nclass {name} {{\npublic:\n    int get() const {{ return 1; }}\n    void set(int to = 0);\n"
-                    f"private:\n    struct inner {{ int a; int b; }};\n    inner one_ WEFT_GUARDED_BY(mutex_) = make();\n"
+                    f"private:\n    struct inner {{ int a; int b; }};\n    "
+                    "inner one_ WEFT_GUARDED_BY(mutex_) = make();\n"
                     f"{members}}};\n")
             return {"replica/meson.build": "files('large.cpp')\n", "replica/large.cpp": text}
         self.assertEqual(self.check(engine("large", 30)), [])
@@ -123,7 +124,7 @@ class TidyTest(unittest.TestCase):
     def test_unknown_libraries_are_named(self):
         self.finds("crdt/set.cpp", 2, "not a library", self.set_with("#include <absl/strings>\n"))
 
-    def test_nothing_goes_past_the_doors(self):
+    def test_nothing_bypasses_the_environment(self):
         for text in (
             "auto t = std::chrono::system_clock::now();",
             "std::random_device device;",

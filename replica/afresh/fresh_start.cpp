@@ -277,7 +277,7 @@ result<void> fresh_start::commit() {
     waits_ = !store_.may_commit() || !engine_.has_written_all();
     if (waits_) return {};
     area_set& areas = *engine_.ties().all;
-    bool has_parts = engine_.area().empty() && areas.in_use();
+    bool has_parts = engine_.is_common() && areas.in_use();
     if (has_parts) {
         version_vector applied = engine_.with_core([](core& c) { return c.applied(); });
         if (auto ended = areas.joints().end_dependencies(applied); !ended) return ended;

@@ -15,7 +15,7 @@ constexpr std::int64_t mender_retry_ms = 1'000; // doubles with each failure in 
 constexpr std::int64_t void_count_ms = 10'000;  // their origin may write listed changes again
 
 std::string area_option_of(const driver& engine) {
-    return engine.area().empty() ? "" : " --area " + engine.area();
+    return engine.is_common() ? "" : " --area " + engine.area();
 }
 
 // Applies the valid runs that are not here yet, and keeps those whose causes are missing.
@@ -146,11 +146,10 @@ void mender::reset(const reset_options& asked, reset_callback done) {
             return fail(errc::incompatible, "the release of '" + asked.from +
                                                 "' cannot compare two histories: upgrade it first");
         }
-        return fail(
-            errc::unreachable,
-            "no member '" + asked.from + "'" +
-                (engine_.area().empty() ? "" : " that holds area '" + engine_.area() + "'") +
-                " is linked with this one; 'weft status' lists the peers");
+        return fail(errc::unreachable,
+                    "no member '" + asked.from + "'" +
+                        (engine_.is_common() ? "" : " that holds area '" + engine_.area() + "'") +
+                        " is linked with this one; 'weft status' lists the peers");
     });
     if (!link) return done(fail(link.error()));
     done_ = std::move(done);

@@ -105,6 +105,8 @@ struct replica_options {
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
+    // Whether these are the options of the common area, which has the member's links and clock.
+    [[nodiscard]] bool is_common() const { return area.empty(); }
     // Whether it neither votes nor becomes the primary.
     [[nodiscard]] bool observes() const { return observer || read_only || is_partial(); }
 };

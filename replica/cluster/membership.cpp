@@ -68,7 +68,7 @@ bool membership::is_listed() const {
 
 bool membership::knows_members() const {
     if (initial_sync_.is_on_its_way()) return false;
-    if (!options_.area.empty()) return knows_holders_ && !initial_sync_.awaits();
+    if (!options_.is_common()) return knows_holders_ && !initial_sync_.awaits();
     return options_.join.empty() || catalogue_.find(options_.name) != nullptr || is_removed();
 }
 

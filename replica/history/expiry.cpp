@@ -107,7 +107,7 @@ void expiry::follow(const clock_standing& clock, std::vector<std::string> full,
 }
 
 void expiry::find_holders() {
-    if (!options_.area.empty()) return;
+    if (!options_.is_common()) return;
     std::set<std::pair<bool, std::string>> all{{options_.is_partial(), options_.name}};
     for (const listed_member& one : membership_.listed().members) {
         if (one.what.name != options_.name) all.emplace(one.what.partial, one.what.name);
@@ -354,7 +354,7 @@ void expiry::poll() {
 
 void expiry::tick() {
     bool polls = step_.now >= next_poll_;
-    if (polls && options_.area.empty()) check_clock(step_.wall_ms, step_.now);
+    if (polls && options_.is_common()) check_clock(step_.wall_ms, step_.now);
     check_skew(clocks_.median_ms(step_.wall_ms), step_.now);
     find_trusted_time();
     if (polls) {

@@ -414,7 +414,7 @@ void history::retry_held_back(const retried& on_result) {
 
 // A member may have thousands of areas open.
 void history::let_go(log_index before) {
-    if (!options_.area.empty()) tail_.shorten(before, limits::area_tail_bytes);
+    if (!options_.is_common()) tail_.shorten(before, limits::area_tail_bytes);
     tail_.let_go(before);
 }
 

@@ -53,11 +53,11 @@ bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
 }
 
 std::string why_awaited(const replica_options& options) {
-    std::string out = options.area.empty() ? "this replica started empty and awaits the state of "
-                                             "its peers, which may have it. Try "
-                                             "again when its status says that it awaits no state"
-                                           : "the state of area '" + options.area +
-                                                 "' has not come. Try again once it is here";
+    std::string out = options.is_common() ? "this replica started empty and awaits the state of "
+                                            "its peers, which may have it. Try "
+                                            "again when its status says that it awaits no state"
+                                          : "the state of area '" + options.area +
+                                                "' has not come. Try again once it is here";
     if (options.is_partial()) return out;
     return out + ". If this is the first member of a new cluster, start it once with --new-cluster";
 }

@@ -376,7 +376,7 @@ result<void> local_changes::write(operation&& op) {
         return fail(why.code, where() + why.detail);
     };
     auto not_yet = [this](const std::string& what) {
-        return fail(options_.area.empty() ? errc::outdated : errc::not_here_yet,
+        return fail(options_.is_common() ? errc::outdated : errc::not_here_yet,
                     what + ": " + why_awaited(options_));
     };
     auto nothing_found = [&]() -> result<void> {

@@ -50,7 +50,7 @@ bool snapshots::grew_since_newest() const {
 instant snapshots::next_due() const {
     if (in_progress_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
     std::uint64_t most = options_.snapshot_log_bytes;
-    if (!options_.area.empty()) // thousands of small areas must not each keep a long log
+    if (!options_.is_common()) // thousands of small areas must not each keep a long log
         most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
     bool by_size = most > 0 && bytes_since() >= most;
     return std::max(by_size || replacing_ ? step_.now : interval_due_, not_before_);

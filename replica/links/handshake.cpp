@@ -285,7 +285,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.our_start = history_.applied();
     s.greeting.our_end = history_.tail().end();
     s.greeting.gives_whole =
-        !options_.area.empty() && options_.is_partial() && initial_sync_.awaits();
+        !options_.is_common() && options_.is_partial() && initial_sync_.awaits();
     s.lag.probe_stale = true;
     s.greeting.their_floor = hello.floor;
     s.greeting.rules_version = hello.rules_version;
@@ -311,7 +311,7 @@ void handshake::open(session& s, const hello_message& hello) {
     // The clock in a Hello is only a hint; the stamps of the peer's changes decide.
     clocks_.observe(hello.clock);
     acks_.send_soon();
-    if (options_.area.empty()) addresses_.ask(s);
+    if (options_.is_common()) addresses_.ask(s);
     if (forks_.check_hello(s, hello)) interests_.refresh();
 }
 

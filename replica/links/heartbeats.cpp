@@ -81,7 +81,7 @@ void heartbeats::tick(session& s) {
     if (step_.now < s.beats.next_heartbeat) return;
     send(s, 0);
     s.beats.next_heartbeat = instant::never();
-    if (!options_.area.empty()) return;
+    if (!options_.is_common()) return;
     addresses_.ask(s);
     std::size_t links = links_for_pace(s);
     s.beats.next_heartbeat = step_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
@@ -102,12 +102,12 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     clocks_.observe(beat.clocks.newest);
     old_members_.hear(beat.formats);
     if (beat.ping == 0) return;
-    if (options_.area.empty()) clocks_.hear(s.name, beat.clocks);
+    if (options_.is_common()) clocks_.hear(s.name, beat.clocks);
     s.interest.has_more = s.interest.has_more || !history_.applied().covers(s.their_applied);
     s.lag.probe_stale = true;
     send(s, beat.ping);
     if (links_for_pace(s) > few_links &&
-        options_.area.empty()) { // it is the other side's turn next time
+        options_.is_common()) { // it is the other side's turn next time
         std::int64_t pause_ms = beat_ms(links_for_pace(s));
         instant slot =
             std::min(step_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));

@@ -38,7 +38,7 @@ result<version_vector> holders::known_to(std::string_view member) const {
 // After a start, only configured members are in the peer table. Another one that once wrote may be on its way
 // back. After members_return_ms it counts as gone.
 bool holders::members_may_return() const {
-    if (!options_.area.empty()) return false; // its holders are known
+    if (!options_.is_common()) return false; // its holders are known
     if (step_.now.ms_since(step_.started) >= limits::members_return_ms) return false;
     return std::any_of(history_.origins().begin(), history_.origins().end(), [&](const auto& e) {
         const std::string& member = e.second.who.member;

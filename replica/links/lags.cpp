@@ -22,7 +22,7 @@ std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
         const session& s = sessions_.at(*p.session);
         bool lacks = s.lag.probing && !s.their_applied.covers(history_.applied());
         std::int64_t lag = lacks ? now.ms_since(s.lag.probe_at) : 0;
-        std::int64_t silent = options_.area.empty() ? now.ms_since(s.last_heard) : 0;
+        std::int64_t silent = options_.is_common() ? now.ms_since(s.last_heard) : 0;
         return silent >= silent_ms_min ? std::max(lag, silent) : lag;
     }
     instant known = std::max(p.plan.should_link_since, p.lag.vouched);

@@ -176,7 +176,7 @@ void peers::check_initial_sync() {
 
 // If nobody listens at any address, this may as well be the first member of its cluster.
 bool peers::state_comes() const {
-    if (!options_.area.empty()) return initial_sync_.is_on_its_way();
+    if (!options_.is_common()) return initial_sync_.is_on_its_way();
     return initial_sync_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
                bool nobody =
                    p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;

@@ -59,7 +59,7 @@ void receiver::on_runs(session& s, const runs_message& runs) {
     // interests::check_for_repair asks again for runs that were dropped. Asking at once would loop without a
     // pause if the peer has more than can be held back.
     // An area that is catching up acknowledges at once, because other areas wait for it.
-    bool hurries = !options_.area.empty() && !s.caught_up;
+    bool hurries = !options_.is_common() && !s.caught_up;
     if (hurries || s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         acks_.send(s);
     } else {

@@ -171,7 +171,7 @@ void sender::send_runs(session& s, runs_message& batch, std::uint64_t changes) {
 }
 
 void sender::trim_tail(log_index logged) {
-    if (!history_.tail().holds_much() && options_.area.empty()) return;
+    if (!history_.tail().holds_much() && options_.is_common()) return;
     for (const auto& [id, s] : sessions_) {
         if (s.open) logged = std::min(logged, s.sending.cursor);
     }

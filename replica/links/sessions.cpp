@@ -63,7 +63,7 @@ std::size_t sessions::room(const session& s) const {
     std::size_t share = limits::buffer_share(options_.buffer_bytes_max);
     std::size_t own = std::clamp(share / std::max<std::size_t>(all_.size(), 1),
                                  limits::batch_bytes_target, link_bytes_max);
-    if (!options_.area.empty()) own = limits::batch_bytes_target; // many areas share one link
+    if (!options_.is_common()) own = limits::batch_bytes_target; // many areas share one link
     std::uint64_t limit = s.flow.acked_bytes + limits::credit_bytes;
     if (s.flow.undrained_bytes >= own || sending_bytes_ >= share || s.flow.sent_bytes >= limit)
         return 0;

@@ -183,7 +183,7 @@ void state_exchange::on_request(session& s, const state_request& asked) {
 // A peer that fetches an area, or replaces its state, must get all that was here when it began. So its
 // request waits for a snapshot that has it.
 bool state_exchange::has_snapshot_for(const session& s) const {
-    if (options_.area.empty() && !s.fork.gives_state) return true;
+    if (options_.is_common() && !s.fork.gives_state) return true;
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     return !kept.empty() && kept.back().at >= s.greeting.our_end;
 }

@@ -22,7 +22,7 @@ watchdog::watchdog(const replica_options& options, step_context& step, history& 
 // A channel of an area may be silent, and its Hello may wait behind frames of other areas. The member's link
 // is watched.
 instant watchdog::doubted_from(const session& s) const {
-    if (!options_.area.empty()) return instant::never();
+    if (!options_.is_common()) return instant::never();
     return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
                   : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
 }

@@ -113,7 +113,7 @@ void messages::write(session_id link, position linked_at, position& at, byte_wri
 void messages::note_sent(position slowest, position fastest) {
     slowest_ = slowest;
     fastest_ = fastest;
-    while (options_.area.empty() && first_ < slowest_) drop_first();
+    while (options_.is_common() && first_ < slowest_) drop_first();
 }
 
 void messages::drop_first() {

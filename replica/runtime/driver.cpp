@@ -30,7 +30,7 @@ constexpr bool is_storage_effect =
 
 driver::driver(std::unique_ptr<core> decisions, driver_parts parts, replica_options options)
     : core_(std::move(decisions)), parts_(std::move(parts)), options_(std::move(options)),
-      calls_(options_.area.empty()
+      calls_(options_.is_common()
                  ? std::make_shared<callbacks>(parts_.environment.run, options_.callbacks)
                  : ties().member.lock()->calls_),
       connections_(options_.buffer_bytes_max),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The Redis door of real nodes: what it shares with the other doors, how it merges, whom it lets in, and the import.
+"""The Redis server of real nodes: what it shares with the other doors, how it merges, whom it lets in, and the import.
 
 usage: tests/node/redis_test.py PATH_TO_WEFT [unittest arguments]"""
 import json

@@ -469,7 +469,7 @@ PRESENCE_BUGS = [
 # These need `--presence --areas`.
 AREA_PRESENCE_BUGS = [
     ("message_does_not_wait_for_channels", "replica/presence/messages.cpp",
-     "    while (options_.area.empty() &&", "    while ((PLANTED || options_.area.empty()) &&"),
+     "    while (options_.is_common() &&", "    while ((PLANTED || options_.is_common()) &&"),
 ]
 
 # Where two features meet. They are looked for in worlds with `--features all`.
