@@ -8,7 +8,7 @@
 #include "node/client.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/restore.hpp"
-#include "replica/history/initial_sync.hpp"
+#include "replica/api/options.hpp"
 
 #include <algorithm>
 #include <array>

@@ -411,7 +411,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      who.unsent,
                      who.newest,
                      who.removed},
-                    {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged()},
+                    {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged(),
+                     *known && (*known)->id == who.id},
                     environment.time.now());
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
 

@@ -35,27 +35,10 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     links.progress.start(applied());
     links.expiry.start();
     data.changes.count_memory();
-    if (is_area() || is_linked_with_all()) return;
-    unconfirmed_start_ = (now.ns + static_cast<std::int64_t>(basics.step.wall_ms)) | 1;
-    data.changes.mark_start(unconfirmed_start_);
-}
-
-bool core::is_linked_with_all() const {
-    const catalogue& list = links.membership.listed();
-    auto is_here = [&](const std::string& member) {
-        return member == name() || list.is_gone(member) ||
-               std::ranges::any_of(links.sessions, [&](const auto& e) {
-                   return e.second.open && e.second.name == member;
-               });
-    };
-    return std::ranges::all_of(
-               links.peers,
-               [&](const peer_entry& p) { return !links.peers.is_member(p) || is_here(p.name); }) &&
-           std::ranges::all_of(list.members,
-                               [&](const listed_member& one) { return is_here(one.what.name); }) &&
-           std::ranges::all_of(basics.formats.stated(), [&](const auto& one) {
-               return member_formats::is_search(one.member) || is_here(one.member);
-           });
+    if (there.has_id) data.changes.continue_id();
+    if (is_area()) return;
+    start_number_ = (now.ns + static_cast<std::int64_t>(basics.step.wall_ms)) | 1;
+    data.changes.mark_start(start_number_);
 }
 
 bool core::knows_levels() const {
@@ -200,10 +183,6 @@ std::vector<effect> core::end_step(std::vector<effect> spare) {
     if (!is_area())
         data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
     data.changes.count_memory();
-    if (unconfirmed_start_ != 0 &&
-        std::exchange(checked_news_, links.membership.news()) != links.membership.news() &&
-        is_linked_with_all())
-        data.changes.mark_start(unconfirmed_start_ = 0);
     if (links.membership.remembers_removal() &&
         std::ranges::any_of(links.sessions, [](const auto& e) { return e.second.open; })) {
         links.membership.remember_removal(false); // a member has let this one in

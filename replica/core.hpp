@@ -34,6 +34,7 @@ public:
         version_vector log_floor; // of all runs before it
         std::vector<snapshot_info> snapshots;
         std::optional<staged_transfer> staged;
+        bool has_id = false; // the replica id was on the disk, and is not drawn by this start
     };
     void start(const replica_identity& who, disk_contents there, instant now);
     // Handles one event, and gives the effects to be performed. `spare` is empty; its space is used again.
@@ -83,9 +84,8 @@ public:
 
     // In the common area: whether the format level of every member is known.
     [[nodiscard]] bool knows_levels() const;
-    // In the common area: the number for start marks (state/start_marks.hpp). 0 once this process has been
-    // linked with all members at one time, because a fork then shows by its hashes.
-    [[nodiscard]] std::int64_t unconfirmed_start() const { return unconfirmed_start_; }
+    // In the common area: the number that start marks of this process hold (state/start_marks.hpp).
+    [[nodiscard]] std::int64_t start_number() const { return start_number_; }
 
     // What most callers read.
     [[nodiscard]] const std::string& name() const { return basics.options.name; }
@@ -121,10 +121,8 @@ private:
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;
     [[nodiscard]] std::vector<effect> end_step(std::vector<effect> spare);
-    [[nodiscard]] bool is_linked_with_all() const;
 
-    std::int64_t unconfirmed_start_ = 0;
-    std::uint64_t checked_news_ = 0; // membership::news at the last `is_linked_with_all`
+    std::int64_t start_number_ = 0;
 };
 
 } // namespace weft

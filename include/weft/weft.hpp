@@ -24,6 +24,7 @@
 #include "include/weft/version.hpp"
 #include "recovery/open_replica.hpp"
 #include "replica/api/area_move.hpp"
+#include "replica/api/named_job.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/api/scoped_subscription.hpp"

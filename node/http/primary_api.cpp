@@ -4,7 +4,7 @@
 #include "node/http/archive_json.hpp"
 #include "node/http/or_null.hpp"
 #include "node/http/primary_json.hpp"
-#include "replica/primary/named_job.hpp"
+#include "replica/api/named_job.hpp"
 
 #include <algorithm>
 #include <chrono>

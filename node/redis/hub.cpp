@@ -3,7 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "node/redis/arguments.hpp"
 #include "node/redis/key_events.hpp"
-#include "replica/history/initial_sync.hpp"
+#include "replica/api/options.hpp"
 
 namespace weft {
 

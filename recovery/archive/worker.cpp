@@ -1,8 +1,9 @@
 #include "recovery/archive/worker.hpp"
 
+#include "base/thread_safety.hpp"
+
 #include <condition_variable>
 #include <deque>
-#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -16,16 +17,16 @@ struct task {
 
 // What the thread and its owner share: the thread may outlive the owner by one job.
 struct job_queue {
-    std::mutex mutex;
+    checked_mutex mutex;
     std::condition_variable changed;
-    std::deque<task> tasks;
+    std::deque<task> tasks WEFT_GUARDED_BY(mutex);
     loop* answers = nullptr; // null once nobody wants any
 };
 
 void work(const std::shared_ptr<job_queue>& from) {
-    std::unique_lock hold(from->mutex);
+    mutex_lock hold(from->mutex);
     for (;;) {
-        from->changed.wait(hold, [&] { return from->answers == nullptr || !from->tasks.empty(); });
+        while (from->answers != nullptr && from->tasks.empty()) hold.wait(from->changed);
         if (from->answers == nullptr) return;
         task next = std::move(from->tasks.front());
         from->tasks.pop_front();
@@ -47,14 +48,14 @@ public:
 
     ~thread_worker() override {
         std::deque<task> left; // freed without the lock
-        std::lock_guard hold(queue_->mutex);
+        mutex_lock hold(queue_->mutex);
         queue_->answers = nullptr;
         std::swap(left, queue_->tasks);
         queue_->changed.notify_one();
     }
 
     void run(std::function<void()> job, std::function<void()> done) override {
-        std::lock_guard hold(queue_->mutex);
+        mutex_lock hold(queue_->mutex);
         queue_->tasks.push_back({std::move(job), std::move(done)});
         if (!std::exchange(begun_, true)) std::thread(work, queue_).detach();
         queue_->changed.notify_one();

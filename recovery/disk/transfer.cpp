@@ -144,7 +144,7 @@ private:
         if (auto forked = job_->stamps->forked()) {
             return finish(fail(
                 errc::dot_reused,
-                "the stamps of replica id " + to_string(*forked) +
+                "the start marks or stamps of replica id " + to_string(*forked) +
                     " in the received state contradict those here: two histories under one id. " +
                     std::string(fork_remedy)));
         }

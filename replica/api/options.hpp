@@ -172,4 +172,7 @@ struct replica_identity {
     bool removed = false;                 // it knows that it was removed
 };
 
+// Why a replica with these options cannot tell yet what there is, with the remedy.
+[[nodiscard]] std::string why_awaited(const replica_options& options);
+
 } // namespace weft

@@ -1,10 +1,12 @@
 #pragma once
+#include "base/result.hpp"
 #include "crdt/value.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 // What applications see of presence and messages: docs/presence.md.
 namespace weft {
@@ -47,5 +49,8 @@ struct message_event {
 };
 // The callback of replica::on_message.
 using message_callback = std::function<void(const message_event&)>;
+
+// An error if `replica::publish` would refuse this topic or text.
+[[nodiscard]] result<void> check_published(std::string_view topic, std::string_view text);
 
 } // namespace weft

@@ -1,15 +1,15 @@
 #include "base/limits.hpp"
+#include "base/thread_safety.hpp"
+#include "replica/api/named_job.hpp"
 #include "replica/api/object_content.hpp"
 #include "replica/core.hpp"
 #include "replica/primary/elector.hpp"
-#include "replica/primary/named_job.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <future>
-#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -38,24 +38,24 @@ struct primary_task::state : std::enable_shared_from_this<state> {
 
     // On the loop, as is `stop`.
     void start(std::uint64_t token) {
-        std::lock_guard hold(lock);
+        mutex_lock hold(lock);
         if (over) return;
-        turn = std::jthread([self = shared_from_this(), token](const std::stop_token& stop) {
+        thread = std::jthread([self = shared_from_this(), token](const std::stop_token& stop) {
             self->job(token, stop);
             post_to_elector(self->engine, [id = self->id](elector& all) { all.jobs().ended(id); });
         });
     }
     void stop() {
-        std::lock_guard hold(lock);
-        turn.request_stop();
+        mutex_lock hold(lock);
+        thread.request_stop();
     }
 
     std::weak_ptr<driver> engine;
     function job;
     primary_jobs::job_id id = 0;
-    std::mutex lock;
-    std::jthread turn;
-    bool over = false;
+    checked_mutex lock;
+    std::jthread thread WEFT_GUARDED_BY(lock);
+    bool over WEFT_GUARDED_BY(lock) = false;
 };
 
 primary_task::primary_task(std::shared_ptr<state> owned) : state_(std::move(owned)) {}
@@ -74,9 +74,9 @@ void primary_task::end() {
     if (!state_) return;
     std::jthread last;
     {
-        std::lock_guard hold(state_->lock);
+        mutex_lock hold(state_->lock);
         state_->over = true;
-        last = std::move(state_->turn);
+        last = std::move(state_->thread);
     }
     // The job must have ended here before it may run elsewhere.
     last.request_stop();
@@ -193,11 +193,11 @@ std::function<void()> replica::add_primary_job(primary_job what) {
             then(all);
         });
     };
-    auto told = std::make_shared<queued_job>(member(), std::move(what), [id, on_loop] {
+    auto queued = std::make_shared<queued_job>(member(), std::move(what), [id, on_loop] {
         on_loop([id](elector& all) { all.jobs().ended(*id); });
     });
-    on_loop([id, told](elector& all) { *id = all.jobs().add(told->callbacks()); });
-    return [id, on_loop, weak = std::weak_ptr(told)] { // the job's functions may hold this one
+    on_loop([id, queued](elector& all) { *id = all.jobs().add(queued->callbacks()); });
+    return [id, on_loop, weak = std::weak_ptr(queued)] { // the job's functions may hold this one
         if (auto job = weak.lock()) job->end();
         on_loop([id](elector& all) { all.jobs().remove(*id); });
     };
@@ -237,23 +237,23 @@ void replica::enable_primary(const primary_settings& how, bool again,
 }
 
 void replica::change_primary(const primary_settings& how, std::function<void(result<void>)> done) {
-    primary_request wish;
-    wish.settings = how;
-    request_primary(std::move(wish), std::move(done));
+    primary_request request;
+    request.settings = how;
+    request_primary(std::move(request), std::move(done));
 }
 
 void replica::disable_primary(std::function<void(result<void>)> done) {
-    primary_request wish;
-    wish.off = true;
-    request_primary(std::move(wish), std::move(done));
+    primary_request request;
+    request.off = true;
+    request_primary(std::move(request), std::move(done));
 }
 
 void replica::transfer_primary(std::string to, std::int64_t drain_ms,
                                std::function<void(result<void>)> done) {
-    primary_request wish;
-    wish.to = std::move(to);
-    wish.drain_ms = drain_ms;
-    request_primary(std::move(wish), std::move(done));
+    primary_request request;
+    request.to = std::move(to);
+    request.drain_ms = drain_ms;
+    request_primary(std::move(request), std::move(done));
 }
 
 void replica::run_runbook(std::string text, std::function<void(result<void>)> done) {
@@ -265,9 +265,9 @@ void replica::run_runbook(std::string text, std::function<void(result<void>)> do
                                                std::to_string(limits::runbook_bytes_max / 2) +
                                                " bytes"));
     }
-    primary_request wish;
-    wish.runbook = std::move(text);
-    request_primary(std::move(wish), std::move(done));
+    primary_request request;
+    request.runbook = std::move(text);
+    request_primary(std::move(request), std::move(done));
 }
 
 void replica::note_runbook(std::string text, bool runs, std::function<void(result<void>)> done) {

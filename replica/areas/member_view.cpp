@@ -40,7 +40,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
                                 std::back_inserter(out.older));
     out.knows_levels = c.knows_levels();
     out.clock = c.links.expiry.clock();
-    out.unconfirmed_start = c.unconfirmed_start();
+    out.start_number = c.start_number();
     return out;
 }
 

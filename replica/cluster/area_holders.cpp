@@ -20,7 +20,7 @@ void area_holders::follow(std::shared_ptr<const member_circle> circle, bool expe
     expected_ = expected;
     formats_.follow(circle_->older);
     changes_.write_moments(circle_->knows_levels && circle_->older.empty());
-    changes_.mark_start(circle_->unconfirmed_start);
+    changes_.mark_start(circle_->start_number);
     read_partial();
     count_holders();
     check_initial_sync();

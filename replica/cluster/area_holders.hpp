@@ -26,7 +26,7 @@ struct member_circle {
     std::vector<std::string> older;   // the members that hold areas, and are of format level 4
     bool knows_levels = false;        // no member of an unknown format level may come
     clock_standing clock;
-    std::int64_t unconfirmed_start = 0; // as in core
+    std::int64_t start_number = 0; // as in core
 
     bool operator==(const member_circle&) const = default;
 };

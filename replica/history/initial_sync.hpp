@@ -51,7 +51,4 @@ private:
     std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
 };
 
-// Why a replica with these options cannot tell yet what there is, with the remedy.
-[[nodiscard]] std::string why_awaited(const replica_options& options);
-
 } // namespace weft

@@ -185,12 +185,6 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         std::uint64_t limit = all->limit_bytes();
         allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
     }
-    // A new replica id has no other history yet.
-    if (unmarked_start_ != 0 && (history_.own().next_counter() == 1 ||
-                                 has_start_mark(history_.state(), ids_.id(), unmarked_start_)))
-        [[unlikely]]
-        unmarked_start_ = 0;
-    marks_start_ = unmarked_start_ != 0 && formats_.all_read(types_level);
     history_.begin_change(wall_ms, stamp_max);
     return {};
 }
@@ -210,7 +204,7 @@ result<void> local_changes::make(std::uint64_t wall_ms, const std::function<resu
 
 result<void> local_changes::apply(operation&& op) {
     WEFT_CHECK(history_.own().is_open() && !op.path.empty());
-    if (marks_start_) [[unlikely]] {
+    if (!is_start_marked()) [[unlikely]] {
         if (auto marked = write_start_mark(); !marked) return marked;
     }
     auto where = [&] { return to_string(op.type) + " '" + joined_path(op.path) + "': "; };
@@ -536,14 +530,21 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     return done;
 }
 
-// The mark is a part of the first change. So a process that only reads still writes nothing.
+// Called before the first operation of a change, so a process that only reads still writes nothing. The mark
+// becomes a change of its own, which leaves the caller's change and its limits as they are.
 result<void> local_changes::write_start_mark() {
-    marks_start_ = false;
-    dot first{ids_.id(), history_.own().next_counter()};
-    auto marked = write_reserved(starts_key, {fields_of_start_mark(first), value(unmarked_start_)});
+    if (is_start_marked()) return {};
+    replica_id id = std::exchange(unmarked_id_, {});
+    if (id != ids_.id() || !formats_.all_read(types_level) ||
+        has_start_mark(history_.state(), id, start_))
+        return {};
+    auto marked = write_reserved(
+        starts_key, {fields_of_start_mark({id, history_.own().next_counter()}), value(start_)});
     if (!marked) return marked;
-    std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), ids_.id());
-    return oldest.empty() ? marked : write_reserved(starts_key, {std::move(oldest), {}});
+    std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), id);
+    if (!oldest.empty()) marked = write_reserved(starts_key, {std::move(oldest), {}});
+    history_.split_change();
+    return marked;
 }
 
 // Who never answered may be of an older release, too.

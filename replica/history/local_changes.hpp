@@ -49,8 +49,10 @@ public:
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
-    // The next change is to write a start mark with this number (state/start_marks.hpp); 0: none.
-    void mark_start(std::int64_t start) { unmarked_start_ = start; }
+    // The replica id comes from the disk, so it may have another history. The first write under it is
+    // preceded by a start mark (state/start_marks.hpp), which holds the number `start`.
+    void continue_id() { unmarked_id_ = ids_.id(); }
+    void mark_start(std::int64_t start) { start_ = start; }
     // Whether all members read moments that come with a write. The core says so after each step.
     void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
@@ -67,6 +69,8 @@ private:
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
     [[nodiscard]] result<void> make_room();
+    // Each call that can add the first operation of a change sees to the start mark first.
+    [[nodiscard]] bool is_start_marked() const { return unmarked_id_ == replica_id{}; }
     [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
     [[nodiscard]] result<void> check_listed();
@@ -112,8 +116,8 @@ private:
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
-    std::int64_t unmarked_start_ = 0;
-    bool marks_start_ = false; // the open change, before its first operation
+    replica_id unmarked_id_{}; // 0 once it has its start mark
+    std::int64_t start_ = 0;
     bool writes_reserved_ = false;
     bool writes_moments_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later

@@ -100,6 +100,7 @@ result<void> local_changes::end_expired(std::string_view key) {
 }
 
 result<void> local_changes::remove_moment(std::string_view key) {
+    if (auto marked = write_start_mark(); !marked) return marked;
     return history_.apply_own(operation_at({&key, 1}, type_kind::expiry, action::remove));
 }
 

@@ -100,6 +100,7 @@ result<void> local_changes::add_to_register(operation& op, const object* there) 
 }
 
 result<void> local_changes::forget(std::span<const std::string_view> path, replica_id whose) {
+    if (auto marked = write_start_mark(); !marked) return marked;
     history_.apply_pending();
     operation op = operation_at(path, type_kind::lww_register, action::forget);
     op.extra = std::make_unique<operation_extra>();

@@ -54,7 +54,6 @@ struct published_message {
 // Why a member may not have these entries, or may not publish that. Readers refuse the same.
 [[nodiscard]] result<void> check_entries(const presence_entries& all);
 [[nodiscard]] result<void> check_topic(std::string_view topic);
-[[nodiscard]] result<void> check_published(std::string_view topic, std::string_view text);
 
 // How the links of the sender have changed. Each peer is named by the process nonce of its Hello.
 struct link_news {

@@ -1,6 +1,7 @@
 #pragma once
+#include "base/thread_safety.hpp"
+
 #include <atomic>
-#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -12,7 +13,7 @@ class call_gate {
 public:
     template <class Call>
     void pass(Call call) {
-        std::lock_guard hold(calling_);
+        mutex_lock hold(calling_);
         struct caller {
             call_gate& gate;
             const call_gate* outer;
@@ -36,13 +37,13 @@ public:
     void end() { ended_ = true; } // no call begins any more
     // Waits until the running call has returned. Inside that call it returns at once.
     void wait() {
-        if (caller_ != std::this_thread::get_id()) std::lock_guard until_it_returned(calling_);
+        if (caller_ != std::this_thread::get_id()) mutex_lock until_it_returned(calling_);
     }
 
 private:
     static inline thread_local const call_gate* running = nullptr;
 
-    std::mutex calling_;
+    checked_mutex calling_;
     std::atomic<std::thread::id> caller_;
     std::atomic<bool> ended_{false};
 };

@@ -85,36 +85,63 @@ BOOST_AUTO_TEST_CASE(a_retried_change_that_wins_over_a_later_write_is_reported) 
         BOOST_TEST(one->count("reset.overtook") == 1U, one->name());
 }
 
-BOOST_AUTO_TEST_CASE(a_start_is_marked_only_by_a_write_while_a_member_is_away) {
+BOOST_AUTO_TEST_CASE(a_start_is_marked_once_and_only_where_it_writes) {
     story s;
-    host& a = s.open("a", {"b"});
-    host& b = s.open("b", {"a"});
+    host& a = s.open("a", {});
     auto write = [&] {
-        for (std::string area : {"", "site", "", "site"})
-            BOOST_REQUIRE(a->area(area).counter("n").increment());
-    };
-    auto restart = [&] {
-        BOOST_REQUIRE(a.stop());
-        s.start(a);
-        s.run_ms(3'000);
+        for (std::string area : {"", "site", "", "site"}) {
+            auto done =
+                a->area(area).transact([](transaction& t) { return t.counter("n").increment(); });
+            BOOST_TEST(done->end() == done->id().counter + 1,
+                       "the mark is no part of the caller's change");
+        }
     };
     auto expect_marks = [&](std::size_t number) {
         replica site = a->area("site");
         BOOST_TEST(start_marks_in(*a) == number);
         BOOST_TEST(start_marks_in(site) == number);
     };
-    s.run_ms(3'000);
-    write();
-    restart();
     write();
     expect_marks(0);
-    BOOST_REQUIRE(b.stop());
-    restart();
+    BOOST_REQUIRE(a.stop());
+    s.start(a);
+    BOOST_REQUIRE(a->transact([](transaction& t) { (void)t.counter("n").read(); }));
+    s.run_ms(3'000);
     expect_marks(0);
     write();
     s.run_ms(600'000); // the area is closed, and opened again
     write();
     expect_marks(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_directory_from_before_any_other_member_came_is_marked_too) {
+    for (bool wrote_before : {true, false}) {
+        story s;
+        host& a = open_forgetful(s, "a", {});
+        if (wrote_before) forking::add_word(a, "seed");
+        host& b = s.add("b", {"a"});
+        forking::lose(a, [&] {
+            s.start(b);
+            for (const char* order : {"1", "2", "3"}) forking::add_word(a, order);
+            s.expect_equal();
+            BOOST_REQUIRE(b.stop());
+        });
+        s.start(a);
+        for (int i = 0; i < 300; ++i) {
+            BOOST_REQUIRE(
+                a->set<std::string>("other").add(std::to_string(i) + std::string(200, 'x')));
+            s.run_ms(5);
+        }
+        host& c = open_forgetful(s, "c", {"a"});
+        s.wait_until([&] { return c->status()->digest == a->status()->digest; });
+        BOOST_REQUIRE(a.stop());
+        c.options().peers = {"sim:b"};
+        BOOST_REQUIRE(c.stop());
+        s.start(c);
+        s.start(b);
+        s.wait_until([&] { return b.count("transfer.failed") > 0; }, 120'000);
+        BOOST_TEST(forking::members(b).size() == (wrote_before ? 4U : 3U));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_missed_more_starts_than_are_marked_takes_a_state) {

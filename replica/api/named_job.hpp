@@ -21,10 +21,12 @@ struct named_job {
     bool operator==(const named_job&) const = default;
 };
 
-// Names are remembered for a week, and the newest 10,000 of them.
+// How long the name of a job is remembered.
 inline constexpr std::uint64_t job_name_ms_max = 7 * 86'400'000ULL;
+// How many names are remembered; the newest stay.
 inline constexpr std::size_t job_names_max = 10'000;
 
+// The record of that job; nothing if the name is not remembered.
 [[nodiscard]] result<std::optional<named_job>> find_named_job(const replica& at,
                                                               const std::string& name);
 // Replicates the job's record, and removes outdated names. The next primary knows the record once as many
