@@ -164,6 +164,7 @@ struct client::state {
     std::string area;
     std::string authorities;
     bool wants_plain_token = false; // see asks_for_token
+    bool is_denied = false;         // the last try at the control socket: waiting does not help
     net::io_context context{1};
     std::unique_ptr<beast_stream> stream;
     beast::flat_buffer buffer;
@@ -191,7 +192,8 @@ struct client::state {
                 std::make_unique<beast_stream>(std::make_unique<plain_stream>(std::move(made)));
             return {};
         }
-        if (failure == net::error::access_denied) {
+        is_denied = failure == net::error::access_denied;
+        if (is_denied) {
             std::string owner = owner_of(where);
             return fail(errc::unreachable,
                         "you may not ask the node at " + path_text(where) + ": only " +
@@ -384,7 +386,8 @@ result<client> client::connect(const std::string& directory, std::chrono::millis
         auto connected = owned->connect();
         if (connected) return client(std::move(owned));
         // A node that holds the lock may still be reading its log, so it gets more time.
-        auto patience = is_locked(directory + "/lock") ? std::max(most, start_wait) : start_wait;
+        bool starts = !owned->is_denied && is_locked(directory + "/lock");
+        auto patience = starts ? std::max(most, start_wait) : start_wait;
         if (steady::now() - began > patience) return fail(connected.error());
         std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }

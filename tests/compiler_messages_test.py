@@ -6,10 +6,11 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PROGRAM = """#include <weft/weft.hpp>
+PROGRAM = """
 struct plain { std::string name; };
 struct pointing { const char* name; };
 template <> struct weft::fields<pointing> {
@@ -22,8 +23,20 @@ void use(weft::replica& r, weft::frozen_state& now) { %s }
 class Mistakes(unittest.TestCase):
     compiler: list[str] = []
 
+    @classmethod
+    def setUpClass(cls):
+        """Precompiles weft.hpp, which takes most of each compilation. Both compilers find it by -include."""
+        place = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(place.cleanup)
+        header = pathlib.Path(place.name, "all.hpp")
+        header.write_text("#include <weft/weft.hpp>\n")
+        options = [word for word in cls.compiler if "ccache" not in word]
+        options += ["-std=c++20", f"-I{ROOT}/include", f"-I{ROOT}"]
+        subprocess.run([*options, "-x", "c++-header", header, "-o", f"{header}.gch"], check=True, timeout=300)
+        cls.options = [*options, "-include", header]
+
     def said(self, mistake):
-        command = [*self.compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", f"-I{ROOT}/include", f"-I{ROOT}", "-"]
+        command = [*self.options, "-fsyntax-only", "-x", "c++", "-"]
         outcome = subprocess.run(command, input=PROGRAM % mistake, capture_output=True, text=True, timeout=300)
         return outcome.returncode == 0, outcome.stderr
 

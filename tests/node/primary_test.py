@@ -2,6 +2,7 @@
 """The primary, what runs on it, how a node tells how it is, and runbooks: real processes, as in node_test.py.
 
 usage: tests/node/primary_test.py PATH_TO_WEFT [unittest arguments]"""
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -148,7 +149,8 @@ class Primary(Electing):
     def test_a_node_that_hangs_is_not_waited_for(self):
         (a,) = self.cluster(["a"])
         a.process.send_signal(signal.SIGSTOP)
-        outcomes = [a.weft(what) for what in ("health", "primary")]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            outcomes = list(pool.map(a.weft, ("health", "primary")))
         a.process.send_signal(signal.SIGCONT)
         for outcome in outcomes:
             self.refused(outcome, NO_NODE, "it hangs, or is stopped")
