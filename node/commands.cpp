@@ -262,7 +262,7 @@ result<json::value> commit_operations(client& node, const write_options& to,
     }
     std::string timeout_ms = ms_parameter(to.timeout_s);
     return node.ask("POST", target_of({"ops"}, {{"ack", to.ack}, {"timeout_ms", timeout_ms}}),
-                    std::move(body));
+                    body);
 }
 
 result<json::value> commit_operation(const write_options& to, std::string_view op,

@@ -10,14 +10,14 @@ import subprocess
 import sys
 
 RECENT_COMMITS = 20
-# What 45 minutes leave after the installation of packages, the tests under sanitizers, and lint.
-MINUTES_MAX = 11
+# About what 45 minutes leave after the installation of packages, the tests under sanitizers, and lint.
+MINUTES_MAX = 13
 
 # Name, minutes on two cores, and the paths that call for it.
 TURNS = [
-    ("install", 11, ["include/*", "debian/*", "CMakeLists.txt", "meson.build", "subprojects/*", "examples/*",
-                     "tests/install/*", "docs/embedding.md"]),
-    ("release", 11, ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*", "tests/sim/*"]),
+    ("install", 13, ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/embedding.md"]),
+    ("packages", 5, ["debian/*", "CMakeLists.txt", "meson.build", "subprojects/*", "tests/install/*"]),
+    ("release", 13, ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*", "tests/sim/*"]),
     ("tsan", 7, ["replica/runtime/*", "replica/api/*", "replica/read_gate.*", "transport/*", "node/http/*"]),
     ("arm64", 9, ["base/*", "replica/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
     ("newest", 4, ["transport/*", "json/*", "node/http/*", "tests/newest/*"]),

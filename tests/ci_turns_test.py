@@ -10,7 +10,7 @@ EVERYWHERE = ["include/weft/weft.hpp", "replica/runtime/driver.cpp", "base/frame
 
 class Turns(unittest.TestCase):
     def test_a_changed_path_calls_for_its_turn(self):
-        for path, turn in [("debian/rules", "install"), ("tests/fuzz/http.cpp", "fuzz"), ("base/frame.cpp", "arm64")]:
+        for path, turn in [("debian/rules", "packages"), ("tests/fuzz/http.cpp", "fuzz"), ("base/frame.cpp", "arm64")]:
             self.assertEqual([choose([path], commits)[0] for commits in range(3)], [turn] * 3)
 
     def test_every_turn_comes_and_the_minutes_fit(self):

@@ -10,6 +10,8 @@
 
 namespace weft {
 
+struct session;
+
 // Owns the attempt to start afresh that is under way, and the changes that are set aside. Decides when a
 // replica starts afresh by itself: when a link shows a fork of its own id, or a verdict against its side.
 // Each driver has one. Loop thread only.

@@ -291,7 +291,7 @@ void replica::leave_primary(std::function<void(result<void>)> done) {
 void replica::request_primary(primary_request what, std::function<void(result<void>)> done) {
     constexpr std::int64_t patience_ms = 15'000;
     ask_primary(
-        [=](elector& all, elector::answer to) {
+        [what = std::move(what)](elector& all, elector::answer to) {
             all.request(what, what.drain_ms + patience_ms, std::move(to));
         },
         std::move(done));

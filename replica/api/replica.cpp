@@ -670,7 +670,8 @@ result<void> replica::close() {
     result<void> outcome;
     if (!driver_->ended()) {
         outcome = waited_for<result<void>>([&](auto answer) {
-            driver_->run().post([engine = driver_, answer] { engine->finish(answer); });
+            driver_->run().post(
+                [engine = driver_, answer = std::move(answer)] { engine->finish(answer); });
         });
     }
     driver_->wait_for_callbacks(last);

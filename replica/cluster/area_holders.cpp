@@ -95,6 +95,8 @@ void area_holders::count_holders() {
         p.listed = p.configured = holders.contains(p.name);
         p.counted_as = p.listed ? p.name : "";
         p.plan.should_link = p.listed && circle_->should_link.contains(p.name);
+        // No channel will show that its fork was mended. If the two link again, they find what is left.
+        if (!p.session && !circle_->should_link.contains(p.name)) p.blocked.reset();
         if (!p.listed && !p.session) p = {};
     }
     holders.insert(durability::self_member);

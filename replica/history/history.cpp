@@ -219,13 +219,6 @@ open_change::made history::end_part(joint_part of) {
     return out;
 }
 
-void history::split_change() {
-    (void)end_change();
-    seal();
-    own_.begin(clocks_.stamp(0), applied_,
-               subscribers_.of_changes()); // the next stamp after the last
-}
-
 void history::roll_back_change() {
     own_.roll_back(state_);
     if (!own_.has_pending()) readers_.clear_pending();

@@ -114,8 +114,8 @@ public:
     [[nodiscard]] open_change::made end_change(bool applied_later = false);
     // Ends the change as one part of a change in several areas, and seals it. The run holds nothing else.
     [[nodiscard]] open_change::made end_part(joint_part of);
-    // Ends and seals the open change, and begins another one that sees the same time.
-    void split_change();
+    // What the open change holds so far does not count against the limit of its operations.
+    void exempt_operations() { own_.exempt_operations(); }
     void roll_back_change();
     // Closes the open run, and asks to append it to the log.
     void seal();

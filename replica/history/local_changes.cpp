@@ -185,6 +185,8 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         std::uint64_t limit = all->limit_bytes();
         allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
     }
+    if (marking_id_ != replica_id{}) [[unlikely]]
+        unmarked_id_ = std::exchange(marking_id_, {});
     history_.begin_change(wall_ms, stamp_max);
     return {};
 }
@@ -530,20 +532,21 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     return done;
 }
 
-// Called before the first operation of a change, so a process that only reads still writes nothing. The mark
-// becomes a change of its own, which leaves the caller's change and its limits as they are.
+// The mark is the first operation of the first change. So a process that only reads still writes nothing, and
+// a change that is rolled back leaves nothing.
 result<void> local_changes::write_start_mark() {
     if (is_start_marked()) return {};
     replica_id id = std::exchange(unmarked_id_, {});
     if (id != ids_.id() || !formats_.all_read(types_level) ||
         has_start_mark(history_.state(), id, start_))
         return {};
+    marking_id_ = id;
     auto marked = write_reserved(
         starts_key, {fields_of_start_mark({id, history_.own().next_counter()}), value(start_)});
     if (!marked) return marked;
     std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), id);
     if (!oldest.empty()) marked = write_reserved(starts_key, {std::move(oldest), {}});
-    history_.split_change();
+    history_.exempt_operations();
     return marked;
 }
 

@@ -49,8 +49,8 @@ public:
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
-    // The replica id comes from the disk, so it may have another history. The first write under it is
-    // preceded by a start mark (state/start_marks.hpp), which holds the number `start`.
+    // The replica id comes from the disk, so it may have another history. The first change under it begins
+    // with a start mark (state/start_marks.hpp), which holds the number `start`.
     void continue_id() { unmarked_id_ = ids_.id(); }
     void mark_start(std::int64_t start) { start_ = start; }
     // Whether all members read moments that come with a write. The core says so after each step.
@@ -117,6 +117,7 @@ private:
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
     replica_id unmarked_id_{}; // 0 once it has its start mark
+    replica_id marking_id_{};  // the last change wrote its mark, and may have been rolled back
     std::int64_t start_ = 0;
     bool writes_reserved_ = false;
     bool writes_moments_ = false;

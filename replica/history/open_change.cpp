@@ -16,6 +16,7 @@ void open_change::start(replica_id self, std::uint64_t next_counter, version_vec
     WEFT_CHECK(!open_ && run_.empty());
     self_ = self;
     next_counter_ = next_counter;
+    exempt_until_ = 0;
     dependencies_ = std::move(dependencies);
 }
 
@@ -34,8 +35,10 @@ void open_change::begin(hlc stamp, const version_vector& applied, bool lists) {
 }
 
 result<void> open_change::has_room() const {
-    if (run_.change_operations() < limits::change_operations_max &&
-        run_.change_bytes() < limits::change_bytes_max - limits::value_bytes_max * 2) {
+    bool has_few =
+        run_.change_operations() < limits::change_operations_max ||
+        (exempt_until_ > first_ && next_counter_ - exempt_until_ < limits::change_operations_max);
+    if (has_few && run_.change_bytes() < limits::change_bytes_max - limits::value_bytes_max * 2) {
         return {};
     }
     return fail(errc::over_limit, "the transaction is too large: it may hold at most " +

@@ -36,6 +36,8 @@ public:
     [[nodiscard]] made so_far() const { return {{self_, first_}, next_counter_, stamp_}; }
     // over_limit if the change can take no other operation.
     [[nodiscard]] result<void> has_room() const;
+    // The operations that the open change has so far do not count for `has_room`.
+    void exempt_operations() { exempt_until_ = next_counter_; }
     // Writes an operation that needs no read. The state holds it after `apply_pending`.
     void add_pending(operation&& op);
     // The last operation is a pending write that is to carry the moment of its key. Looking the moment up is
@@ -98,7 +100,8 @@ private:
     // The dependencies of the previous change, if the open change added to them.
     std::optional<version_vector> dependencies_before_;
     pending_operations pending_;
-    bool takes_moment_ = false; // as in set_moment
+    bool takes_moment_ = false;      // as in set_moment
+    std::uint64_t exempt_until_ = 0; // an op counter
     bool owes_moment_ = false;
     undo_log undo_;
     bool lists_ = false;

@@ -21,9 +21,9 @@ void progress_watch::wait_for_linked(const version_vector& here, instant now, in
     waiting_.back().awaits_dials = !started_with_.covers(here);
 }
 
-subscription_id progress_watch::subscribe(progress_callback callback) {
+subscription_id progress_watch::subscribe(progress_callback on_progress) {
     subscription_id id{next_subscriber_++};
-    subscribers_[id] = std::move(callback);
+    subscribers_[id] = std::move(on_progress);
     notified_.clear(); // the new one is told how it stands
     return id;
 }
@@ -101,8 +101,8 @@ void progress_watch::poll(step_context& step, std::map<session_id, session>& ses
         bool news = (now.has_all && !before.has_all) || (now.gave_all && !before.gave_all);
         before = now;
         if (!news) continue;
-        for (const auto& [which, callback] : subscribers_)
-            step.ask(answer{[callback, now](const result<void>&) { callback(now); }, {}});
+        for (const auto& [which, on_progress] : subscribers_)
+            step.ask(answer{[on_progress, now](const result<void>&) { on_progress(now); }, {}});
     }
 }
 

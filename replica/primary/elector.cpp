@@ -158,8 +158,8 @@ void elector::perform(poll_operation&) {
 }
 
 void elector::perform(poll_registration& what) {
-    instant from =
-        of_.on_loop([this] { return of_.unlocked_core().common->member_registration.writes_from(); });
+    instant from = of_.on_loop(
+        [this] { return of_.unlocked_core().common->member_registration.writes_from(); });
     happened(registration_polled{std::move(what.wanted), from});
 }
 
@@ -184,7 +184,7 @@ void elector::perform(write_request& what) {
 void elector::perform(submit_request& what) {
     auto outcome = of_.with_core([&](core& c) {
         return c.common->election_state.put_request(of_.options().name, what.request.what,
-                                                  of_.wall_ms());
+                                                    of_.wall_ms());
     });
     happened(request_submitted{std::move(what.request), std::move(outcome)});
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 // A directory that was put back begins its second history with a start of the process. So the first change
-// after a start is a *start mark*: a register below `starts_key` that nothing overwrites. A state whose
+// after a start writes a *start mark*: a register below `starts_key` that nothing overwrites. A state whose
 // version vector covers a mark, and that does not hold it, is of another history. That shows a fork when no
 // log has the hashes any more. docs/internals/formats.md, "Start marks".
 namespace weft {

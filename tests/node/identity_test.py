@@ -142,7 +142,7 @@ class Identity(Case):
         a.do("add", "s", "3")
         self.converged(a, b)
         self.assertEqual(a.value("s"), [1, 2, 3])
-        self.assertEqual(a.status()["version_vector"][before], 2)
+        self.assertEqual(a.status()["version_vector"][before], 3)  # two adds and a start mark
 
     def test_a_restored_seller_claims_the_rights_of_its_old_id(self):
         a, b = self.pair()
@@ -250,13 +250,13 @@ class Identity(Case):
         a.start()
         self.assertNotIn("identity.new", a.events().split("node.stopping")[-1])
         eventually("a new id", lambda: self.id_of(a) != before)
-        self.assertRegex(a.events(), r"identity\.changed .*'b' knows operation 3 .*comes back from there")
+        self.assertRegex(a.events(), r"identity\.changed .*'b' knows operation 4 .*comes back from there")
         self.converged(a, b)
         self.assertEqual(a.value("s"), [1, 2, 3])
         a.do("add", "s", "4")
         self.converged(a, b)
         self.assertEqual(b.value("s"), [1, 2, 3, 4])
-        self.assertEqual(b.status()["version_vector"][before], 3)
+        self.assertEqual(b.status()["version_vector"][before], 4)  # three adds and a start mark
 
     def test_a_fork_heals_by_itself(self):
         a, b = self.pair()

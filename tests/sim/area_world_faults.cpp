@@ -264,6 +264,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
         at(index).directory().copy(at(index).directory().facts());
     std::vector<holding> then = members_[index].areas;
     std::size_t joints_then = joints_.size();
+    std::size_t writes_then = model_.size();
     if (spreads) stop(follower);
     write_some(2);
     spreads ? run_ms(10'000) : await_equal(false);
@@ -283,6 +284,10 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     if (members_[index].full && drawn_.full == 1) { // it may have been the only holder of a part
         for (joint_change& change : std::span(joints_).subspan(joints_then))
             change.may_be_half = true;
+        // What it acknowledged as on one disk since the snapshot was on the disk that is put back.
+        std::erase_if(promises_, [&](const area_promise& one) {
+            return one.by == index && one.disks <= 1 && one.write >= writes_then;
+        });
     }
     if (spreads) side.push_back(follower);
     fork_archived_ = spreads || members_[index].full;

@@ -107,6 +107,8 @@ BOOST_AUTO_TEST_CASE(changes_of_all_living_members_reach_the_office_after_a_disk
 
 BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_worlds({.areas = true, .features = *parse_features("all")}, 16, 4);
+    // An area stayed blocked for a fork that had healed through another member.
+    run_area_world({.seed = 333, .areas = true, .features = *parse_features("all")});
 }
 
 BOOST_AUTO_TEST_CASE(seeds_that_found_something_stay_good) {

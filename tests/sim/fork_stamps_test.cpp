@@ -89,12 +89,8 @@ BOOST_AUTO_TEST_CASE(a_start_is_marked_once_and_only_where_it_writes) {
     story s;
     host& a = s.open("a", {});
     auto write = [&] {
-        for (std::string area : {"", "site", "", "site"}) {
-            auto done =
-                a->area(area).transact([](transaction& t) { return t.counter("n").increment(); });
-            BOOST_TEST(done->end() == done->id().counter + 1,
-                       "the mark is no part of the caller's change");
-        }
+        for (std::string area : {"", "site", "", "site"})
+            BOOST_REQUIRE(a->area(area).counter("n").increment());
     };
     auto expect_marks = [&](std::size_t number) {
         replica site = a->area("site");
@@ -106,12 +102,35 @@ BOOST_AUTO_TEST_CASE(a_start_is_marked_once_and_only_where_it_writes) {
     BOOST_REQUIRE(a.stop());
     s.start(a);
     BOOST_REQUIRE(a->transact([](transaction& t) { (void)t.counter("n").read(); }));
+    BOOST_REQUIRE(!a->transact([](transaction& t) {
+        (void)t.counter("n").increment();
+        t.abort("a change of mind");
+    }));
     s.run_ms(3'000);
     expect_marks(0);
     write();
     s.run_ms(600'000); // the area is closed, and opened again
     write();
     expect_marks(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_start_mark_does_not_count_against_the_size_of_a_transaction) {
+    story s;
+    host& a = s.open("a", {});
+    BOOST_REQUIRE(a.stop());
+    s.start(a);
+    auto increments = [&](std::size_t times) {
+        return a->transact([&](transaction& t) {
+            for (std::size_t i = 0; i < times; ++i) (void)t.counter("n").increment();
+        });
+    };
+    BOOST_TEST(!increments(limits::change_operations_max + 1));
+    BOOST_TEST(increments(limits::change_operations_max).has_value());
+    BOOST_TEST(start_marks_in(*a) == 1U);
+    BOOST_TEST(!increments(limits::change_operations_max + 1));
+    BOOST_REQUIRE(a.stop());
+    s.start(a);
+    BOOST_TEST(a->counter("n").read().value() == std::int64_t{limits::change_operations_max});
 }
 
 BOOST_AUTO_TEST_CASE(a_directory_from_before_any_other_member_came_is_marked_too) {

@@ -1,5 +1,7 @@
 #include "tests/sim/life.hpp"
 
+#include "base/check.hpp"
+
 #include <set>
 
 namespace weft::sim {
@@ -133,7 +135,12 @@ void life::write(host& where, int changes, std::int64_t gap_ms) {
         });
         if (done) {
             dot first = done->id();
-            std::uint64_t end = first.counter + 4;
+            std::uint64_t end = done->end();
+            WEFT_CHECK(end == first.counter + 4 || end == first.counter + 5); // with a start mark
+            // A crash may have lost changes that never left. Their dots are used again, at other borders.
+            std::erase_if(written_, [&](const auto& e) {
+                return e.first.replica == first.replica && e.second.first > first.counter;
+            });
             written_[first] = {end, element};
             attempted_.advance(first.replica, end - 1);
             bool own = &where == &a_;
