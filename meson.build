@@ -1,5 +1,5 @@
 project('weft', 'cpp',
-  version: '0.2.0',
+  version: '0.3.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
   default_options: [
@@ -113,7 +113,7 @@ subdir('json')
 subdir('find')
 subdir('include/weft')
 
-# Before 1.0 versions with the same minor number are compatible, then those with the same major number.
+# Before 1.0 versions with the same minor number are binary compatible, then those with the same major number.
 version = meson.project_version().split('-')[0]
 series = version.split('.')[0]
 if series == '0'

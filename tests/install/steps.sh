@@ -2,7 +2,7 @@
 # What the parts of tests/install/run have in common.
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-expected="weft 0.2: equal" # what the program prints
+expected="weft 0.3: equal" # what the program prints
 # Whether it works is asked, not how fast. Clang takes half of GCC's time, which compiled what is installed.
 export CXX="ccache g++" CXXFLAGS="-O0 -ffile-prefix-map=$scratch=." CMAKE_GENERATOR=Ninja
 if command -v clang++-19 >/dev/null; then CXX="ccache clang++-19"; fi
@@ -91,18 +91,18 @@ only_own_names() {
 # find_package takes the versions whose SONAME is the same, if they are not older than what is asked for.
 check_versions() {
     local version takes
-    cat >"$scratch/version.cmake" <<END
-string(REPLACE "." ";" parts "\${PACKAGE_FIND_VERSION}")
-list(GET parts 0 PACKAGE_FIND_VERSION_MAJOR)
-list(GET parts 1 PACKAGE_FIND_VERSION_MINOR)
-include($libdir/cmake/weft/weft-config-version.cmake)
-message("\${PACKAGE_VERSION_COMPATIBLE}")
+    mkdir "$scratch/version"
+    cat >"$scratch/version/CMakeLists.txt" <<END
+cmake_minimum_required(VERSION 3.19)
+project(version NONE)
+find_package(weft \${wanted} QUIET PATHS $libdir/cmake/weft NO_DEFAULT_PATH)
+message("\${weft_FOUND}")
 END
-    for version in 0.2:TRUE 0.2.0:TRUE 0.2.99: 0.1: 0.3: 1.0:; do
-        takes=$(cmake -DPACKAGE_FIND_VERSION="${version%:*}" -P "$scratch/version.cmake" 2>&1)
-        [[ $takes == "${version#*:}" ]] || die "find_package(weft ${version%:*}): compatible is '$takes'"
+    for version in 0.1:1 0.2:1 0.2.0:1 0.3:1 0.3.99:0 0.4:0 1.0:0 0.1...0.3:1 '0.1...<0.3:0'; do
+        takes=$(cmake -Dwanted="${version%:*}" -S "$scratch/version" -B "$scratch/version/build" 2>&1 >/dev/null)
+        [[ $takes == "${version#*:}" ]] || die "find_package(weft ${version%:*}): found is '$takes'"
     done
-    [[ $(readelf --dynamic "$libdir/libweft.so") == *SONAME*'[libweft.so.0.2]'* ]] || die "SONAME is not libweft.so.0.2"
+    [[ $(readelf --dynamic "$libdir/libweft.so") == *SONAME*'[libweft.so.0.3]'* ]] || die "SONAME is not libweft.so.0.3"
     echo "    compatible versions: ok"
 }
 
