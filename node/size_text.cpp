@@ -15,7 +15,7 @@ std::optional<std::uint64_t> read_size_bytes(std::string_view text) {
     std::size_t power = unit.empty() ? 0 : std::string_view("bkmgtpe").find(unit[0]);
     std::string_view rest = std::string_view(unit).substr(unit.empty() ? 0 : 1);
     if (power == std::string_view::npos ||
-        !(rest.empty() || (power > 0 && (rest == "b" || rest == "ib"))))
+        !(rest.empty() || (power > 0 && (rest == "b" || rest == "i" || rest == "ib"))))
         return std::nullopt;
     std::uint64_t whole = 0;
     const char* end = digits.data() + digits.size();

@@ -193,6 +193,13 @@ class Words(Case):
         self.assertNotIn("is not a valid time", self.a.weft("revert", "k", "--to", "1h 30m", "--dry-run").err)
         self.assertEqual(run("help", "area", "remove").out, run("area", "remove", "--help").out)
 
+    def test_sizes_as_kubernetes_writes_them(self):
+        node = Node(self, "sized", "--state-bytes-max", "100Ki", "--log-bytes-max", "2Gi",
+                    "--buffer-bytes-max", "256mi", listen=None)
+        node.do("set", "fits", "x" * 50_000)
+        refusals = [node.weft("set", key, "x" * 60_000).err for key in "ab"]
+        self.assertIn("102400", refusals[-1])
+
     def test_bytes_come_back(self):
         photo = b"\xff\xd8" + random.Random(1).randbytes(500)
         self.a.do("set", "photo", "--file", "-", stdin=photo)
