@@ -116,7 +116,7 @@ bool member_formats::let_searches_lapse(instant now) {
 
 bool member_formats::remove(const std::string& member) {
     bool counted = false;
-    for (const std::string& older : unable_to_read(uncounted)) {
+    for (const std::string& older : below(uncounted)) {
         if (older == member || (older == readers_at(member) && member != self_))
             counted = leave_out(older) || counted;
     }
@@ -150,6 +150,7 @@ void member_formats::take(knowledge& member, std::uint32_t level, std::uint64_t 
     member.version = version;
     member.revision = ++revision_;
     member.lapses = {};
+    member.passed_over = false;
     lowest_level_.reset();
 }
 
@@ -206,8 +207,12 @@ bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_
     if (!holds_level_4 && unable_to_read(types_level).empty()) return false;
     bool news = false;
     for (const std::string& name :
-         unable_to_read(holds_level_4 ? run_format_3_level : held_level(state)))
-        news = leave_out(name) || news;
+         unable_to_read(holds_level_4 ? run_format_3_level : held_level(state))) {
+        knowledge& member = members_.at(name);
+        member.passed_over = member.version == 0;
+        lowest_level_.reset();
+        if (!member.passed_over) news = leave_out(name) || news;
+    }
     too_old_checked_at_ = revision_;
     return news;
 }
@@ -215,6 +220,13 @@ bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_
 bool member_formats::is_search(std::string_view name) { return name.starts_with(search_prefix); }
 
 std::vector<std::string> member_formats::unable_to_read(std::uint32_t level) const {
+    std::vector<std::string> out = below(level);
+    if (!of_area_)
+        std::erase_if(out, [this](const auto& name) { return members_.at(name).passed_over; });
+    return out;
+}
+
+std::vector<std::string> member_formats::below(std::uint32_t level) const {
     std::vector<std::string> out;
     if (of_area_) return level > areas_level ? older_holders_ : out;
     for (const auto& [name, member] : members_) {
@@ -235,7 +247,7 @@ bool member_formats::all_read(std::uint32_t level) {
 }
 
 std::vector<std::string> member_formats::counted() const {
-    std::vector<std::string> out = unable_to_read(uncounted);
+    std::vector<std::string> out = below(uncounted);
     std::erase_if(out, is_search);
     return out;
 }

@@ -18,7 +18,8 @@ namespace weft {
 //                   those that said Hello to this replica, or to another that passes the news on
 //   sources         each member states its own level. If its release states none, the replicas linked with it
 //                   state level 1 for it. Statements travel with Hello and Heartbeat
-//   doubt           a member of which nothing is stated reads level 1
+//   doubt           a member of which nothing is stated reads level 1. If the data is of a higher level,
+//                   writes do not wait for it. That guess is told to nobody, and the member stays counted
 //   uncounted       a special level: writes do not wait for such a member. It is stated for a member that an
 //                   operator took out, for one that is too old for what the data holds already, and for an
 //                   old program that was started empty among members of newer releases
@@ -94,8 +95,11 @@ private:
         std::uint64_t revision = 0; // with which this became known
         instant lapses;             // the statement about a search, once that is known
         bool wrote = false;         // changes of the member are here
+        bool passed_over = false;   // nothing is stated, and level 1 is too old for the data
         std::size_t newest = 0;     // how many of its incarnations have no successor
     };
+    // The other members below that level, also those that are passed over.
+    [[nodiscard]] std::vector<std::string> below(std::uint32_t level) const;
     void state_own();
     void take(knowledge& member, std::uint32_t level, std::uint64_t version);
     // The name under which the search of a member is stated.
