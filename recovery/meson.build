@@ -31,6 +31,7 @@ recovery_sources = files(
   'archive/run_index.cpp',
   'archive/run_shipper.cpp',
   'archive/verify_archive.cpp',
+  'archive/void_check.cpp',
   'archive/worker.cpp',
   'disk/afresh_files.cpp',
   'disk/audit_log.cpp',

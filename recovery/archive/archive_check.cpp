@@ -81,6 +81,7 @@ void archive_check::request_check(const std::string& area) {
     inquiry& there = open_[area];
     there.due = {};
     there.backed_up = false;
+    there.bridged.clear();
 }
 
 void archive_check::tick(engine_port& member) {
@@ -98,7 +99,7 @@ void archive_check::tick(engine_port& member) {
 void archive_check::take_areas(engine_port& member, const result<names>& archived) {
     if (archived) {
         next_all_ = member.now().after_ms(full_check_intervals * interval_ms_);
-        for (const std::string& area : *archived) open_.try_emplace(area);
+        for (const std::string& area : *archived) open_[area].bridged.clear();
         for (const std::string& area : member.held_areas()) open_.try_emplace(area);
     }
     send_request(member);
@@ -133,7 +134,8 @@ void archive_check::go_on(engine_port& member) {
     if (!busy_) return;
     area_ = next->first;
     next->second.due = instant::never();
-    if (!area_.empty() && (next->second.checks > 0 || !member.hash_of_closed_area(area_)))
+    if (!area_.empty() && next->second.bridged.empty() &&
+        (next->second.checks > 0 || !member.hash_of_closed_area(area_)))
         kept_ = member.open_area(area_).value_or(nullptr);
     version_vector archived;
     std::optional<version_vector> applied;
@@ -157,6 +159,10 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
     if (!found) {
         if (found.error().code == errc::log_damaged)
             findings_[area_].missing = {in_area(area_, found.error()).detail};
+        return end_check(member, true);
+    }
+    if (!here.bridged.empty()) {
+        if (here.bridged != found->holes.missing) request_check(area_);
         return end_check(member, true);
     }
     if (!area_.empty() && (!kept_ || engine_port::of(*kept_).closed())) {
@@ -199,9 +205,10 @@ void archive_check::judge_holes(engine_port& member, engine_port& area,
         }
     }
     bool has_hole = !reported.missing.empty();
-    if (area.with_state([&](locked_state& locked) {
-            return has_healed_since(locked.objects(), found.newest_state);
-        })) {
+    bool has_healed = area.with_state([&](locked_state& locked) {
+        return has_healed_since(locked.objects(), found.newest_state);
+    });
+    if (has_healed) {
         reported.missing.push_back("a full backup of " + area_text(area_) +
                                    " from after its fork, without which a restore may be refused");
         back_up(member, area);
@@ -213,6 +220,8 @@ void archive_check::judge_holes(engine_port& member, engine_port& area,
     }
     bool has_all = area.position().applied.covers(found.newest);
     if (needs_state && has_all) back_up(member, area);
+    if (!area_.empty() && has_all && !needs_state && !has_healed && member.now() >= here.answered)
+        here.bridged = found.holes.missing;
 }
 
 void archive_check::back_up(engine_port& member, engine_port& area) {

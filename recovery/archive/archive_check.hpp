@@ -44,6 +44,8 @@ private:
         std::vector<missing_runs> asked; // of the members
         instant answered;                // by then they have answered
         bool backed_up = false;
+        // Holes that no member fills, and that a backup bridges. While they are all, the area stays closed.
+        std::vector<missing_runs> bridged;
         version_vector awaited; // what the archive had at the last check
         std::optional<instant> lacks_since;
     };

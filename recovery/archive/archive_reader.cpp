@@ -3,6 +3,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/void_check.hpp"
 
 #include <algorithm>
 
@@ -252,6 +253,10 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
                 auto header = read_run_header((**run).view);
                 if (!header) return fail(header.error());
                 if (header->oldest.ms() > wall_ms) break;
+                // A change that was written again has the stamp of the void one.
+                auto repeats = may_repeat_void_changes(**run, run_source(), out->marks);
+                if (!repeats) unread[origin] = repeats.error().detail;
+                if (repeats.value_or(true)) break;
                 if (!trusts.contains(origin)) {
                     auto trust = trust_at(origin, wall_ms, known);
                     if (!trust) return fail(trust.error());

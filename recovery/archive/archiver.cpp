@@ -304,10 +304,12 @@ private:
         std::uint64_t now_ms = engine.wall_ms();
         std::uint64_t& newest_ms = archived_.status.complete_ms;
         if (newest_ms > now_ms) newest_ms = 0; // of a mark that was made while the clock was ahead
+        version_vector applied = engine.position().applied;
         for (std::size_t most = marks_at_once;;) {
             auto kept = engine.marks().read(last_mark_, most);
             if (!kept) return fail(kept.error());
             for (time_mark& mark : *kept) {
+                if (!applied.covers(mark.vector())) continue; // of a fork's side that gave way
                 if (!copied_.covers(mark.vector())) return {};
                 if (mark.wall_ms > marks_until_ms_ && mark.wall_ms <= now_ms) return {};
                 if (mark.wall_ms > newest_ms && mark.wall_ms <= now_ms)

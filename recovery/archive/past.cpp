@@ -1,36 +1,12 @@
 #include "recovery/archive/past.hpp"
 
 #include "base/limits.hpp"
-#include "replica/afresh/fork_notes.hpp"
+#include "recovery/archive/void_check.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace weft {
-namespace {
-
-// The archive keeps the runs of a fork's losing side. Their changes were written again, and would count
-// twice. The header of `built` still has the counters of the state from which it was built.
-result<void> check_no_void_runs(const state_image& built, const version_vector& applied,
-                                const past::run_source& runs) {
-    for (const image_origin& origin : built.header.origins) {
-        for (const origin_state& first : void_runs_of(built.objects, origin.id)) {
-            const dot end{origin.id, first.counter};
-            if (end.counter <= origin.counter || !applied.covers(end)) continue;
-            auto run = runs(end);
-            if (!run) return fail(run.error());
-            if (!*run || hash_of((**run).view) != first.last) continue;
-            return fail(errc::dot_reused,
-                        "the archive has the changes of a fork that a reset made void, from " +
-                            to_string(end) +
-                            " on. Restore a full backup that was made after the reset, or a time "
-                            "before the fork");
-        }
-    }
-    return {};
-}
-
-} // namespace
 
 past::past(state_image from, key_filter wanted)
     : image_(std::move(from)), wanted_(std::move(wanted)), applied_(image_.header.vector()),
@@ -103,8 +79,10 @@ result<void> past::open(reader& into, replica_id origin, shared_bytes run) {
     bool holds = header.origin == origin && header.first <= next && next < header.end;
     bool known = next > 1;
     if (!known && applied_.size() >= limits::vector_entries_max) return fail(too_many_origins());
-    if (!holds || (header.first == next &&
-                   header.previous != (known ? origin_of(origin).last : run_hash{}))) {
+    // A state that ends inside a run has the hash of that run.
+    run_hash last = header.first == next ? header.previous : hash_of(run.view);
+    if (!holds || last != (known ? origin_of(origin).last : run_hash{}) ||
+        is_known_void(image_.objects, header, run.view)) {
         return fail(errc::dot_reused, "the run at " + to_string(dot{header.origin, header.first}) +
                                           " does not continue the state before it: two histories "
                                           "under one replica id");

@@ -1,5 +1,6 @@
 #include "recovery/archive/rebuild.hpp"
 
+#include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
 
 #include <algorithm>
@@ -96,6 +97,8 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
                               const key_filter& wanted, const progress_function& progress) {
     auto base = from.base_for(when.upto);
     if (!base) return fail(base.error());
+    key_filter built_keys; // the notes on forks say which runs are void
+    if (wanted) built_keys = [&](std::string_view key) { return key == forks_key || wanted(key); };
     rebuilt_state out;
     state_image start;
     if (*base != nullptr) {
@@ -103,7 +106,7 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
         out.from = (*base)->name;
         std::uint64_t all = 0;
         for (const state_part& part : full.parts) all += part.raw_bytes;
-        auto loaded = from.load_state(full, wanted, [&](std::uint64_t read_bytes) {
+        auto loaded = from.load_state(full, built_keys, [&](std::uint64_t read_bytes) {
             out.state_bytes += read_bytes;
             if (progress) progress("bytes of state", out.state_bytes, all);
         });
@@ -113,7 +116,7 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
         out.compared = !wanted && full.moment.digest == start.header.digest;
     }
 
-    past built(std::move(start), wanted);
+    past built(std::move(start), built_keys);
     std::uint64_t first = built.applied().operations_beyond({});
     std::uint64_t all = when.upto.operations_beyond({}) - first;
     auto runs = [&, next = from.run_source()](dot operation) {

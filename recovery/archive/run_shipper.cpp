@@ -1,5 +1,6 @@
 #include "recovery/archive/run_shipper.hpp"
 
+#include "replica/afresh/fork_notes.hpp"
 #include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
@@ -20,6 +21,31 @@ std::size_t consecutive(std::span<const shared_bytes> runs) {
         end = header->end;
     }
     return runs.size();
+}
+
+// The log of a directory that was put back may end inside a pack, whose name then proves nothing. Such a
+// pack of one of `ids` is read, and each of its runs is named as a pack.
+result<run_index> split_at_log_end(repository& there, const run_index& packs,
+                                   const std::vector<replica_id>& ids,
+                                   const version_vector& applied) {
+    std::set<pack_name> names;
+    for (const auto& [origin, some] : packs.all()) {
+        std::uint64_t last = std::ranges::count(ids, origin) > 0 ? applied.at(origin) : 0;
+        for (const pack_name& one : some) {
+            names.insert(one);
+            if (last < one.first || last + 1 >= one.end) continue;
+            auto content = there.store().get(to_string(one), 0, UINT32_MAX);
+            auto runs = content ? unpack(one, std::move(*content)) : fail(content.error());
+            if (!runs) return fail(runs.error());
+            for (const shared_bytes& run : *runs) {
+                run_header header = *read_run_header(run.view);
+                names.insert({origin, header.end, header.first, hash_of(run.view)});
+            }
+        }
+    }
+    run_index out;
+    for (const pack_name& one : names) out.add(one);
+    return out;
 }
 
 } // namespace
@@ -77,9 +103,18 @@ void run_shipper::read_coverage() {
     version_vector applied = std::move(here.applied);
     applied_at_scan_ = applied;
     log_index first = engine->log().first();
+    // Void runs in the archive may cover the counters of valid ones, which are not copied then.
+    jumped_ = jumped_ || engine->with_state(
+                             [](locked_state& locked) { return has_fork_notes(locked.objects()); });
     on_worker<repository::coverage>(
-        [floor, applied, whole = needless_.empty()](repository& there) {
-            return there.covered(floor, applied, whole);
+        [floor, applied, whole = needless_.empty(), earlier = engine->identity().earlier.ids](
+            repository& there) -> result<repository::coverage> {
+            auto found = there.covered(floor, applied, whole);
+            if (!found) return found;
+            auto packs = split_at_log_end(there, found->packs, earlier, applied);
+            if (!packs) return fail(packs.error());
+            found->packs = std::move(*packs);
+            return found;
         },
         [this, first](repository::coverage found) {
             covered_ = std::move(found.upto);

@@ -46,7 +46,8 @@ public:
     void scan_before_copying(bool on) { scans_first_ = on; }
     // These full members do not archive. Like partial ones, they are not waited for.
     void take_all_of(std::set<std::string> members) { never_archive_ = std::move(members); }
-    // Whether some runs were never in the log since the last call. The repository may have a hole then.
+    // Whether some runs were never in the log since the last call, or a fork has healed. The repository
+    // may have a hole then.
     [[nodiscard]] bool take_jumped() { return std::exchange(jumped_, false); }
     // The next `ship` lists the repository again.
     void rescan_archive() { coverage_known_ = false; }

@@ -33,6 +33,17 @@ std::string name_of_place(std::string_view where) {
     return to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(where))));
 }
 
+std::optional<void_span> read_void_span(std::string_view branch, const value& content) {
+    std::size_t dash = branch.find('-');
+    auto origin = parse_replica_id(branch.substr(0, dash));
+    auto hash = parse_replica_id(branch.substr(dash + 1)); // the same digits
+    byte_reader in(content.as_binary().value_or(byte_view()));
+    void_span out{origin.value_or(replica_id{}),
+                  run_hash{static_cast<std::uint64_t>(hash.value_or(replica_id{}))}, in.varint(),
+                  in.varint()};
+    return origin && in.good() ? std::optional(out) : std::nullopt;
+}
+
 } // namespace
 
 bool has_fork_notes(const keyspace& state) {
@@ -116,18 +127,29 @@ std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc s
     return std::nullopt;
 }
 
-bool was_used_twice(const keyspace& state, dot operation) {
+std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin) {
+    std::vector<void_span> out;
     const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
-    if (all == nullptr) return false;
-    bool out = false;
+    if (all == nullptr) return out;
     for (const auto& branch : all->as<map_store>().children()) {
-        if (!branch.key.name().starts_with(to_string(operation.replica))) continue;
+        if (!branch.key.name().starts_with(to_string(origin))) continue;
         for_each_note(state, spans_field, branch.key.name(), [&](auto, const value& content) {
-            byte_reader in(content.as_binary().value_or(byte_view()));
-            out = out || (in.varint() <= operation.counter && operation.counter <= in.varint());
+            if (auto one = read_void_span(branch.key.name(), content)) out.push_back(*one);
         });
     }
     return out;
+}
+
+std::optional<void_span> void_span_in(const operation& op) {
+    if (op.path.size() != 4 || op.path[0] != forks_key || op.path[1] != spans_field)
+        return std::nullopt;
+    return read_void_span(op.path[2], op.argument);
+}
+
+bool was_used_twice(const keyspace& state, dot operation) {
+    return std::ranges::any_of(void_spans_of(state, operation.replica), [&](const void_span& one) {
+        return one.first <= operation.counter && operation.counter <= one.last;
+    });
 }
 
 written_changes::written_changes(const keyspace& state, const std::string& branch,

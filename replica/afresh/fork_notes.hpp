@@ -60,6 +60,17 @@ struct new_span {
 // If that write stands for a void change and has a later stamp than this one had: the earliest stamp that the
 // void change can have had.
 [[nodiscard]] std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp);
+// The void operations that such a span stands for.
+struct void_span {
+    replica_id origin{};
+    run_hash hash{}; // of the first run that is proved void; 0 if none is
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+};
+// Those of one replica id that were written again in this state.
+[[nodiscard]] std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin);
+// Nothing unless the operation is a write_of_span.
+[[nodiscard]] std::optional<void_span> void_span_in(const operation& op);
 // Whether a void change, too, may have had that dot.
 [[nodiscard]] bool was_used_twice(const keyspace& state, dot operation);
 

@@ -1,0 +1,82 @@
+#include "recovery/archive/void_check.hpp"
+
+#include "replica/afresh/fork_notes.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace weft {
+namespace {
+
+// Whether `runs` gives the run with that hash for an operation of the span.
+result<bool> gives_run(const past::run_source& runs, const void_span& span) {
+    for (std::uint64_t at = span.first; at <= span.last;) {
+        auto run = runs({span.origin, at});
+        if (!run) return fail(run.error());
+        if (!*run) break;
+        if (hash_of((**run).view) == span.hash) return true;
+        at = read_run_header((**run).view)->end;
+    }
+    return false;
+}
+
+// A mark beyond the fork is on the side that stays only if its newest run is one of those in `runs`.
+result<bool> may_have(const void_span& span, const past::run_source& runs,
+                      std::span<const time_mark> marks) {
+    for (const time_mark& mark : marks) {
+        auto head = std::ranges::find(mark.applied, span.origin, &origin_state::origin);
+        if (head == mark.applied.end() || head->counter < span.first) continue;
+        auto same = gives_run(runs, {span.origin, head->last, head->counter, head->counter});
+        if (!same) return same;
+        if (!*same) return true;
+    }
+    return gives_run(runs, span);
+}
+
+} // namespace
+
+bool is_known_void(const keyspace& state, const run_header& header, byte_view run) {
+    auto names_it = [&](const void_span& one) {
+        return one.first <= header.first && header.first <= one.last &&
+               (one.hash == run_hash{} || one.hash == hash_of(run));
+    };
+    return is_void(state, header.origin, run) ||
+           std::ranges::any_of(void_spans_of(state, header.origin), names_it);
+}
+
+result<void> check_no_void_runs(const state_image& built, const version_vector& applied,
+                                const past::run_source& runs) {
+    for (const image_origin& origin : built.header.origins) {
+        std::vector<void_span> spans = void_spans_of(built.objects, origin.id);
+        for (const origin_state& end : void_runs_of(built.objects, origin.id))
+            spans.push_back({origin.id, end.last, end.counter, end.counter});
+        for (void_span& span : spans) {
+            span.first = std::max(span.first, origin.counter + 1);
+            span.last = std::min(span.last, applied.at(origin.id));
+            auto taken = gives_run(runs, span);
+            if (!taken) return fail(taken.error());
+            if (!*taken) continue;
+            return fail(errc::dot_reused,
+                        "the archive has the changes of a fork that a reset made void, from " +
+                            to_string(dot{origin.id, span.first}) +
+                            " on. Restore a full backup that was made after the reset, or a time "
+                            "before the fork");
+        }
+    }
+    return {};
+}
+
+result<bool> may_repeat_void_changes(const shared_bytes& run, const past::run_source& runs,
+                                     std::span<const time_mark> marks) {
+    auto decoded = decode_run(run.view);
+    if (!decoded) return fail(decoded.error());
+    std::set<run_hash> branches;
+    for (const operation& op : (*decoded)->operations) {
+        auto span = void_span_in(op);
+        if (!span || !branches.insert(span->hash).second) continue;
+        if (auto has = may_have(*span, runs, marks); !has || *has) return has;
+    }
+    return false;
+}
+
+} // namespace weft

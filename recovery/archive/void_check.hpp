@@ -1,0 +1,25 @@
+#pragma once
+#include "recovery/archive/past.hpp"
+#include "replica/runtime/mark_store.hpp"
+
+#include <span>
+
+// The archive keeps the runs of a fork's losing side. Their changes were written again, so a restore that
+// takes both would count them twice.
+namespace weft {
+
+// Whether the state's notes on forks say that this run, which it lacks, is void.
+[[nodiscard]] bool is_known_void(const keyspace& state, const run_header& header, byte_view run);
+
+// dot_reused if `built` has taken a run from `runs` that its notes call void. Its header must still have the
+// counters of the state from which it was built.
+[[nodiscard]] result<void> check_no_void_runs(const state_image& built,
+                                              const version_vector& applied,
+                                              const past::run_source& runs);
+
+// Whether the run writes void changes again that a state built from `runs` or from one of `marks` may have.
+[[nodiscard]] result<bool> may_repeat_void_changes(const shared_bytes& run,
+                                                   const past::run_source& runs,
+                                                   std::span<const time_mark> marks);
+
+} // namespace weft
