@@ -120,6 +120,7 @@ struct compare_log {
     // What the points are: the peer's newest runs, its question, or runs that verdicts name.
     enum class kind : std::uint8_t { hello, question, verdicts };
     kind of = kind::hello;
+    std::uint32_t number = 0; // of a question
 };
 // Something is known of a fork that was not known before: afresh/mender.hpp.
 struct mend {

@@ -249,6 +249,7 @@ struct fork_message {
     std::vector<origin_state> points = {};
     std::vector<finding> findings = {};
     version_vector stamps = {};
+    std::uint32_t number = 0;
 
     bool operator==(const fork_message&) const = default;
 };

@@ -513,6 +513,10 @@ struct Fork {
   stamps @4 :List(Entry);
   # Of answer, for origins with a finding 2: `counter` is a stamp.  No change of that origin that the sender's
   # log has dropped is stamped later.
+
+  number @5 :UInt32;
+  # Of ask: counts the sender's questions on this link, from 1.  Of answer: that of the question.  0 from a
+  # release that does not number them.
 }
 
 struct Notice {

@@ -335,6 +335,7 @@ message read(wire::Fork::Reader from, reading_rules& rules) {
         if (m.findings[i] > finding::beyond) rules.broken("fork: an unknown finding");
     }
     m.stamps = rules.vector(from.getStamps(), "fork: stamps");
+    m.number = from.getNumber();
     return m;
 }
 

@@ -334,6 +334,7 @@ void write(wire::Message::Builder out, const presence_message& m) {
 
 void write(wire::Message::Builder out, const fork_message& m) {
     auto to = out.initFork();
+    to.setNumber(m.number);
     to.setWhat(static_cast<std::uint8_t>(m.what));
     write_entries(to.initVerdicts(count(m.verdicts.size())), m.verdicts.entries());
     write_entries(to.initStamps(count(m.stamps.size())), m.stamps.entries());

@@ -246,7 +246,9 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
         now.met = stored->met;
         now.awaits_state = stored->awaits_state;
         now.clock_behind = stored->clock_behind;
-        now.unsent = stored->unsent;
+        // The original of a copy may have sent these changes since.
+        bool may_be_copy = !decision.keep && !decision.inherits;
+        if (!may_be_copy || stored->forked != replica_id{}) now.unsent = stored->unsent;
         now.newest = stored->newest;
         now.removed = stored->removed;
     }

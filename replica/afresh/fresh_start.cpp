@@ -4,6 +4,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/stamp_check.hpp"
 
 #include <algorithm>
 
@@ -34,6 +35,15 @@ bool is_of_member(const core& c, replica_id origin) {
     const std::vector<replica_id>& past = c.data.ids.past();
     return c.data.history.member_of(origin) == c.name() ||
            std::ranges::find(past, origin) != past.end();
+}
+
+bool shows_fork(core& c, const state_image& given) {
+    c.data.history.seal();
+    (void)c.state(); // applies what is pending
+    state_image mine = c.data.history.image();
+    stamp_check check(mine, given);
+    check.step(SIZE_MAX);
+    return check.forked().has_value();
 }
 
 } // namespace
@@ -133,6 +143,11 @@ result<void> fresh_start::note() {
     return {};
 }
 
+void fresh_start::hear(const fork_message& answer) {
+    bool is_unnumbered = answer.number == 0; // by an earlier release
+    if (question_ != 0 && (is_unnumbered || answer.number == question_)) answer_ = answer;
+}
+
 result<void> fresh_start::ask(core& c) {
     if (asked_at_ && !answer_) {
         waits_ = engine_.now().ms_since(*asked_at_) < giver_silence_ms;
@@ -150,8 +165,11 @@ result<void> fresh_start::ask(core& c) {
         return {};
     }
     asked_at_ = engine_.now();
-    c.links.sessions.send(c.links.sessions.at(order_.link),
-                          fork_message{fork_message::step::ask, {}, std::move(points)});
+    session& s = c.links.sessions.at(order_.link);
+    question_ = ++s.fork.questions;
+    c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
+                                          .points = std::move(points),
+                                          .number = question_});
     return {};
 }
 
@@ -165,6 +183,13 @@ void fresh_start::begin_sorting(core& c, version_vector giver_has) {
         auto from = c.data.ids.doubted_from(origin);
         return from ? std::max(*from, confirmed.at(origin) + 1) : 0;
     });
+    lacks_proof_ =
+        order_.by_itself && !forks.empty() &&
+        std::ranges::all_of(forks, [](const auto& e) { return e.second.proved == UINT64_MAX; });
+    if (lacks_proof_ && given_) {
+        if (!shows_fork(c, *given_)) forks.clear();
+        lacks_proof_ = false;
+    }
     sorter_.emplace(std::move(forks), std::move(giver_has), c.data.history.floor());
     next_ = std::max(c.data.snapshots.kept().log_first(), engine_.log().first());
     asked_at_.reset();
@@ -214,6 +239,7 @@ result<void> fresh_start::decide(core& c) {
         phase_ = phase::over;
         return {};
     }
+    if (lacks_proof_) return {};
     if (order_.by_itself && !left.empty()) {
         return fail(errc::dot_reused, "changes of '" + left +
                                           "' that conflict with its history may have reached "

@@ -19,7 +19,8 @@ class driver;
 //   noting      reads the log, for the ends of its runs
 //   asking      finds the fork points with the giver (fork_search)
 //   sorting     reads the log again, and sets aside what the giver lacks. A dry run ends here
-//   fetching    the giver's state comes. It may prove more, so the log is sorted once more
+//   fetching    the giver's state comes. It may prove more, so the log is sorted once more. An attempt
+//               by itself ends here if nothing has shown a fork
 //   writing     that state is written beside our files
 //   committing  in one step under the lock: the last runs are set aside, the files and the state are
 //               replaced, and `passing` applies and writes again what was set aside
@@ -45,7 +46,7 @@ public:
     [[nodiscard]] std::optional<result<reset_summary>> go_on();
     // Whether the next piece waits for something.
     [[nodiscard]] bool waits() const { return waits_; }
-    void hear(const fork_message& answer) { answer_ = answer; }
+    void hear(const fork_message& answer);
     [[nodiscard]] const order& ordered() const { return order_; }
     [[nodiscard]] bool has_replaced() const { return replaced_; }
 
@@ -87,7 +88,9 @@ private:
     std::optional<log_hold> hold_;
     log_index next_{}; // of our log, to be read
     fork_search search_;
+    std::uint32_t question_ = 0; // the number of the newest one
     std::optional<fork_message> answer_;
+    bool lacks_proof_ = false;        // nothing shows a fork yet: the giver's state decides
     std::optional<instant> asked_at_; // for an answer, or for the state
     std::optional<log_sorter> sorter_;
     std::optional<state_image> given_;

@@ -48,7 +48,8 @@ void digests::compare(session& s, const heartbeat_message& beat) {
     bool same_vector = beat.applied_hash != 0 && history_.own().is_sealed() &&
                        beat.applied_hash == hash_of_vector(history_.applied());
     peer_entry* entry = sessions_.entry_of(s);
-    if (entry == nullptr || !same_vector) return;
+    // After a fork equal vectors name different changes.
+    if (entry == nullptr || !same_vector || s.stands_still()) return;
     note_comparison(s, history_.objects().digest(), {beat.digest});
     // A check finds the keys that differ. It works on copies, so writes do not end the search.
     bool search = entry->digest.mismatch && entry->digest.mismatch_keys.empty();

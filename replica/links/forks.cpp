@@ -124,7 +124,8 @@ void forks::on_message(session& s, const fork_message& evidence) {
             }
             return;
         case step::ask:
-            return step_.ask(compare_log{s.id, evidence.points, compare_log::kind::question});
+            return step_.ask(
+                compare_log{s.id, evidence.points, compare_log::kind::question, evidence.number});
         case step::void_runs:
             ++s.fork.compares;
             ask_again(s);
@@ -149,7 +150,8 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
                                                {},
                                                history_.heads(),
                                                std::move(findings),
-                                               std::move(stamps)});
+                                               std::move(stamps),
+                                               asked.number});
     }
     finding shows_fork = asked.of == compare_log::kind::hello ? finding::differs : finding::same;
     for (std::size_t i = 0; i < findings.size(); ++i) {

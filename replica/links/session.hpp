@@ -75,6 +75,7 @@ struct session_fork {
     std::set<replica_id> origins;  // that have two histories
     version_vector their_verdicts; // as in fork_message
     unsigned compares = 0;         // searches in the log on the disk, for what the peer said
+    std::uint32_t questions = 0;   // that the peer was asked about its log
     // The peer has more of an own id than is here, and nobody is known to have our newest run of that id.
     bool doubted = false;
     bool judged = false;      // this replica cannot mend that by itself

@@ -112,6 +112,10 @@ void area_world::check_archive() {
         while (!members_[office].gone && problems_.empty()) {
             archive_status now = at(office)->status().value().archive.value();
             if (now.complete_ms >= wanted_ms) break;
+            // Members that have all lost their disks are a new cluster, which the archive must refuse.
+            if (now.error.starts_with(to_string(errc::wrong_cluster)) &&
+                std::ranges::all_of(members_, &member_state::wiped))
+                return;
             if (cluster_.now_ms() > end_ms)
                 return problem("the archive's time stands still at " + at(office).name() + ": " +
                                now.error);
@@ -166,7 +170,7 @@ write_set area_world::check_restore(const restore_point& point) {
     copy.set_skew_ms(cluster_.now_ms());
     auto report = restore_into(copy.directory(),
                                {.when = {point.name}, .as_cluster = "copy", .name = "copy"});
-    if (!report && (point.wall_ms != 0 || fork_archived_)) {
+    if (!report && (point.wall_ms != 0 || (fork_archived_ && point.name != "latest"))) {
         note(what + " is refused: " + to_string(report.error()));
         return {};
     }

@@ -60,4 +60,5 @@ sim_tests = files(
   'values_test.cpp',
   'waiting_test.cpp',
   'guarantees_test.cpp',
+  'put_back_test.cpp',
 )

@@ -221,7 +221,8 @@ std::vector<bytes> samples() {
                                {{replica_id{3}, 2}},
                                {{replica_id{4}, 9, run_hash{7}}, {replica_id{4}, 5, run_hash{8}}},
                                {finding::beyond, finding::same, finding::dropped},
-                               {{replica_id{4}, 77}}}),
+                               {{replica_id{4}, 77}},
+                               12}),
           message(unknown_message{9, true})}) {
         out.push_back(encode_message(m));
     }

@@ -61,4 +61,18 @@ BOOST_AUTO_TEST_CASE(states_that_differ_at_rest_are_reported_and_looked_into) {
     BOOST_TEST(!peer().digest_mismatch);
 }
 
+BOOST_AUTO_TEST_CASE(a_known_fork_is_no_mismatch_of_digests) {
+    engine a;
+    a.meets("b", replica_id{20});
+    a.receives(run_of(replica_id{30}));
+    a.happens(received{wire, fork_message{fork_message::step::found, {{replica_id{30}, 1}}}, 100});
+    heartbeat_message beat;
+    beat.ping = 1;
+    beat.applied_hash = hash_of_vector(a.decisions.applied());
+    a.happens(received{wire, beat, 100});
+    peer_status peer = a.decisions.status(a.now).peers.at(0);
+    BOOST_TEST((peer.state == peer_state::blocked));
+    BOOST_TEST(!peer.digest_mismatch);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
