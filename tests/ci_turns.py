@@ -17,7 +17,7 @@ MINUTES_MAX = 13
 TURNS = [
     ("install", 13, ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/embedding.md"]),
     ("packages", 5, ["debian/*", "CMakeLists.txt", "meson.build", "subprojects/*", "tests/install/*"]),
-    ("release", 13, ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*", "tests/sim/*"]),
+    ("release", 13, ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*"]),
     ("tsan", 7, ["replica/runtime/*", "replica/api/*", "replica/read_gate.*", "transport/*", "node/http/*"]),
     ("arm64", 9, ["base/*", "replica/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
     ("newest", 4, ["transport/*", "json/*", "node/http/*", "tests/newest/*"]),

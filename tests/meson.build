@@ -60,7 +60,9 @@ test('docs', import('python').find_installation(), args: files('docs/docs_test.p
 
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.
 # A sixth of a simulated second is small allocations; mimalloc takes half the time for them.
-executable('sim_main', 'sim/sim_main.cpp', link_with: sim_world, dependencies: [weft, mimalloc],
+sim_main = executable('sim_main', 'sim/sim_main.cpp', link_with: sim_world, dependencies: [weft, mimalloc],
   include_directories: root)
+test('sweep', import('python').find_installation(), args: [files('sim/sweep_test.py'), sim_main], timeout: 600,
+  suite: 'sim')
 
 subdir('fuzz')

@@ -36,7 +36,7 @@ inline constexpr bool in_parts = true;
 inline constexpr bool in_parts = false;
 #endif
 
-// The seed of the property tests chooses the part: in CI another with each commit.
+// The seed of the property tests chooses the part. `./dev test` takes it from tests/seed.
 inline std::size_t this_turn() {
     const char* seed = std::getenv("RC_PARAMS");
     return std::hash<std::string_view>()(seed == nullptr ? "" : seed);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts what `meson test` ran in a build directory: Boost.Test cases where a program has them, else
+"""Counts what `meson test` ran in a build directory: the cases where a program reports them, else
 the program as one. Prints how to replay each failure and leaves "passed failed" in build/tally, then
 what failed, a line each. Below a Python program stand its failed cases, each with its error."""
 import json
@@ -40,7 +40,7 @@ def python_failures(test):
 
 
 def tally(build):
-    passed, failures = 0, []
+    passed, skipped, failures = 0, 0, []
     log = build / "meson-logs" / "testlog.json"
     for line in log.read_text().splitlines() if log.exists() else []:
         test = json.loads(line)
@@ -51,12 +51,18 @@ def tally(build):
         failed = sorted(set(re.findall(r'error: in "([^"]+)"', output)))
         passed += cases - min(cases, len(failed))
         failures += [f"{program} --run_test={case}" for case in failed]
-        if test["result"] in ("OK", "SKIP", "EXPECTEDFAIL"):
-            passed += 0 if cases else 1
+        counts = re.search(r"^(\d+) passed, \d+ failed, (\d+) skipped$", output, re.M)  # of tests/node/program.py
+        if counts:
+            passed += int(counts[1])
+            skipped += int(counts[2])
+        if test["result"] == "SKIP":
+            skipped += 1
+        elif test["result"] in ("OK", "EXPECTEDFAIL"):
+            passed += 0 if cases or counts else 1
         elif not failed:
             details = python_failures(test) if any(arg.endswith(".py") for arg in test["command"]) else []
             failures.append("\n    ".join([f"{program}    ({name}: {test['result']})", *details]))
-    return passed, failures
+    return passed, skipped, failures
 
 
 def slowest(build):
@@ -77,10 +83,10 @@ def main():
     print("the slowest tests:")
     for seconds, name in slowest(pathlib.Path(sys.argv[1])):
         print(f"{seconds:8.1f} s  {name}")
-    passed, failures = tally(pathlib.Path(sys.argv[1]))
+    passed, skipped, failures = tally(pathlib.Path(sys.argv[1]))
     for command in failures:
         print(f"replay: RC_PARAMS='{os.environ.get('RC_PARAMS', '')}' {command}")
-    print(f"{passed} cases passed, {len(failures)} failed")
+    print(f"{passed} cases passed, {len(failures)} failed, {skipped} skipped")
     lines = [f"{passed} {len(failures)}"] + failures
     pathlib.Path("build/tally").write_text("\n".join(lines) + "\n")
     return 1 if failures else 0

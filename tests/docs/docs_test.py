@@ -92,6 +92,12 @@ class Limits(unittest.TestCase):
         self.assertIn("| `body_bytes_max` | 2 MiB | a request |", page)
         self.assertNotIn("old_bytes", page)
 
+        (root / "api/http").mkdir(parents=True)
+        (root / "api/http/limits.hpp").write_text("inline constexpr std::size_t all_bytes_max = 2 * body_bytes_max;\n")
+        self.assertEqual(self.limits(root, "--check").returncode, 1)
+        self.assertEqual(self.limits(root).returncode, 0)
+        self.assertIn("| `all_bytes_max` | 4 MiB |", (root / "docs/limits.md").read_text())
+
 
 if __name__ == "__main__":
     unittest.main()

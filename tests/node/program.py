@@ -154,7 +154,13 @@ class Case(unittest.TestCase):
 
 
 class TimedResult(unittest.TextTestResult):
-    """Prints how long each case took, for tests/tally.py."""
+    """Counts the cases that passed, and prints how long each one took, for tests/tally.py."""
+
+    passed = 0
+
+    def addSuccess(self, test):
+        super().addSuccess(test)
+        self.passed += 1
 
     def startTest(self, test):
         self.started = time.monotonic()
@@ -169,6 +175,12 @@ def main():
     """Runs the tests of the file that calls it; ends with the counts and the exit status."""
     runner = unittest.TextTestRunner(sys.stdout, verbosity=2, resultclass=TimedResult)
     program = unittest.main(exit=False, testRunner=runner)
-    failed = {test.id() for test, _ in program.result.failures + program.result.errors}
-    print(f"{program.result.testsRun - len(failed)} passed, {len(failed)} failed")
+    result = program.result
+
+    def cases(outcomes):
+        return {getattr(test, "test_case", test).id() for test, _ in outcomes}  # a subtest counts as its case
+
+    failed = cases(result.failures + result.errors)
+    skipped = cases(result.skipped) - failed
+    print(f"{result.passed} passed, {len(failed)} failed, {len(skipped)} skipped")
     sys.exit(1 if failed else 0)

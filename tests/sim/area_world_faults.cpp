@@ -170,8 +170,9 @@ void area_world::end_process(std::size_t index, bool clean) {
 
 void area_world::tick() {
     for (std::size_t i = 0; i < members_.size(); ++i) {
-        if (at(i).up() && at(i).failed())
-            take_down(i, random_.chance(0.5), random_.between(0, 3'000));
+        if (!at(i).up() || !at(i).failed()) continue;
+        std::int64_t for_ms = random_.between(0, 3'000);
+        take_down(i, random_.chance(0.5), for_ms);
     }
 }
 
@@ -253,7 +254,8 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     std::vector<std::size_t> side{index};
     auto write_some = [&](std::int64_t least) {
         for (std::int64_t left = random.between(least, 5); left > 0; --left) {
-            write(side[random.below(side.size())], 1 + random.below(4) / 3, random);
+            std::size_t areas = 1 + random.below(4) / 3;
+            write(side[random.below(side.size())], areas, random);
             run_ms(random.between(0, 300));
         }
     };

@@ -13,7 +13,7 @@ void run_area_world(const world_options& options) {
     BOOST_TEST(world.converged(), wrong << "replay: ./dev sim " << command_line(options));
 }
 
-// Runs the seeds 1 to `all`. In parts it runs `few` of them, and others with each commit.
+// Runs the seeds 1 to `all`. In parts it runs `few` of them, and others with each tests/seed.
 void run_area_worlds(world_options options, std::uint64_t all, std::uint64_t few) {
     std::uint64_t step = tests::in_parts ? all / few : 1;
     for (options.seed = 1 + tests::this_turn() % step; options.seed <= all; options.seed += step)

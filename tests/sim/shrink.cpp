@@ -81,6 +81,18 @@ private:
 
 } // namespace
 
+std::string kind_of_problem(std::string_view text) {
+    std::string out;
+    while (!text.empty()) {
+        std::string_view word = text.substr(0, text.find_first_of(" ,;()"));
+        text.remove_prefix(std::min(word.size() + 1, text.size()));
+        bool varies = word.size() <= 1 || word.substr(1) == ":" || word.starts_with('\'') ||
+                      word.find_first_of("0123456789") != std::string_view::npos;
+        if (!varies) out.append(out.empty() ? "" : " ").append(word);
+    }
+    return out;
+}
+
 world_options shrink(const world_options& failing,
                      const std::function<bool(const world_options&)>& fails,
                      std::size_t tries_max) {

@@ -76,4 +76,10 @@ BOOST_AUTO_TEST_CASE(disks_that_lie_shrink_to_what_it_takes) {
     }));
 }
 
+BOOST_AUTO_TEST_CASE(problems_that_differ_only_in_numbers_and_names_are_of_one_kind) {
+    BOOST_TEST(kind_of_problem("'s2:nnbwzc' at gw0: it has write 27 without its causes 24, 25") ==
+               kind_of_problem("'s1:adicbn' at office1: it has write 3 without its causes 1"));
+    BOOST_TEST(kind_of_problem("gw0 does not start") != kind_of_problem("gw0 does not stop"));
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -4,6 +4,7 @@
 #include "tests/sim/value_world.hpp"
 #include "tests/sim/world.hpp"
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -28,10 +29,11 @@ struct outcome {
     world::availability available;
     std::int64_t virtual_ms = 0;
     bool good = false;
+    std::array<char, 120> failure{"aborted"}; // the start of the first problem's kind
 };
 
 template <class World>
-void run_and_tell(World& world) {
+outcome run_and_tell(World& world) {
     std::printf("%s", world.describe().c_str());
     std::fflush(stdout);
     world.run();
@@ -39,22 +41,25 @@ void run_and_tell(World& world) {
                 static_cast<unsigned long long>(world.trace_hash()));
     for (const std::string& problem : world.found()) std::printf("  WRONG: %s\n", problem.c_str());
     std::fflush(stdout);
+    outcome out{{}, world.virtual_ms(), world.converged(), {}};
+    if (!world.found().empty())
+        kind_of_problem(world.found().front()).copy(out.failure.data(), out.failure.size() - 1);
+    return out;
 }
 
 outcome run_here(const world_options& options) {
     if (options.areas) {
         area_world world(options);
-        run_and_tell(world);
-        return {{}, world.virtual_ms(), world.converged()};
+        return run_and_tell(world);
     }
     if (options.values) {
         value_world world(options);
-        run_and_tell(world);
-        return {{}, world.virtual_ms(), world.converged()};
+        return run_and_tell(world);
     }
     world world(options);
-    run_and_tell(world);
-    return {world.available(), world.virtual_ms(), world.converged()};
+    outcome out = run_and_tell(world);
+    out.available = world.available();
+    return out;
 }
 
 // `output` is where it prints; empty: as this process does.
@@ -78,17 +83,17 @@ outcome run_apart(const world_options& options, const char* output = "") {
     close(ends[0]);
     int status = 0;
     waitpid(child, &status, 0);
-    if (WIFSIGNALED(status) && *output == '\0') {
-        std::printf("  WRONG: %s\n", WTERMSIG(status) == SIGALRM ? "it does not end" : "aborted");
-    }
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) told.failure = {"it does not end"};
+    if (status != 0 && *output == '\0') std::printf("  WRONG: %s\n", told.failure.data());
     return told;
 }
 
-void explain(const world_options& failing) {
-    std::printf("replay: ./dev sim %s\n", command_line(failing).c_str());
-    std::fflush(stdout);
+void explain(const world_options& failing, const outcome& how) {
     if (failing.values) return; // it ends with its first problem, and --verbose tells each change
-    auto fails = [](const world_options& smaller) { return !run_apart(smaller, "/dev/null").good; };
+    auto fails = [&how](const world_options& smaller) {
+        outcome now = run_apart(smaller, "/dev/null");
+        return !now.good && now.failure == how.failure;
+    };
     world_options least = shrink(failing, fails);
     const char* place = std::getenv("TMPDIR");
     std::string trace = std::string(place != nullptr ? place : "/tmp") + "/weft-sim-" +
@@ -116,6 +121,7 @@ int usage(const char* wrong) {
         "usage: sim_main [SEED] [options]\n"
         "  --seed N         the first seed (default 1); SEED alone runs that one\n"
         "  --seeds N        how many, one after the other; 0 for ever (default 200)\n"
+        "  --minutes N      only by ./dev sim: for that long, on all cores\n"
         "  --replicas N     in each world, 2 to 26 (default 5)\n"
         "  --ms N           virtual milliseconds with faults (default: drawn)\n"
         "  --events LIST    only these of the drawn faults: 3,7-9 or none\n"
@@ -234,7 +240,9 @@ int main(int count, char** words) {
         all.virtual_ms += static_cast<std::uint64_t>(told.virtual_ms);
         if (told.good) continue;
         ++all.failed;
-        if (!until_failure && !options.print) explain(options);
+        std::printf("failure: %s\nreplay: ./dev sim %s\n", told.failure.data(),
+                    command_line(options).c_str());
+        if (!until_failure && !options.print) explain(options, told);
     }
     auto print = [](std::uint64_t n) { return static_cast<unsigned long long>(n); };
     double share = all.tried == 0

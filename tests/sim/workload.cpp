@@ -16,8 +16,8 @@ std::string workload::word() {
 
 value workload::content() {
     if (random_.chance(options_.large)) {
-        return std::string(1 + random_.below(options_.large_bytes),
-                           static_cast<char>('a' + random_.below(26)));
+        auto letter = static_cast<char>('a' + random_.below(26));
+        return std::string(1 + random_.below(options_.large_bytes), letter);
     }
     switch (random_.below(6)) {
         case 0: return value();

@@ -120,7 +120,8 @@ void world::find_space(std::size_t index) {
 void world::tick() {
     for (std::size_t i = 0; i < machines_.size(); ++i) {
         if (at(i).up() && at(i).failed()) {
-            take_down(i, random_.chance(0.5), random_.between(0, 3'000), random_);
+            std::int64_t for_ms = random_.between(0, 3'000);
+            take_down(i, random_.chance(0.5), for_ms, random_);
         }
     }
 }

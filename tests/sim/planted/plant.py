@@ -1,25 +1,30 @@
 #!/usr/bin/env python3
 """How well does the simulator find bugs? Builds it once from a copy of the sources with every bug of bugs.py
-behind a switch, and runs seeds with one after the other switched on.
+behind a switch, and runs seeds with one after the other switched on. A seed finds a bug if it fails with the bug
+and passes without.
 
-usage: tests/sim/planted/plant.py [--check] [--seeds N] [NAME...]
-  --check    only looks whether every bug still fits the sources
-  --seeds N  how many seeds a bug may take (default 2000)
-  NAME       only these bugs"""
+usage: tests/sim/planted/plant.py [--check] [--seeds N] [--minutes N] [NAME...]
+  --check      only looks whether every bug still fits the sources
+  --seeds N    how many seeds a bug may take (default 2000)
+  --minutes N  how long to search after the build (default 30); the bugs take turns
+  NAME         only these bugs"""
 import argparse
 import concurrent.futures
+import functools
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+import time
 
 from bugs import (ARCHIVE_BUGS, AREA_BUGS, AREA_PRESENCE_BUGS, BUGS, ELECTION_BUGS, FEATURE_BUGS, PLAN_BUGS,
                   PRESENCE_BUGS, VALUE_BUGS)
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLACE = ROOT / "build" / "planted"
+SEEDS_PER_TURN = 10
 SWITCH = """#pragma once
 #include <cstdlib>
 // Which bug is switched on: 1 for the first, 0 for none.
@@ -92,34 +97,59 @@ def build(programs):
     return out / "tests" / "sim_main"
 
 
-def hunt_in_tests(program, number, tests):
-    """The same for bugs of archives and elections: their tests have seeds of their own."""
-    command = [program.with_name(tests[0]), f"--run_test={tests[1]}", "--color_output=no"]
-    outcome = subprocess.run(command, text=True, capture_output=True,
-                             env={**os.environ, "WEFT_PLANTED": str(number), "WEFT_WORLDS": "all"})
-    if outcome.returncode == 0:
-        return None
-    wrong = re.search(r'error: in "(.*?)"', outcome.stdout + outcome.stderr)
-    return 0, wrong.group(1) if wrong else f"ended with status {outcome.returncode}"
+def run(command, number):
+    """What the command reports as wrong with that bug switched on, or with none for 0."""
+    done = subprocess.run(command, text=True, errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          env={**os.environ, "WEFT_PLANTED": str(number), "WEFT_WORLDS": "all"})
+    if done.returncode == 0:
+        return []
+    return (re.findall(r'error: in "(.*?)"', done.stdout) or re.findall(r"WRONG: (.*)", done.stdout) or
+            [f"ended with status {done.returncode}"])
 
 
-def hunt(program, number, worlds, seeds):
-    """The first seed that shows the bug, and how; None if none does."""
-    command = [program, "--seeds", str(seeds), "--until-failure"] + (worlds.split() if worlds else [])
-    outcome = subprocess.run(command, text=True, capture_output=True,
-                             env={**os.environ, "WEFT_PLANTED": str(number)})
-    if outcome.returncode == 0:
-        return None
-    text = outcome.stdout + outcome.stderr
-    seed = re.findall(r"^seed (\d+)", text, re.M)[-1]
-    wrong = re.search(r"WRONG: (.*)", text) or re.search(r"(check failed.*|Assertion.*|.*aborted)", text, re.I)
-    return int(seed), wrong.group(1)[:110] if wrong else f"ended with status {outcome.returncode}"
+def hunt(program, name, seeds, deadline, without_bug):
+    """How one of these seeds shows the bug; None if none does. Tests have seeds of their own, and run once."""
+    number = NAMES.index(name) + 1
+    for seed in seeds:
+        if time.monotonic() >= deadline or (name in BY_TESTS and seed > 1):
+            break
+        if name in BY_TESTS:
+            command = (program.with_name(BY_TESTS[name][0]), f"--run_test={BY_TESTS[name][1]}", "--color_output=no")
+            return next((f"test {case}" for case in run(command, number) if case not in without_bug(command)), None)
+        command = (program, str(seed), "--until-failure", *WORLDS.get(name, "").split())
+        wrong = run(command, number)
+        if wrong and not without_bug(command):
+            return f"seed {seed:5}  {wrong[0][:110]}"
+    return None
+
+
+def search(program, names, seeds_max, minutes):
+    """Prints each bug as it is found. Returns the others."""
+    deadline = time.monotonic() + 60 * minutes
+    without_bug = functools.cache(lambda command: run(command, 0))
+    left = list(names)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        for first in range(1, seeds_max + 1, SEEDS_PER_TURN):
+            seeds = range(first, min(first + SEEDS_PER_TURN, seeds_max + 1))
+            hunts = {name: pool.submit(hunt, program, name, seeds, deadline, without_bug) for name in left}
+            for name, found in hunts.items():
+                if found.result():
+                    left.remove(name)
+                    print(f"{name:40} {found.result()}", flush=True)
+            if time.monotonic() >= deadline:
+                print("the time is over")
+                break
+            if set(left) <= set(BY_TESTS):
+                break
+            print(f"after seed {seeds[-1]}: {len(left)} bugs left", flush=True)
+    return left
 
 
 def main():
     words = argparse.ArgumentParser(usage=__doc__.split("usage: ")[1])
     words.add_argument("--check", action="store_true")
     words.add_argument("--seeds", type=int, default=2000)
+    words.add_argument("--minutes", type=float, default=30)
     words.add_argument("names", nargs="*")
     given = words.parse_args()
     unknown = set(given.names) - set(NAMES)
@@ -128,22 +158,12 @@ def main():
     if given.check:
         print(f"{len(NAMES)} bugs fit {len(planted_sources())} files")
         return 0
-    by_tests = {BY_TESTS[name] for name in given.names or NAMES if name in BY_TESTS}
-    program = build(sorted({tests[0] for tests in by_tests}))
-    worlds = {WORLDS.get(name) for name in given.names or NAMES if name not in BY_TESTS}
-    fails = any(hunt_in_tests(program, 0, tests) for tests in by_tests)
-    if fails or any(hunt(program, 0, option, given.seeds) for option in worlds):
-        raise SystemExit("without any bug a seed fails: mend that first")
-    missed = 0
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        hunts = [(name, pool.submit(hunt_in_tests, program, number, BY_TESTS[name]) if name in BY_TESTS else
-                  pool.submit(hunt, program, number, WORLDS.get(name), given.seeds))
-                 for number, name in enumerate(NAMES, 1) if not given.names or name in given.names]
-        for name, found in hunts:
-            found = found.result()
-            missed += found is None
-            print(f"{name:40} " + (f"seed {found[0]:5}  {found[1]}" if found else "NOT FOUND"), flush=True)
-    print(f"{len(hunts) - missed} of {len(hunts)} found within {given.seeds} seeds")
+    names = list(dict.fromkeys(given.names)) or NAMES
+    program = build(sorted({BY_TESTS[name][0] for name in names if name in BY_TESTS}))
+    missed = search(program, names, given.seeds, given.minutes)
+    for name in missed:
+        print(f"{name:40} NOT FOUND")
+    print(f"{len(names) - len(missed)} of {len(names)} found")
     return 1 if missed else 0
 
 
