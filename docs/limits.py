@@ -105,7 +105,7 @@ def shown(name: str, value: int) -> str:
         units = [(1 << 30, " GiB"), (1 << 20, " MiB"), (1 << 10, " KiB"), (1, " bytes")]
     elif "ms" in words:
         units = [(86_400_000, " days"), (3_600_000, " h"), (60_000, " min"), (1_000, " s"), (1, " ms")]
-    size, unit = next(pair for pair in units if value % pair[0] == 0)
+    size, unit = next(pair for pair in units if value % pair[0] == 0 and pair != (value, " days"))
     return f"{value // size:,}{unit}" + ("/s" if "_per_s" in name and "bytes" in words else "")
 
 

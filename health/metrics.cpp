@@ -71,6 +71,17 @@ double seconds(std::uint64_t ms) { return static_cast<double>(ms) / 1'000; }
 double seconds(std::int64_t ms) { return static_cast<double>(ms) / 1'000; }
 double whole(std::uint64_t number) { return static_cast<double>(number); }
 
+void add_links(text_format& out, const std::vector<link_progress>& links) {
+    if (links.empty()) return;
+    out.gauge("link_waiting_bytes", "Bytes of all open areas that wait for the link with a peer.");
+    for (const link_progress& one : links)
+        out.sample(whole(one.waiting_bytes), {{"peer", one.peer}});
+    out.gauge("link_remaining_seconds", "How long they take at the rate that the link delivers.");
+    for (const link_progress& one : links) {
+        if (one.remaining_ms) out.sample(seconds(*one.remaining_ms), {{"peer", one.peer}});
+    }
+}
+
 void add_peers(text_format& out, const std::vector<peer_status>& peers) {
     auto each = [&](auto sample) {
         for (const peer_status& peer : peers)
@@ -233,6 +244,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
     add_storage(out, now);
     add_areas(out, status.areas);
     add_peers(out, status.peers);
+    add_links(out, status.links);
     out.gauge("conflicts", "Conflicts between concurrent writes in the current state.",
               whole(status.conflicts));
     out.gauge("conflicts_waiting", "Conflicts that wait for a person.",

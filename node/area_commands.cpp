@@ -1,4 +1,5 @@
 #include "node/command_options.hpp"
+#include "node/size_text.hpp"
 #include "replica/api/area_status.hpp"
 
 #include <CLI/CLI.hpp>
@@ -144,6 +145,32 @@ void add_hold_option(CLI::App& serve, std::vector<std::string>& into) {
         ->check([](const std::string& name) {
             return name == "*" ? std::string() : wrong_with_area_or_common(name);
         });
+}
+
+void add_line_options(CLI::App& serve, replica_options& into) {
+    CLI::callback_t read = [&into](const CLI::results_t& names) {
+        into.first = names;
+        return true;
+    };
+    serve
+        .add_option("--first", read,
+                    "on this node's links, this area's data goes before that of others; may be "
+                    "repeated. '' is the common area")
+        ->type_name("AREA")
+        ->take_all()
+        ->check(wrong_with_area_or_common);
+    auto read_rate = [](std::string& text) -> std::string {
+        auto rate = read_rate_bytes_per_s(text);
+        if (!rate) return "'" + text + "' is not " + std::string(expected_rate);
+        text = std::to_string(*rate);
+        return {};
+    };
+    serve
+        .add_option("--rate", into.rate_bytes_per_s,
+                    "cap each link at so many bytes a second in each direction, such as 20KB; by "
+                    "default 0, for no cap")
+        ->transform(CLI::Validator(read_rate, ""))
+        ->type_name("SIZE");
 }
 
 void describe_areas(CLI::App& app, const chosen_command& chosen) {

@@ -73,6 +73,8 @@ void node_and_areas(CLI::App& to, std::string& dir, std::string& pattern);
 void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& area);
 // --hold of 'serve'.
 void add_hold_option(CLI::App& serve, std::vector<std::string>& into);
+// --first and --rate of 'serve'.
+void add_line_options(CLI::App& serve, replica_options& into);
 // The keys that a command is about, as an argument or by --prefix.
 void prefix_option(CLI::App& to, std::string& into);
 // The options of 'serve' for TLS, and for what it logs.

@@ -312,6 +312,7 @@ void command_line::describe_serve() {
         ->transform(size_in_bytes())
         ->type_name("SIZE");
     add_hold_option(serve, o.hold);
+    add_line_options(serve, o);
     add_archive_options(serve, o.archive);
     add_primary_options(serve, args);
     add_tls_options(serve, o.tls);

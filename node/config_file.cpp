@@ -96,6 +96,27 @@ public:
         };
     }
 
+    [[nodiscard]] auto areas(std::vector<std::string>& into, bool may_be_all) const {
+        return [this, &into, may_be_all](const toml::node& there) -> result<void> {
+            if (auto read = texts(into)(there); !read) return read;
+            for (const std::string& name : into) {
+                if (name.empty() || (may_be_all && name == "*")) continue;
+                if (auto good = check_area_name(name); !good)
+                    return fail(at(there, good.error().detail));
+            }
+            return {};
+        };
+    }
+    [[nodiscard]] auto rate(std::uint64_t& into) const {
+        return [this, &into](const toml::node& there) -> result<void> {
+            auto number = there.value_exact<std::int64_t>();
+            auto read = read_rate_bytes_per_s(
+                number ? std::to_string(*number) : there.value_exact<std::string>().value_or(""));
+            if (!read) return fail(at(there, "expected " + std::string(expected_rate)));
+            into = *read;
+            return {};
+        };
+    }
     // The table [dr].
     auto disaster(dr_settings& into) const {
         return [this, &into](const toml::node& there) {
@@ -188,16 +209,9 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"listen", reader.texts(o.listen)},
          {"peer", reader.texts(o.peers)},
          {"join", reader.texts(o.join)},
-         {"hold",
-          [&](const toml::node& there) -> result<void> {
-              if (auto read = reader.texts(o.hold)(there); !read) return read;
-              for (const std::string& name : o.hold) {
-                  if (name.empty() || name == "*") continue;
-                  if (auto good = check_area_name(name); !good)
-                      return fail(reader.at(there, good.error().detail));
-              }
-              return {};
-          }},
+         {"hold", reader.areas(o.hold, true)},
+         {"first", reader.areas(o.first, false)},
+         {"rate", reader.rate(o.rate_bytes_per_s)},
          {"advertise", reader.text(o.advertise)},
          {"rejoin", reader.flag(o.rejoin)},
          {"new_cluster", reader.flag(o.new_cluster)},

@@ -1,6 +1,7 @@
 #include "node/size_text.hpp"
 
 #include "base/plain_text.hpp"
+#include "transport/limits.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -29,6 +30,14 @@ std::optional<std::uint64_t> read_size_bytes(std::string_view text) {
     if (read.ec != std::errc() || read.ptr != end || power == 0 || number >= 0x1p63)
         return std::nullopt;
     return static_cast<std::uint64_t>(number);
+}
+
+std::optional<std::uint64_t> read_rate_bytes_per_s(std::string_view text) {
+    text = trimmed(text, " \t");
+    if (text.ends_with("b/s")) return std::nullopt;
+    if (text.ends_with("/s")) text.remove_suffix(2);
+    auto rate = read_size_bytes(text);
+    return rate == 0U || rate >= limits::rate_bytes_per_s_min ? rate : std::nullopt;
 }
 
 } // namespace weft

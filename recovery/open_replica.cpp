@@ -20,6 +20,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "transport/limits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -28,6 +29,24 @@
 // How a replica opens in a directory, in any environment. durable_replica.cpp gives it the real one.
 namespace weft {
 namespace {
+
+result<void> check_line_options(const replica_options& options) {
+    if (options.rate_bytes_per_s > 0 && options.rate_bytes_per_s < limits::rate_bytes_per_s_min) {
+        return fail(
+            errc::invalid_argument,
+            "a rate of " + std::to_string(options.rate_bytes_per_s) +
+                " bytes a second is too low for a link: give at least 1KB, or 0 for no cap");
+    }
+    if (options.first.size() > limits::first_areas_max) {
+        return fail(errc::invalid_argument,
+                    "at most " + std::to_string(limits::first_areas_max) + " areas can go first");
+    }
+    for (const std::string& name : options.first) {
+        auto good = name.empty() ? result<void>() : check_area_name(name);
+        if (!good) return fail(good.error().code, "first '" + name + "': " + good.error().detail);
+    }
+    return {};
+}
 
 // ---- options
 
@@ -105,6 +124,7 @@ result<void> check_options(const replica_options& options) {
                       limits::audit_bytes_min);
     }
     if (auto good = check_hold(options); !good) return good;
+    if (auto good = check_line_options(options); !good) return good;
     if (options.rejoin && options.join.empty()) {
         return fail(errc::invalid_argument, "--rejoin needs --join URL, the address of a member");
     }

@@ -26,6 +26,7 @@ replica_sources = files(
   'api/frozen_state.cpp',
   'api/handles.cpp',
   'api/lifetime_token.cpp',
+  'api/link_progress.cpp',
   'api/members.cpp',
   'api/missed_changes.cpp',
   'api/presence_calls.cpp',

@@ -18,7 +18,8 @@ LINE_COLUMNS_MAX = 110
 SCRIPT_COLUMNS_MAX = 120
 FILE_LINES_MAX = 700
 
-LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp"]
+LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp", "transport/limits.hpp",
+         "transport/pieces/paced_line.hpp"]
 
 # Who may include whom, by folder; an entry also allows what its own entries allow. A path names
 # single headers. docs/internals/architecture.md draws the same.
@@ -89,7 +90,7 @@ FOREIGN = [
                                  "transport/kj_clang.hpp"]),
     (r"(lz4|zstd|zlib)", ["base/compress.cpp", "node/gzip_text.cpp", "node/import/text_source.cpp"]),
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
-                 "topology/*.cpp"]),
+                 "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
                    "node/access_token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
     (r"fmt/", ["*.cpp"]),

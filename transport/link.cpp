@@ -5,7 +5,10 @@
 namespace weft {
 
 void link::send_parts(std::vector<shared_bytes> parts) {
+    std::size_t size = 0;
+    for (const shared_bytes& part : parts) size += part.view.size();
     bytes body;
+    body.reserve(size);
     for (shared_bytes& part : parts) {
         body.insert(body.end(), part.view.begin(), part.view.end());
         part = {}; // frees it, unless others hold it

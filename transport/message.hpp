@@ -39,6 +39,7 @@ inline constexpr std::uint64_t feature_areas = 32;     // bit 5: frames of areas
 inline constexpr std::uint64_t feature_full = 64;      // bit 6: it holds all areas
 inline constexpr std::uint64_t feature_presence = 128; // bit 7: Presence
 inline constexpr std::uint64_t feature_forks = 256;    // bit 8: Fork
+inline constexpr std::uint64_t feature_pieces = 512;   // bit 9: pieces
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -287,6 +288,8 @@ using message =
 
 // The same body in parts, to be sent back to back. Large runs are not copied, so many peers can share them.
 [[nodiscard]] std::vector<shared_bytes> encode_in_parts(const runs_message& what);
+// The same for a frame about an area.
+[[nodiscard]] std::vector<shared_bytes> encode_area_in_parts(const area_message& what);
 
 // bad_message for anything that is not a whole, well-formed message within the limits. Runs are
 // parts of `body`, not copies; they are not looked into.

@@ -14,7 +14,13 @@
 // Runs on the way to a link, without a copy for each peer.
 namespace weft {
 
+std::vector<shared_bytes> encode_area_in_parts(const area_message& what) {
+    return {shared_bytes(bytes{area_mark}), what.content};
+}
+
 std::vector<shared_bytes> encode_in_parts(const runs_message& what) {
+    if (what.bare && what.runs.size() == 1)
+        return {shared_bytes(bytes{bare_run_mark}), what.runs.front()};
     constexpr std::size_t worth_no_copy = 4096;
     constexpr std::size_t fixed_words = 32; // of the root and the list
     auto data_of = [](const shared_bytes& run) {

@@ -119,7 +119,7 @@ struct Hello {
   # Bit 5: it reads frame bodies that begin with the byte 254, which are about areas
   # (docs/internals/protocol.md) and no
   # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
-  # Bit 8: it knows Fork.
+  # Bit 8: it knows Fork.  Bit 9: it knows the frames about pieces, which are no messages of this schema.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.

@@ -111,6 +111,27 @@ void print_links(const json::array& peers) {
     print_table(table, 1);
 }
 
+std::string time_left(const json::value& ms) {
+    if (ms.is_null()) return "-";
+    std::uint64_t s = (ms.to_number<std::uint64_t>() + 999) / 1'000;
+    if (s < 120) return std::to_string(s) + " s";
+    if (s < 3'600) return std::to_string(s / 60) + " min " + std::to_string(s % 60) + " s";
+    return std::to_string(s / 3'600) + " h " + std::to_string(s / 60 % 60) + " min";
+}
+
+void print_link_progress(const json::object& status) {
+    const json::value* links = status.if_contains("links"); // an older node does not say it
+    if (links == nullptr || links->as_array().empty()) return;
+    std::vector<std::vector<std::string>> table{{"PEER", "DELIVERS/s", "WAITING", "TIME LEFT"}};
+    for (const json::value& link : links->as_array()) {
+        const json::value& rate = link.at("bytes_per_s");
+        table.push_back({plain_or_dash(link.at("peer")), rate.is_null() ? "-" : bytes_of(rate),
+                         bytes_of(link.at("waiting_bytes")), time_left(link.at("remaining_ms"))});
+    }
+    print_line("");
+    print_table(table, 1);
+}
+
 // Adds warnings about wrong clocks. A node that still runs an older release does not report them.
 void warn_of_clocks(const json::object& status,
                     std::vector<std::pair<std::string, std::string>>& to) {
@@ -425,6 +446,7 @@ void print_status(const json::object& status) {
         }
     }
     print_links(peers);
+    print_link_progress(status);
 }
 
 } // namespace

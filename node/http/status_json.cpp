@@ -25,6 +25,21 @@ json::object json_of(const lag_summary& lag) { // in milliseconds
             {"seconds", lag.seconds}};
 }
 
+json::array json_of(const std::vector<link_progress>& links) {
+    json::array out;
+    for (const link_progress& one : links) {
+        out.push_back(json::object{
+            {"peer", one.peer},
+            {"waiting_bytes", one.waiting_bytes},
+            {"bytes_per_s",
+             one.bytes_per_s > 0 ? json::value(whole(one.bytes_per_s)) : json::value()},
+            {"remaining_ms", ms_or_null(one.remaining_ms.value_or(-1))},
+            {"pieces", one.pieces},
+        });
+    }
+    return out;
+}
+
 json::object json_of(const peer_status& peer) {
     return {
         {"name", peer.name},
@@ -251,6 +266,7 @@ json::object json_of(const replica_status& status) {
         {"only_here", json_of(status.only_here)},
         {"archive", status.archive ? json::value(json_of(*status.archive)) : nullptr},
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
+        {"links", json_of(status.links)},
         {"peers", std::move(peers)},
         {"older_members", json::array(status.older_members.begin(), status.older_members.end())},
         {"presence", json_of(status.presence)},

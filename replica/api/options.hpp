@@ -102,6 +102,11 @@ struct replica_options {
     bool new_cluster = false;
     // Set by weft.
     std::shared_ptr<memory_budget> memory = {};
+    // The areas whose data goes before that of others on this member's links, in both directions:
+    // docs/lines.md. "" is the common area.
+    std::vector<std::string> first = {};
+    // Caps each link of this member, in each direction. At least 1,024, or 0 for no cap.
+    std::uint64_t rate_bytes_per_s = 0;
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }

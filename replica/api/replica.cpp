@@ -3,6 +3,7 @@
 #include "base/idle_thread.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/api/link_progress.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/api/waited_for.hpp"
 #include "replica/areas/area_set.hpp"
@@ -624,8 +625,10 @@ result<replica_status> replica::status() const {
         if (!out->log_held.empty() && out->log_held.back().bytes == 0)
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
         out->writers_waiting = driver_->writers_waiting();
-        if (driver_->is_common() && driver::entered_area() == nullptr)
+        if (driver_->is_common() && driver::entered_area() == nullptr) {
             out->areas = driver_->ties().all->totals();
+            out->links = progress_of_links(*driver_);
+        }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {
                                            return c.links.forks.void_changes();

@@ -56,6 +56,16 @@ struct link_rates {
     double changes_out = 0;
 };
 
+// What a member has yet to send over one link, in all areas that are open: docs/lines.md.
+struct link_progress {
+    std::string peer;                // its name
+    std::uint64_t waiting_bytes = 0; // of changes and states, also those that are under way
+    // What the link delivered in the last seconds in which data waited for it; 0 if that is not known.
+    double bytes_per_s = 0;
+    std::optional<std::int64_t> remaining_ms; // at that rate; nothing if it is not known
+    bool pieces = false; // false with an older release: then no rate is measured
+};
+
 // One peer in replica_status::peers: its link, its lag and its traffic.
 struct peer_status {
     std::string name; // empty until its Hello came
@@ -333,6 +343,8 @@ struct replica_status {
     // the system has left. 0: there is none.
     std::uint64_t memory_bytes = 0;
     std::uint64_t memory_bytes_max = 0;
+    // By the names of the linked peers. Only in the status of the common area, and not inside a transaction.
+    std::vector<link_progress> links = {};
 };
 
 } // namespace weft

@@ -2,6 +2,8 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "transport/message.hpp"
+#include "transport/pieces/paced_line.hpp"
 
 #include <vector>
 
@@ -22,6 +24,7 @@ struct area_channels::channel {
     std::optional<channel_close> closed;   // what this side said
     std::optional<error> lost;             // why it ended, if the core was not the one to close it
     std::size_t queued_bytes = 0;
+    std::size_t queued_data_frames = 0; // on a link with pieces
     std::uint64_t taken_bytes = 0;
 
     // The core may close the channel from inside a handler, so each call has its own copy.
@@ -36,7 +39,7 @@ struct area_channels::channel {
     }
 };
 
-class area_channels::channel_link final : public link {
+class area_channels::channel_link final : public inner_link {
 public:
     channel_link(std::weak_ptr<area_channels> all, std::shared_ptr<channel> of)
         : all_(std::move(all)), of_(std::move(of)) {}
@@ -48,10 +51,11 @@ public:
         of_->handlers = std::move(handlers);
         if (auto all = all_.lock()) all->run_.post([of = of_] { of->deliver(); });
     }
-    void send(bytes body) override {
+    void send(bytes body) override { queue(std::move(body), false); }
+    void send_data(bytes body) override { queue(std::move(body), true); }
+    paced_line* carrier() const override {
         auto all = all_.lock();
-        if (all && !of_->closed && !of_->lost)
-            all->queue(of_->over, channel_data{of_->area, std::move(body)}, of_);
+        return all && !of_->lost ? all->listener_.line(of_->over) : nullptr;
     }
     std::size_t queued_bytes() const override { return of_->queued_bytes; }
     std::uint64_t taken_bytes() const override { return of_->taken_bytes; }
@@ -67,6 +71,12 @@ public:
     std::string peer() const override { return of_->url; }
 
 private:
+    void queue(bytes body, bool is_data) {
+        auto all = all_.lock();
+        if (all && !of_->closed && !of_->lost)
+            all->queue(of_->over, channel_data{of_->area, std::move(body)}, of_, is_data);
+    }
+
     std::weak_ptr<area_channels> all_;
     std::shared_ptr<channel> of_;
 };
@@ -139,6 +149,7 @@ void area_channels::take(session_id id, const channel_close& frame) {
     auto ends = find(id, frame.of.area);
     if (!ends) return;
     close(*ends);
+    if (paced_line* line = listener_.line(id)) line->drop_data(frame.of.area);
     links_.at(id).channels.erase(frame.of.area);
     ends->lost =
         error{errc::closed, frame.idle ? "the area is idle" : "the peer closed the channel"};
@@ -148,7 +159,8 @@ void area_channels::take(session_id id, const channel_close& frame) {
 
 // ---- frames that go
 
-void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr<channel> of) {
+void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr<channel> of,
+                          bool is_data) {
     auto over = links_.find(id);
     if (over == links_.end()) return;
     std::size_t counted = 0;
@@ -156,7 +168,38 @@ void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr
         counted = std::get<channel_data>(what).body.size() + limits::frame_header_bytes;
         of->queued_bytes += counted;
     }
-    over->second.waiting.push_back({encode_area_frame(what), std::move(of), counted});
+    paced_line* line = listener_.line(id);
+    if (line == nullptr) {
+        over->second.waiting.push_back({encode_area_frame(what), std::move(of), counted});
+        return pump_soon();
+    }
+    queued_frame frame{encode_area_in_parts({shared_bytes(encode_area_frame(what))})};
+    if (const auto* closes = std::get_if<channel_close>(&what)) {
+        frame.what = queued_frame::kind::end;
+        frame.area = closes->of.area;
+    } else if (is_data) {
+        frame.what = queued_frame::kind::data;
+        frame.area = of->area;
+        ++of->queued_data_frames;
+    }
+    if (of) {
+        frame.left = [weak = weak_from_this(), of, counted, is_data] {
+            if (auto self = weak.lock()) self->on_left(of, counted, is_data);
+        };
+    }
+    line->send(std::move(frame));
+}
+
+void area_channels::on_left(const std::shared_ptr<channel>& of, std::size_t counted_bytes,
+                            bool is_data) {
+    of->queued_bytes -= counted_bytes;
+    of->taken_bytes += counted_bytes;
+    if (!is_data || --of->queued_data_frames > 0) return;
+    drained_.push_back(of);
+    pump_soon();
+}
+
+void area_channels::pump_soon() {
     if (std::exchange(pump_posted_, true)) return;
     run_.post([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->pump();
@@ -171,12 +214,15 @@ void area_channels::pump() {
         if (!over.waiting.empty()) busy.push_back(id);
     }
     for (session_id id : busy) pump(id);
+    for (const auto& one : std::exchange(drained_, {})) {
+        if (!one->handlers || !one->handlers->on_drained || one->queued_data_frames > 0) continue;
+        auto on_drained = one->handlers->on_drained;
+        on_drained();
+    }
 }
 
-// Sending may end the link, and a core that is notified may send more. So the link is looked up for each
-// frame.
+// Sending may end the link, so the link is looked up for each frame.
 void area_channels::pump(session_id id) {
-    std::vector<std::shared_ptr<channel>> drained;
     for (auto over = links_.find(id); over != links_.end() && !over->second.waiting.empty() &&
                                       listener_.queued_bytes(id) < 2 * limits::batch_bytes_target;
          over = links_.find(id)) {
@@ -186,12 +232,7 @@ void area_channels::pump(session_id id) {
         if (!next.of) continue;
         next.of->queued_bytes -= next.counted_bytes;
         next.of->taken_bytes += next.counted_bytes;
-        if (next.of->queued_bytes == 0) drained.push_back(std::move(next.of));
-    }
-    for (const auto& one : drained) {
-        if (!one->handlers || !one->handlers->on_drained) continue;
-        auto on_drained = one->handlers->on_drained;
-        on_drained();
+        if (next.of->queued_bytes == 0) drained_.push_back(std::move(next.of));
     }
 }
 

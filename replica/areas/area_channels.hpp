@@ -9,8 +9,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace weft {
+
+class paced_line;
 
 // Owns the channels inside the links of a member. A channel is a `link` between the two cores of one area, so
 // the cores speak the whole protocol with each other, as those of the common area do. Loop thread only.
@@ -18,8 +21,8 @@ namespace weft {
 //   opening   either side may open a channel. If both do at the same time, that is one channel
 //   closing   each side closes once. Until both have, the area gets no new channel on that link, and frames
 //             that were on their way are dropped
-//   order     all frames for one link wait in one queue, and go out while the link's own queue is short. So
-//             the common area's messages wait little for those of areas
+//   order     on a link with pieces, areas take turns (piece_sender). On any other, all frames wait in one
+//             queue, and go out while the link's own queue is short
 class area_channels : public std::enable_shared_from_this<area_channels> {
 public:
     struct listener {
@@ -34,6 +37,8 @@ public:
         // Both sides have closed.
         std::function<void(session_id, const channel_close& ours, const channel_close& theirs)>
             ended;
+        // Null if that link has no pieces.
+        std::function<paced_line*(session_id)> line = [](session_id) { return nullptr; };
     };
     area_channels(loop& run, listener callback) : run_(run), listener_(std::move(callback)) {}
 
@@ -61,7 +66,7 @@ private:
     class channel_link;
     struct waiting_frame {
         bytes content;
-        std::shared_ptr<channel> of; // for data
+        std::shared_ptr<channel> of; // for channel_data
         std::size_t counted_bytes = 0;
     };
     struct member_link {
@@ -71,13 +76,17 @@ private:
     };
 
     [[nodiscard]] std::shared_ptr<channel> find(session_id id, const std::string& area) const;
-    void queue(session_id id, const area_frame& what, std::shared_ptr<channel> of);
+    void queue(session_id id, const area_frame& what, std::shared_ptr<channel> of,
+               bool is_data = false);
+    void on_left(const std::shared_ptr<channel>& of, std::size_t counted_bytes, bool is_data);
+    void pump_soon();
     void close(channel& which);
     void pump(session_id id);
 
     loop& run_;
     listener listener_;
     std::map<session_id, member_link> links_;
+    std::vector<std::shared_ptr<channel>> drained_; // whose cores are yet to be notified
     bool pump_posted_ = false;
 };
 

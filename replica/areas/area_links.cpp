@@ -27,7 +27,7 @@ area_channels::listener area_set::channel_listener() {
             },
         .queued_bytes =
             [this](session_id to) {
-                return member_ == nullptr ? SIZE_MAX : member_->queued_bytes(to);
+                return member_ == nullptr ? SIZE_MAX : member_->links().queued_bytes(to);
             },
         .asked = [this](session_id from, const area_standing& theirs) { on_asked(from, theirs); },
         .closing =
@@ -38,7 +38,11 @@ area_channels::listener area_set::channel_listener() {
                 return channel_close{{name, idle ? area->summary.hash : unknown_hash}, idle};
             },
         .ended = [this](session_id over, const channel_close& ours,
-                        const channel_close& theirs) { on_ended(over, ours, theirs); }};
+                        const channel_close& theirs) { on_ended(over, ours, theirs); },
+        .line =
+            [this](session_id of) {
+                return member_ == nullptr ? nullptr : member_->links().line(of);
+            }};
 }
 
 // ---- the member's links

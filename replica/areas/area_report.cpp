@@ -82,6 +82,15 @@ std::vector<area_status> area_set::status(bool with_holders) {
     return out;
 }
 
+std::vector<std::shared_ptr<driver>> area_set::open_engines() {
+    std::vector<std::shared_ptr<driver>> out;
+    std::lock_guard hold(mutex_);
+    for (const auto& [name, area] : held_) {
+        if (area.open && !area.open->closing) out.push_back(area.open->engine);
+    }
+    return out;
+}
+
 area_totals area_set::totals() {
     area_totals out;
     out.partial = partial_;

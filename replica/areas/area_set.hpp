@@ -66,6 +66,7 @@ public:
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
     [[nodiscard]] area_totals totals();
+    [[nodiscard]] std::vector<std::shared_ptr<driver>> open_engines();
     [[nodiscard]] subscription_id subscribe(area_callback callback) {
         return subscribers_.add(std::move(callback));
     }

@@ -96,6 +96,13 @@ bool is_in_use(const core& decisions) {
     auto brings = [&](const auto& e) { return e.first == incoming->from; };
     bool has_link = incoming && std::any_of(links.sessions.begin(), links.sessions.end(), brings);
     bool takes_state = has_link || (incoming && incoming->at != transfer_phase::receiving);
+    auto waits_for_line = [&](const auto& e) {
+        const session& s = e.second;
+        return s.flow.undrained_bytes > 0 ||
+               (decisions.basics.step.now < s.flow.backlog_until &&
+                !decisions.applied().covers(s.their_applied) && !s.stands_still());
+    };
+    if (std::ranges::any_of(links.sessions, waits_for_line)) return true;
     return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
            decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||

@@ -90,7 +90,7 @@ hello_message handshake::make_hello() const {
     hello.codecs = all_codecs;
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
                      feature_address | feature_areas | feature_presence | feature_forks |
-                     (options_.is_partial() ? 0 : feature_full);
+                     feature_pieces | (options_.is_partial() ? 0 : feature_full);
     hello.clock = clocks_.last();
     hello.floor = history_.floor();
     hello.rules_version = arbiter_.conflicts().rules().version();
@@ -302,6 +302,12 @@ void handshake::open(session& s, const hello_message& hello) {
             severity::warning, "conflict.other_rules", hello.name,
             "it settles conflicts by other rules than this replica: both may read the "
             "same siblings differently");
+    }
+    bool shapes = options_.rate_bytes_per_s > 0 || !options_.first.empty();
+    if (shapes && options_.is_common() && (hello.features & feature_pieces) == 0) {
+        step_.report_rate_limited(
+            severity::warning, "link.no_pieces", hello.name,
+            "its release is older, so --rate and --first do not apply to this link: upgrade it");
     }
     s.state.below_floor = interests_.below_floor(s);
     if (s.known.covers(history_.floor())) entry.fetching.reset(); // it needs no state

@@ -90,8 +90,9 @@ std::string holders::fetchers_of(log_index snapshot) const {
         bool all_sent = s.state.serve_next == s.state.serving->size;
         // The peer verifies, joins and writes the state now. Then it needs the log from there on.
         if (all_sent && s.known.covers(history_.floor())) continue;
-        if (step_.now.ms_since(s.state.last_served_at) <
-            (all_sent ? limits::transfer_pin_ms_max : std::int64_t{limits::transfer_stall_ms}))
+        if (s.flow.undrained_bytes > 0 ||
+            step_.now.ms_since(s.state.last_served_at) <
+                (all_sent ? limits::transfer_pin_ms_max : std::int64_t{limits::transfer_stall_ms}))
             add(s.name);
     }
     return out;

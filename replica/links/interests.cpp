@@ -108,6 +108,14 @@ bool interests::check_for_repair(session& s) {
         bool stands_still = have < e.counter && have == s.interest.lacked_at.at(e.replica);
         bool unreadable = s.interest.unreadable.contains(e.replica);
         if (!stands_still || unreadable || s.state.below_floor || s.asked_for(e.replica)) continue;
+        // A large run may be on its way, and both links may share one thin line.
+        auto brings_it = [&](const auto& other) {
+            const session& from = other.second;
+            return step_.now < from.flow.backlog_until && from.interest.asked_once &&
+                   !from.blocked && !from.state.below_floor && from.asked_for(e.replica) &&
+                   (from.their_id == e.replica || from.their_applied.at(e.replica) > have);
+        };
+        if (std::ranges::any_of(sessions_, brings_it)) continue;
         source_of_[e.replica] = s.id;
         changed = true;
     }

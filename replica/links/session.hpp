@@ -49,6 +49,8 @@ struct session_flow {
     // When the peer last took or confirmed outstanding bytes, or had none outstanding.
     instant moved;
     instant last_run_at; // when a run last came
+    // Until then, what does not come is taken to wait for the line, in this area or behind another.
+    instant backlog_until;
 
     std::uint64_t frames_bytes = 0; // of all frames that were sent
     std::uint64_t frames_taken = 0; // the part of these that the link has taken

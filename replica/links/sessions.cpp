@@ -9,6 +9,7 @@ namespace {
 
 // Runs handed to a link before it is drained: enough to keep it busy, too little to be a queue.
 constexpr std::size_t link_bytes_max = 4 * limits::batch_bytes_target;
+constexpr std::int64_t backlog_lasts_ms = 3'000; // longer than a piece takes on the thinnest line
 
 } // namespace
 
@@ -126,11 +127,26 @@ void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) 
         entry->traffic.bytes_in += frame_bytes;
 }
 
+void sessions::count_line(session_id id, std::optional<instant> confirmed_at,
+                          std::optional<instant> peer_backlog_at) {
+    session* s = find(id);
+    if (s == nullptr) return;
+    if (confirmed_at) {
+        s->flow.moved = std::max(s->flow.moved, *confirmed_at);
+        s->flow.link_moved = std::max(s->flow.link_moved, *confirmed_at);
+    }
+    if (!peer_backlog_at) return;
+    s->flow.moved = std::max(s->flow.moved, *peer_backlog_at); // its Ack may wait there
+    s->flow.backlog_until = peer_backlog_at->after_ms(backlog_lasts_ms);
+}
+
 void sessions::count_drained(session_id id, instant when) {
     session* s = find(id);
     // Only runs count as progress. Draining other frames shows merely that the peer reads.
     if (s == nullptr || s->flow.undrained_bytes == 0) return;
     s->flow.moved = when;
+    if (s->state.serving && s->state.serve_next < s->state.serving->size)
+        s->state.last_served_at = when;
     sending_bytes_ -= std::exchange(s->flow.undrained_bytes, 0);
 }
 

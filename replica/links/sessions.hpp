@@ -68,6 +68,9 @@ public:
     void count_heard(session_id id, instant when);
     // A frame came that is not for this core.
     void count_came(session_id id, std::size_t frame_bytes, instant when);
+    // As in paced_line. A session that waits for its turn on a line that moves is not stalled.
+    void count_line(session_id id, std::optional<instant> confirmed_at,
+                    std::optional<instant> peer_backlog_at);
     // The session's link has sent everything. If waits_for_room() then, call core::step with `woken`.
     void count_drained(session_id id, instant when);
     [[nodiscard]] bool waits_for_room() const;

@@ -55,7 +55,7 @@ session* state_exchange::state_source() {
             if (brings && step_.now.ms_since(s.opened) < others_first_ms) return nullptr;
             continue;
         }
-        bool stalled = incoming && incoming->from == id;
+        bool stalled = incoming && incoming->from == id && step_.now >= s.flow.backlog_until;
         bool begun = incoming && incoming->what.from == s.their_id && !stalled;
         if (begun) return &s;
         if (best == nullptr || (incoming && incoming->from == best->id)) best = &s;
@@ -162,7 +162,10 @@ void state_exchange::on_request(session& s, const state_request& asked) {
     snapshot_ref ref{found->at, found->size_bytes};
     std::uint64_t from = newest ? 0 : asked.from;
     std::uint64_t until = newest ? asked.until - asked.from : asked.until;
-    bool extends = s.state.serving == ref && s.state.serve_until == from;
+    // A peer behind a thin line asks again for bytes that still wait here.
+    bool repeats = s.flow.undrained_bytes > 0 && from < s.state.serve_next &&
+                   s.state.serve_next - from <= s.flow.undrained_bytes + limits::batch_bytes_target;
+    bool extends = s.state.serving == ref && (s.state.serve_until == from || repeats);
     if (peer_entry* entry = sessions_.entry_of(s))
         entry->fetching.reset(); // the session says so from here on
     if (s.state.serving != ref) {

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/core.hpp"
+#include "transport/pieces/paced_line.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -10,14 +11,86 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t count_links_ms = 1'000; // how often links are asked what they have taken
+constexpr std::int64_t line_poll_ms = 100;     // and lines whether they move
+constexpr std::size_t uncopied_bytes_min = 16U << 10U; // below it, a copy costs less than parts
+
+// Batches that each fit one piece. A larger run goes alone, so its frame is the same on every link, and can
+// be resumed.
+std::vector<runs_message> split_batch(const runs_message& all, std::size_t piece_bytes) {
+    constexpr std::size_t frame_overhead = 128; // at most, with the name of an area
+    constexpr std::size_t run_overhead = 16;
+    std::vector<runs_message> out;
+    std::size_t size = 0;
+    for (const shared_bytes& run : all.runs) {
+        if (out.empty() || size + run.view.size() + run_overhead > piece_bytes) {
+            out.push_back({{}, all.bare});
+            size = frame_overhead;
+        }
+        out.back().runs.push_back(run);
+        size += run.view.size() + run_overhead;
+    }
+    return out;
+}
+
+std::vector<shared_bytes> parts_of_message(const message& what) {
+    const auto* runs = std::get_if<runs_message>(&what);
+    if (runs != nullptr && size_of_parts(runs->runs) >= uncopied_bytes_min)
+        return encode_in_parts(*runs);
+    return {shared_bytes(encode_message(what))};
+}
+
+template <class... Kinds>
+bool is_message_of(const message& what) {
+    return (std::holds_alternative<Kinds>(what) || ...);
+}
 
 } // namespace
 
+paced_line* connections::open_link::line() const {
+    return channel != nullptr ? channel->carrier() : own_line.get();
+}
+
+// What other areas have waiting counts in their channels.
+std::size_t connections::open_link::queued_bytes() const {
+    return wire->queued_bytes() + (own_line ? own_line->waiting_bytes("") : 0);
+}
+
+connections::connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
+connections::~connections() = default;
+
+void connections::use_pieces(const env& environment, const replica_options& options) {
+    area_ = options.area;
+    if (!options.is_common()) return;
+    lines_ = std::make_unique<line_context>(line_context{
+        environment.time, environment.run, piece_store(limits::buffer_share(buffer_bytes_max_)),
+        options.rate_bytes_per_s, options.first});
+}
+
 session_id connections::add(std::unique_ptr<link> fresh) {
     session_id id{next_session_++};
-    links_[id] = std::move(fresh);
+    // The links of the common area may come from an application that is compiled without RTTI.
+    auto* channel = area_.empty() ? nullptr : dynamic_cast<inner_link*>(fresh.get());
+    links_[id] = {std::move(fresh), channel};
     return id;
 }
+
+std::size_t connections::queued_bytes(session_id id) const {
+    auto found = links_.find(id);
+    return found == links_.end() ? 0 : found->second.queued_bytes();
+}
+
+paced_line* connections::line(session_id id) const {
+    auto found = links_.find(id);
+    return found == links_.end() ? nullptr : found->second.line();
+}
+
+std::shared_ptr<const line_gauge> connections::gauge(session_id id) const {
+    std::lock_guard hold(gauges_mutex_);
+    auto found = gauges_.find(id);
+    return found == gauges_.end() ? nullptr : found->second;
+}
+
+// ---- what links tell
 
 void connections::start(session_id id) {
     auto found = links_.find(id);
@@ -28,61 +101,111 @@ void connections::start(session_id id) {
             if (auto alive = owner.lock()) then(std::forward<decltype(what)>(what)...);
         };
     };
-    found->second->start({
+    found->second.wire->start({
         .on_frame = while_owned([this, id](bytes body) { on_frame(id, std::move(body)); }),
-        .on_drained = while_owned([this, id] {
-            if (!links_.contains(id)) return;
-            drained_.insert(id);
-            listener_.drained();
-        }),
+        .on_drained = while_owned([this, id] { on_drained(id); }),
         .on_closed = while_owned([this, id](const error& why) {
-            if (links_.erase(id) > 0) listener_.happened(link_down{id, why});
+            if (remove(id)) listener_.happened(link_down{id, why});
         }),
-        .on_progress = while_owned([this, id] { heard_.insert(id); }),
+        .on_progress = while_owned([this, id] { heard_.try_emplace(id); }),
     });
+}
+
+void connections::on_drained(session_id id) {
+    auto found = links_.find(id);
+    if (found == links_.end()) return;
+    if (const auto& line = found->second.own_line) {
+        line->pump();
+        if (line->waiting_bytes("") > 0) return; // the link drains again behind these
+    }
+    drained_.insert(id);
+    listener_.drained();
 }
 
 void connections::on_frame(session_id id, bytes body) {
     auto found = links_.find(id);
     if (found == links_.end()) return;
+    open_link& over = found->second;
     std::size_t size = body.size() + limits::frame_header_bytes;
-    auto decoded = decode_message(shared_bytes(std::move(body)));
-    if (decoded) return listener_.happened(received{id, std::move(*decoded), size});
-    const error& why = decoded.error();
-    found->second->send(encode_message(notice_message{why.code, why.detail, true}));
-    found->second->close();
-    links_.erase(found);
+    shared_bytes frame(std::move(body));
+    if (over.own_line && is_piece_frame(frame.view)) {
+        heard_[id] += std::exchange(size, 0);
+        auto whole = over.own_line->take(frame.view);
+        if (!whole) return refuse(id, whole.error());
+        if (!*whole) {
+            if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
+            return;
+        }
+        frame = std::move(**whole);
+    }
+    auto decoded = decode_message(std::move(frame));
+    if (!decoded) return refuse(id, decoded.error());
+    const auto* hello = std::get_if<hello_message>(&*decoded);
+    if (hello != nullptr && (hello->features & feature_pieces) != 0) begin_line(id, over);
+    listener_.happened(received{id, std::move(*decoded), size});
+}
+
+void connections::begin_line(session_id id, open_link& over) {
+    if (!lines_ || over.own_line) return;
+    over.own_line = std::make_shared<paced_line>(*over.wire, *lines_, [this, id](std::size_t size) {
+        sent_[id].bytes += size;
+        queued_since_check_ += size;
+    });
+    std::lock_guard hold(gauges_mutex_);
+    gauges_[id] = over.own_line->gauge();
+}
+
+void connections::refuse(session_id id, const error& why) {
+    link& wire = *links_.at(id).wire;
+    wire.send(encode_message(notice_message{why.code, why.detail, true}));
+    wire.close();
+    remove(id);
     listener_.happened(link_down{id, why});
 }
+
+// ---- sending
 
 void connections::send(session_id id, const message& what) {
     auto found = links_.find(id);
     if (found == links_.end()) return;
-    constexpr std::size_t large_bytes = 16U << 10U; // below it, a copy costs less than parts
+    open_link& over = found->second;
+    std::size_t before = over.queued_bytes();
+    paced_line* line = over.line();
+    // The peer sends no data before one of these.
+    if (line != nullptr && is_message_of<interest_message, state_request>(what))
+        line->state_settings(area_);
     const auto* runs = std::get_if<runs_message>(&what);
-    std::size_t run_bytes = 0;
-    for (std::size_t i = 0; runs != nullptr && i < runs->runs.size(); ++i)
-        run_bytes += runs->runs[i].view.size();
-    std::vector<shared_bytes> parts;
-    bytes whole;
-    if (run_bytes >= large_bytes) {
-        parts = encode_in_parts(*runs);
+    if (line != nullptr && runs != nullptr && runs->runs.size() > 1) {
+        for (runs_message& batch : split_batch(*runs, line->piece_bytes()))
+            send_frame(id, over, std::move(batch));
     } else {
-        whole = encode_message(what);
+        send_frame(id, over, what);
     }
-    sent& counted = sent_[id];
-    counted.bytes += whole.size() + limits::frame_header_bytes;
-    for (const shared_bytes& part : parts) counted.bytes += part.view.size();
-    counted.owed = counted.owed || std::holds_alternative<runs_message>(what) ||
-                   std::holds_alternative<state_chunk>(what);
-    std::size_t before = found->second->queued_bytes();
-    if (parts.empty()) {
-        found->second->send(std::move(whole));
-    } else {
-        found->second->send_parts(std::move(parts));
-    }
-    queued_since_check_ += std::max(found->second->queued_bytes(), before) - before;
+    queued_since_check_ += std::max(over.queued_bytes(), before) - before;
     if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
+}
+
+void connections::send_frame(session_id id, open_link& over, const message& what) {
+    bool is_data = is_message_of<runs_message, state_chunk>(what);
+    sent& counted = sent_[id];
+    counted.owed = counted.owed || is_data;
+    if (over.own_line) { // it counts the bytes as they leave
+        if (!is_data && !is_message_of<presence_message>(what))
+            return over.own_line->send_urgent(encode_message(what));
+        return over.own_line->send({parts_of_message(what), is_data ? queued_frame::kind::data
+                                                                    : queued_frame::kind::control});
+    }
+    const auto* runs = std::get_if<runs_message>(&what);
+    if (over.channel == nullptr && runs != nullptr &&
+        size_of_parts(runs->runs) >= uncopied_bytes_min) {
+        std::vector<shared_bytes> parts = encode_in_parts(*runs);
+        counted.bytes += limits::frame_header_bytes + size_of_parts(parts);
+        return over.wire->send_parts(std::move(parts));
+    }
+    bytes body = encode_message(what);
+    counted.bytes += limits::frame_header_bytes + body.size();
+    if (over.channel != nullptr && is_data) return over.channel->send_data(std::move(body));
+    over.wire->send(std::move(body));
 }
 
 // Runs are sent only within the budget for buffers. Answers are not limited so: a peer that asks and never
@@ -91,17 +214,17 @@ void connections::check_queues() {
     queued_since_check_ = 0;
     std::size_t most = limits::buffer_share(buffer_bytes_max_) + limits::frame_bytes_max;
     std::size_t queued = 0;
-    for (const auto& [id, wire] : links_) queued += wire->queued_bytes();
+    for (const auto& [id, one] : links_) queued += one.queued_bytes();
     while (queued > most) {
         auto longest =
             std::max_element(links_.begin(), links_.end(), [](const auto& a, const auto& b) {
-                return a.second->queued_bytes() < b.second->queued_bytes();
+                return a.second.queued_bytes() < b.second.queued_bytes();
             });
         session_id id = longest->first;
-        error why{errc::over_limit, longest->second->peer() +
+        error why{errc::over_limit, longest->second.wire->peer() +
                                         ": the peer does not read, and what waits for all is over "
                                         "the budget for buffers"};
-        queued -= longest->second->queued_bytes();
+        queued -= longest->second.queued_bytes();
         close(id, notice_message{why.code, why.detail, true});
         listener_.happened(link_down{id, why});
     }
@@ -111,11 +234,23 @@ void connections::close(session_id id, const std::optional<notice_message>& inst
     auto found = links_.find(id);
     if (found == links_.end()) return;
     if (instead) {
-        found->second->close_with(encode_message(*instead));
+        found->second.wire->close_with(encode_message(*instead));
     } else {
-        found->second->close();
+        if (found->second.own_line) found->second.own_line->flush();
+        found->second.wire->close();
     }
-    links_.erase(found);
+    remove(id);
+}
+
+void connections::close_all() {
+    while (!links_.empty()) remove(links_.begin()->first);
+}
+
+bool connections::remove(session_id id) {
+    auto gone = links_.extract(id);
+    std::lock_guard hold(gauges_mutex_);
+    gauges_.erase(id);
+    return !gone.empty();
 }
 
 void connections::report_to(core& decisions, instant now) {
@@ -124,10 +259,20 @@ void connections::report_to(core& decisions, instant now) {
     sent_.clear();
     if (now >= next_count_) {
         next_count_ = now.after_ms(count_links_ms);
-        for (const auto& [id, wire] : links_)
-            decisions.links.sessions.count_taken(id, wire->taken_bytes(), now);
+        for (const auto& [id, one] : links_)
+            decisions.links.sessions.count_taken(id, one.wire->taken_bytes(), now);
+        if (lines_) lines_->store.drop_expired(now);
     }
-    for (session_id id : std::exchange(heard_, {})) decisions.links.sessions.count_heard(id, now);
+    if (now >= next_line_poll_) {
+        next_line_poll_ = now.after_ms(line_poll_ms);
+        for (const auto& [id, one] : links_) {
+            if (const paced_line* line = one.line())
+                decisions.links.sessions.count_line(id, line->confirmed_at(),
+                                                    line->peer_backlog_at());
+        }
+    }
+    for (const auto& [id, size] : std::exchange(heard_, {}))
+        decisions.links.sessions.count_came(id, size, now);
     for (session_id id : std::exchange(drained_, {}))
         decisions.links.sessions.count_drained(id, now);
 }

@@ -1,19 +1,25 @@
 #pragma once
+#include "replica/api/options.hpp"
 #include "replica/event.hpp"
 #include "transport/link.hpp"
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 
 namespace weft {
 
 class core;
+class inner_link;
+class paced_line;
+struct line_context;
+struct line_gauge;
 
-// Owns the links of a replica, by session. Sends on them, and reports their traffic to the core. Loop thread
-// only.
+// Owns the links of a replica, by session. Sends on them, and reports their traffic to the core. A member's
+// link gets a paced_line if the peer's Hello announces pieces. Loop thread only.
 class connections {
 public:
     // Is notified of what happens on links, as long as `owner` lives. `happened` may close every link.
@@ -23,45 +29,66 @@ public:
         std::function<void()> drained; // a link has sent all that it had
     };
 
-    explicit connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
+    explicit connections(std::size_t buffer_bytes_max);
+    ~connections();
 
     void set_listener(listener callback) { listener_ = std::move(callback); }
+    void use_pieces(const env& environment, const replica_options& options);
     // Keeps a link, which delivers nothing before `start`.
     [[nodiscard]] session_id add(std::unique_ptr<link> fresh);
     void start(session_id id); // does nothing if it was closed meanwhile
     // Does nothing if the session is gone.
     void send(session_id id, const message& what);
     // The bytes that wait in the session's link; 0 if the link is gone.
-    [[nodiscard]] std::size_t queued_bytes(session_id id) const {
-        auto found = links_.find(id);
-        return found == links_.end() ? 0 : found->second->queued_bytes();
-    }
+    [[nodiscard]] std::size_t queued_bytes(session_id id) const;
+    // Null if the link has no pieces, or is gone.
+    [[nodiscard]] paced_line* line(session_id id) const;
+    // The same, from any thread.
+    [[nodiscard]] std::shared_ptr<const line_gauge> gauge(session_id id) const;
     // `instead` goes out in the place of what is queued.
     void close(session_id id, const std::optional<notice_message>& instead = {});
-    void close_all() { links_.clear(); }
+    void close_all();
     [[nodiscard]] bool empty() const { return links_.empty(); }
 
     // Reports to the core what was sent, taken and heard since the last report.
     void report_to(core& decisions, instant now);
 
 private:
-    void on_frame(session_id id, bytes body);
-    void check_queues();
+    struct open_link {
+        std::unique_ptr<link> wire;
+        inner_link* channel = nullptr; // `wire`, in an area
+        std::shared_ptr<paced_line> own_line = {};
 
+        [[nodiscard]] paced_line* line() const;
+        [[nodiscard]] std::size_t queued_bytes() const;
+    };
     struct sent {
         std::size_t bytes = 0;
         bool owed = false; // runs or chunks of a state are among these bytes
     };
 
+    void on_frame(session_id id, bytes body);
+    void on_drained(session_id id);
+    void begin_line(session_id id, open_link& over);
+    void refuse(session_id id, const error& why);
+    void send_frame(session_id id, open_link& over, const message& what);
+    void check_queues();
+    bool remove(session_id id);
+
     std::size_t buffer_bytes_max_;
     listener listener_;
-    std::map<session_id, std::unique_ptr<link>> links_;
+    std::string area_;
+    std::unique_ptr<line_context> lines_; // only in the common area
+    std::map<session_id, open_link> links_;
     std::uint32_t next_session_ = 1;
     std::map<session_id, sent> sent_;
     std::size_t queued_since_check_ = 0; // bytes, since the queues of all links were checked
     instant next_count_;                 // when to count what links have taken
-    std::set<session_id> heard_;         // sessions that received a part of a frame
-    std::set<session_id> drained_;       // sessions whose links have sent all
+    instant next_line_poll_;
+    std::map<session_id, std::size_t> heard_; // parts of frames came: the bytes of those in pieces
+    std::set<session_id> drained_;            // sessions whose links have sent all
+    mutable std::mutex gauges_mutex_;
+    std::map<session_id, std::shared_ptr<const line_gauge>> gauges_;
 };
 
 } // namespace weft

@@ -69,6 +69,7 @@ result<void> driver::start() {
         if (common_) common_->areas().on_drained();
     };
     if (common_) common_->start_callbacks();
+    connections_.use_pieces(parts_.environment, options_);
     connections_.set_listener({.owner = weak, .happened = event_happened, .drained = drained});
     writes_.start({.owner = weak,
                    .happened = event_happened,

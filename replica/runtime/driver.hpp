@@ -209,9 +209,7 @@ public:
 
     void happened(decltype(event::what) what);                                     // on the loop
     void send(session_id to, const message& what) { connections_.send(to, what); } // the same
-    [[nodiscard]] std::size_t queued_bytes(session_id to) const {
-        return connections_.queued_bytes(to);
-    }
+    [[nodiscard]] const connections& links() const { return connections_; }
     void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer);           // on the loop
     [[nodiscard]] bool performs() const { return performing_; }                     // the same
     [[nodiscard]] bool waits_for_drain() const { return drain_bytes_.has_value(); } // the same

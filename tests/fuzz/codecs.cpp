@@ -75,7 +75,7 @@ void message(byte_view data) {
 }
 
 // By the first byte: a ballot, an entry, or its content.
-void hard_state(byte_view data) {
+void ballot(byte_view data) {
     if (data.empty()) return;
     byte_view rest = data.subspan(1);
     switch (std::to_integer<unsigned>(data[0]) % 3) {

@@ -10,6 +10,7 @@
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/workload.hpp"
 #include "transport/message.hpp"
+#include "transport/pieces/piece_frame.hpp"
 
 #include <cstdio>
 #include <filesystem>
@@ -197,6 +198,18 @@ int main(int count, char** words) {
     out.keep("message", "state_request", encode_message(state_request{ref, 10, 20}));
     shared_bytes part(bytes(7, std::byte{3}));
     out.keep("message", "state_chunk", encode_message(state_chunk{ref, 10, part}));
+    frame_name name = frame_name::of({&part, 1});
+    byte_writer pieces;
+    for (const piece_frame& frame : std::vector<piece_frame>{
+             line_rate{5'000}, line_priority{"a"}, line_receipt{9}, frame_begin{name, true},
+             frame_piece{name.id(), 0, part.view.first(3)}, line_probe{true},
+             frame_piece{name.id(), 3, part.view.subspan(3)}, frame_begin{{1, 9'000}},
+             frame_piece{1, 0, part.view}, frame_cancel{1}, frame_begin{{1, 9'000}, true}}) {
+        bytes body = encode_piece_frame(frame);
+        pieces.u8(static_cast<std::uint8_t>(body.size()));
+        pieces.raw(body);
+    }
+    out.keep("pieces", "frames", pieces.view());
     weft::text one;
     byte_writer told;
     (void)one.insert(author_id{1}, 0, "hello \xC3\xA9\xF0\x9F\x98\x80", &told);

@@ -12,7 +12,8 @@ std::span<const target> targets() {
         target{"control", control},   target{"import", import},   target{"session", session},
         target{"config", config},     target{"records", records}, target{"audit", audit},
         target{"xml", xml},           target{"object", object},   target{"repository", repository},
-        target{"ballot", hard_state}, target{"volume", volume},   target{"redis", redis},
+        target{"ballot", ballot},     target{"volume", volume},   target{"redis", redis},
+        target{"pieces", pieces},
     };
     return all;
 }

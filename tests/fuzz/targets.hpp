@@ -25,10 +25,11 @@ void config(byte_view data);     // a node's configuration file
 void audit(byte_view data);      // an audit trail, as raw bytes, or one entry of it
 void xml(byte_view data);        // an answer of an S3 service
 void repository(byte_view data); // an object of a repository, by its kind
-void hard_state(byte_view data); // a vote, an entry of the voters, or what they agree on
+void ballot(byte_view data);     // a vote, an entry of the voters, or what they agree on
 void object(byte_view data);     // an encrypted object, read in parts, whole or damaged
 void redis(byte_view data);      // what a client sends to the Redis server
 void volume(byte_view data);     // the files of all areas, as raw bytes or as intact records
+void pieces(byte_view data);     // frames about pieces, over links that break
 
 struct target {
     std::string_view name;

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "replica/runtime/driver.hpp"
 #include "transport/message.hpp"
+#include "transport/pieces/piece_frame.hpp"
 
 #include <xxhash.h>
 
@@ -23,7 +24,23 @@ cluster::cluster(cluster_options options) : simulation(options) {
 
 cluster::~cluster() { network().on_frame = nullptr; }
 
+void cluster::watch_pieces(const std::string& from, const std::string& to, byte_view body) {
+    auto frame = decode_piece_frame(body);
+    if (!frame) return wrong_frames_.push_back(from + " to " + to + ": " + frame.error().detail);
+    if (const auto* begin = std::get_if<frame_begin>(&*frame))
+        in_pieces_[begin->name.id()].resize(begin->name.size);
+    const auto* piece = std::get_if<frame_piece>(&*frame);
+    if (piece == nullptr) return;
+    bytes& whole = in_pieces_[piece->id];
+    if (piece->offset > whole.size() || piece->content.size() > whole.size() - piece->offset)
+        return wrong_frames_.push_back(from + " sent " + to + " a piece outside of its frame");
+    std::ranges::copy(piece->content, whole.data() + piece->offset);
+    if (piece->offset + piece->content.size() == whole.size() && !is_piece_frame(whole))
+        watch(from, to, whole);
+}
+
 void cluster::watch(const std::string& from, const std::string& to, byte_view body) {
+    if (is_piece_frame(body)) return watch_pieces(from, to, body);
     // The same to each peer: what one has said is looked at once, if it is not long ago.
     std::uint64_t hash =
         XXH3_64bits_withSeed(body.data(), body.size(), XXH3_64bits(from.data(), from.size()));

@@ -2,6 +2,7 @@
 #include "tests/sim/checkers.hpp"
 
 #include <array>
+#include <map>
 #include <string>
 
 namespace weft::sim {
@@ -29,8 +30,11 @@ public:
 
 private:
     void watch(const std::string& from, const std::string& to, byte_view body);
+    void watch_pieces(const std::string& from, const std::string& to, byte_view body);
 
     std::array<std::uint64_t, 1024> watched_{}; // hashes of frames, each with who sent it
+    // The frames that came in pieces, by id. A later link may go on with one.
+    std::map<std::uint32_t, bytes> in_pieces_;
     dot_checker dots_;
     durability_checker durability_;
     problems wrong_frames_;

@@ -61,4 +61,5 @@ sim_tests = files(
   'waiting_test.cpp',
   'guarantees_test.cpp',
   'put_back_test.cpp',
+  'thin_lines_test.cpp',
 )

@@ -1,0 +1,11 @@
+#pragma once
+#include "replica/api/status.hpp"
+
+namespace weft {
+
+class driver;
+
+// For replica_status::links. `member` drives the common area. From any thread that holds no core's lock.
+[[nodiscard]] std::vector<link_progress> progress_of_links(driver& member);
+
+} // namespace weft
