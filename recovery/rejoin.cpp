@@ -15,6 +15,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/start_marks.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
@@ -31,6 +32,9 @@ constexpr std::string_view done_file = "identity.done";
 constexpr std::int64_t ready_poll_ms = 200;    // whether the replica has the state of the cluster
 constexpr std::int64_t areas_wait_ms = 60'000; // then another member may be asked
 constexpr std::size_t old_log_read_bytes = 256U << 10U;
+constexpr std::string_view how_to_read =
+    "To read them, move the files rejoin-* to a directory of their own, take 'rejoin-' from their "
+    "names, and run 'weft serve' there";
 
 bool is_aside(std::string_view name) { return name.starts_with(rejoin_prefix); }
 
@@ -97,12 +101,34 @@ public:
         if (!runs) return fail(runs.error());
         for (const shared_bytes& run : *runs) {
             if (auto taken = sorter_->take(run); !taken) return taken;
+            if (auto same = compare(engine, run); !same) return same;
             next_ = next(next_);
         }
         return next_ < log_->end() ? result<void>() : write_all(engine);
     }
 
 private:
+    // Counters tell what the cluster lacks only if the old log has the cluster's history.
+    result<void> compare(driver& engine, const shared_bytes& run) {
+        run_header header = *read_run_header(run.view);
+        std::uint64_t has = sorter_->sorted().had.at(header.origin);
+        if (!ids_.contains(header.origin) || header.first > has) return {};
+        auto decoded = decode_run(header, run.view);
+        if (!decoded) return fail(decoded.error());
+        engine.with_core([&](core& c) {
+            // Of the start marks the newest decides, because a state drops the oldest.
+            for (const operation& op : (*decoded)->operations) {
+                if (op.path.front() == starts_key && op.what == action::write)
+                    forked_[header.origin] =
+                        !has_start_mark(c.state(), header.origin, op.argument.as_int().value_or(0));
+            }
+            origin_state end{header.origin, header.end - 1, hash_of(run.view)};
+            if (end.counter > has || c.data.history.find(end, 0) == finding::differs)
+                forked_[header.origin] = true;
+        });
+        return {};
+    }
+
     // The old log may have dropped runs that a snapshot covers, though no other member ever got them.
     void check_for_gap(driver& engine) {
         std::uint64_t missing = engine.with_core([this](core& c) {
@@ -118,12 +144,20 @@ private:
              std::to_string(missing) + " operations of the old member" +
                  (engine.area().empty() ? "" : " in area '" + engine.area() + "'") +
                  " are in no log any more, only in its snapshot: they "
-                 "are not written again. To read them, move the files rejoin-* to a directory of "
-                 "their own, take 'rejoin-' from their names, and run 'weft serve' there"});
+                 "are not written again. " +
+                 std::string(how_to_read)});
     }
 
     // Other members bring their own changes.
     result<void> write_all(driver& engine) {
+        for (const auto& [id, differs] : forked_) {
+            if (!differs) continue;
+            return fail(errc::dot_reused, "the old directory has another history of replica id " +
+                                              to_string(id) +
+                                              " than the cluster: it was put back, and written to. "
+                                              "Its changes are not written again. " +
+                                              std::string(how_to_read));
+        }
         set_aside& all = sorter_->sorted();
         all.of_removed_member = true;
         all.valid.clear();
@@ -163,6 +197,7 @@ private:
     rewritten_sums& sums_;
     std::unique_ptr<wal> log_;
     std::set<replica_id> ids_; // that the old member had
+    std::map<replica_id, bool> forked_;
     log_index next_{};
     std::uint64_t number_ = 0; // of what is set aside
     std::optional<log_sorter> sorter_;

@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/backup.hpp"
+#include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/runtime/engine_port.hpp"
 
@@ -276,6 +277,12 @@ bool archive_check::begin_fetching(engine_port& member, engine_port& area,
     if (!here.lacks_since) here.lacks_since = member.now();
     if (is_first || peers_may_bring(member, area, *here.lacks_since)) return false;
     for (const origin_state& one : heads) order.heads[one.origin] = one.last;
+    area.with_state([&](locked_state& locked) {
+        for (const auto& e : lacked.entries()) {
+            for (const origin_state& end : void_runs_of(locked.objects(), e.replica))
+                order.void_runs.insert(end.last);
+        }
+    });
     order.upto = std::move(lacked);
     fetching_ = std::make_shared<run_order>(std::move(order));
     newest_state_ = found.newest_state;
@@ -314,7 +321,8 @@ void archive_check::end_fetching(engine_port& member, const std::string& why_not
     for (replica_id origin : order->forked) { // links report forks, and settle them
         has.advance(origin, order->upto.at(origin));
         auto saved = std::ranges::find(newest_state_, origin, &image_origin::id);
-        if (saved != newest_state_.end() && saved->last == order->heads[origin]) continue;
+        if ((saved == newest_state_.end() ? run_hash{} : saved->last) == order->heads[origin])
+            continue;
         if (is_archiving(area_of(member)))
             back_up(member, area_of(member)); // else it is on the doubted side
         events.on(

@@ -1,5 +1,6 @@
 #include "recovery/archive/archive_reader.hpp"
 
+#include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
@@ -66,7 +67,26 @@ result<archive_reader> archive_reader::open(object_store& store) {
         if (auto name = parse_mark_batch_name(one.name))
             out.marks_[name->member].push_back({*name, nullptr});
     }
+    out.find_void_backups();
     return out;
+}
+
+// The newest state is read only in the rare case that an earlier backup has more of some replica id. If it
+// cannot be read, a restore finds that out.
+void archive_reader::find_void_backups() {
+    auto newest = std::find_if(backups_.rbegin(), backups_.rend(),
+                               [](const listed_backup& one) { return one.what.state.has_value(); });
+    if (newest == backups_.rend()) return;
+    version_vector has = newest->what.moment.vector();
+    auto is_covered = [&](const listed_backup& one) {
+        return has.covers(one.what.moment.vector());
+    };
+    if (std::all_of(newest, backups_.rend(), is_covered)) return;
+    auto notes =
+        load_state(newest->what, [](std::string_view key) { return key == forks_key; }, {});
+    for (auto one = newest; notes && one != backups_.rend(); ++one) {
+        if (is_of_void_side(one->what.moment, *notes)) void_backups_.insert(one->name);
+    }
 }
 
 std::string archive_reader::missing_part(const listed_backup& of) const {
@@ -179,7 +199,7 @@ result<moment> archive_reader::at_time(std::uint64_t wall_ms) {
         if (*mark) out.marks.push_back(std::move(**mark));
     }
     for (const listed_backup& one : backups_) {
-        if (one.what.moment.wall_ms <= wall_ms && !one.what.moment.clock_doubted)
+        if (one.what.moment.wall_ms <= wall_ms && !one.what.moment.clock_doubted && !is_void(one))
             out.marks.push_back(one.what.moment);
     }
     for (const time_mark& mark : out.marks) out.upto.join(mark.vector());
@@ -349,7 +369,7 @@ result<std::uint64_t> archive_reader::complete_until(const version_vector& upto)
 version_vector archive_reader::furthest() const {
     version_vector out = runs_.reach({});
     for (const listed_backup& one : backups_) {
-        if (!one.what.state) continue;
+        if (!one.what.state || is_void(one)) continue;
         version_vector reached = runs_.reach(one.what.state->vector());
         if (reached.operations_beyond({}) > out.operations_beyond({})) out = std::move(reached);
     }
@@ -441,8 +461,12 @@ moment archive_reader::at_backup(const listed_backup& which) {
 result<const listed_backup*> archive_reader::base_for(const version_vector& upto) const {
     const listed_backup* best = nullptr;
     std::uint64_t least = runs_.cover({}, upto) ? upto.operations_beyond({}) : UINT64_MAX;
+    bool wants_void = std::ranges::any_of(backups_, [&](const listed_backup& one) {
+        return is_void(one) && one.what.moment.vector() == upto;
+    });
     for (const listed_backup& one : backups_) {
-        if (!one.what.state || !missing_part(one).empty()) continue;
+        if (!one.what.state || !missing_part(one).empty() || (is_void(one) && !wants_void))
+            continue;
         version_vector has = one.what.state->vector();
         if (!upto.covers(has) || !runs_.cover(has, upto)) continue;
         std::uint64_t left = upto.operations_beyond(has);
@@ -529,7 +553,7 @@ result<std::vector<time_range>> archive_reader::ranges() {
     if (marks_.empty()) return out;
     std::vector<version_vector> bases = {{}};
     for (const listed_backup& one : backups_) {
-        if (one.what.state) bases.push_back(one.what.state->vector());
+        if (one.what.state && !is_void(one)) bases.push_back(one.what.state->vector());
     }
     version_vector reached;
     for (const version_vector& base : bases) {

@@ -64,6 +64,10 @@ public:
     [[nodiscard]] const repository_about& about() const { return about_; }
     // The readable backups, oldest first.
     [[nodiscard]] const std::vector<listed_backup>& backups() const { return backups_; }
+    // Whether the backup was made on the side of a fork that gave way. It is restored only by its name.
+    [[nodiscard]] bool is_void(const listed_backup& which) const {
+        return void_backups_.contains(which.name);
+    }
     // The runs that the repository has.
     [[nodiscard]] const run_index& runs() const { return runs_; }
     // One error for each backup that cannot be read.
@@ -141,6 +145,7 @@ private:
         mark_batch_name name;
         std::shared_ptr<const mark_batch> content; // once it was read
     };
+    void find_void_backups();
     result<const mark_batch*> read(batch_place& which);
     result<bytes> read_merged(const mark_batch_name& name);
     result<std::vector<shared_bytes>> read_pack(const pack_name& name, dot wanted);
@@ -159,6 +164,7 @@ private:
     std::vector<listed_backup> backups_;
     std::vector<error> damaged_;
     std::set<std::string> parts_; // of states
+    std::set<std::string> void_backups_;
     run_index runs_;
     std::map<std::string, std::vector<batch_place>> marks_; // of each member, oldest first
 };

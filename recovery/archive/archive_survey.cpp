@@ -15,7 +15,7 @@ result<void> survey_repository(archive_reader& archive, object_store& store,
     for (const auto& [origin, packs] : archive.runs().all())
         out.newest.advance(origin, packs.back().end - 1);
     for (const listed_backup& one : archive.backups()) {
-        if (!one.what.state) continue;
+        if (!one.what.state || archive.is_void(one)) continue;
         out.newest.join(one.what.state->vector());
         out.newest_state = one.what.state->origins;
     }

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
+#include "recovery/archive/void_check.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -135,6 +136,7 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     });
     const time_mark* last = marks.empty() ? nullptr : marks.back();
     std::uint64_t checked = 0; // changes
+    version_vector checked_upto = built.applied();
     for (const time_mark* mark : marks) {
         version_vector there = mark->vector();
         if (wanted || !there.covers(built.applied()) || !last->vector().covers(there)) continue;
@@ -142,6 +144,7 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
         if (built.digest() != mark->digest) return fail(digest_differs(built, *mark));
         out.compared = true;
         checked = built.changes();
+        checked_upto = std::move(there);
     }
     // A run that no mark covers may be of a side of a fork that was given up.
     version_vector sure = latest ? version_vector() : when.upto;
@@ -151,6 +154,9 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     }
     auto went = built.go_to(sure, runs);
     if (went) went = built.go_towards(when.upto, runs);
+    if (went && *base != nullptr)
+        went = check_valid_base((*base)->what.moment, built.objects(), checked_upto,
+                                from.run_source());
     if (!went) return fail(went.error());
     std::erase_if(out.joint_parts,
                   [&](const auto& one) { return !built.applied().covers(one.first); });

@@ -26,7 +26,8 @@ result<std::optional<shared_bytes>> take_next_run(run_order& all, replica_id ori
     if (!decoded) return fail(errc::log_damaged, decoded.error().detail);
     const run_header& header = (*decoded)->header;
     auto head = all.heads.find(origin);
-    if (head != all.heads.end() && (header.first != wanted || header.previous != head->second)) {
+    if (head != all.heads.end() && (header.first != wanted || header.previous != head->second ||
+                                    all.void_runs.contains(hash_of((**run).view)))) {
         all.forked.push_back(origin);
         return std::nullopt;
     }

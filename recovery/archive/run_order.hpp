@@ -2,6 +2,7 @@
 #include "recovery/archive/past.hpp"
 
 #include <map>
+#include <set>
 #include <vector>
 
 namespace weft {
@@ -15,6 +16,7 @@ struct run_order {
     std::map<replica_id, run_hash> heads = {};
     // Origins whose next run does not continue that chain. They are read no further.
     std::vector<replica_id> forked = {};
+    std::set<run_hash> void_runs = {}; // an origin counts as forked from such a run on
 
     // The next runs, about a megabyte. None if all that is left lies behind a gap or lacks a cause.
     [[nodiscard]] result<std::vector<shared_bytes>> next();

@@ -20,6 +20,22 @@ result<bool> gives_run(const past::run_source& runs, const void_span& span) {
     return false;
 }
 
+// Those that were written again, and the ends of the runs that verdicts name.
+std::vector<void_span> all_void_spans(const keyspace& state, replica_id origin) {
+    std::vector<void_span> out = void_spans_of(state, origin);
+    for (const origin_state& end : void_runs_of(state, origin))
+        out.push_back({origin, end.last, end.counter, end.counter});
+    return out;
+}
+
+error has_void_changes(const void_span& span) {
+    return {errc::dot_reused,
+            "the archive has the changes of a fork that a reset made void, from " +
+                to_string(dot{span.origin, span.first}) +
+                " on. Restore a full backup that was made after the reset, or a time "
+                "before the fork"};
+}
+
 // A mark beyond the fork is on the side that stays only if its newest run is one of those in `runs`.
 result<bool> may_have(const void_span& span, const past::run_source& runs,
                       std::span<const time_mark> marks) {
@@ -47,20 +63,34 @@ bool is_known_void(const keyspace& state, const run_header& header, byte_view ru
 result<void> check_no_void_runs(const state_image& built, const version_vector& applied,
                                 const past::run_source& runs) {
     for (const image_origin& origin : built.header.origins) {
-        std::vector<void_span> spans = void_spans_of(built.objects, origin.id);
-        for (const origin_state& end : void_runs_of(built.objects, origin.id))
-            spans.push_back({origin.id, end.last, end.counter, end.counter});
-        for (void_span& span : spans) {
+        for (void_span& span : all_void_spans(built.objects, origin.id)) {
             span.first = std::max(span.first, origin.counter + 1);
             span.last = std::min(span.last, applied.at(origin.id));
             auto taken = gives_run(runs, span);
             if (!taken) return fail(taken.error());
-            if (!*taken) continue;
-            return fail(errc::dot_reused,
-                        "the archive has the changes of a fork that a reset made void, from " +
-                            to_string(dot{origin.id, span.first}) +
-                            " on. Restore a full backup that was made after the reset, or a time "
-                            "before the fork");
+            if (*taken) return fail(has_void_changes(span));
+        }
+    }
+    return {};
+}
+
+bool is_of_void_side(const time_mark& backup, const state_image& later) {
+    version_vector valid = later.header.vector();
+    return std::ranges::any_of(backup.applied, [&](const origin_state& head) {
+        return head.counter > valid.at(head.origin) &&
+               std::ranges::any_of(all_void_spans(later.objects, head.origin),
+                                   [&](const void_span& one) { return one.first <= head.counter; });
+    });
+}
+
+result<void> check_valid_base(const time_mark& backup, const keyspace& built,
+                              const version_vector& checked, const past::run_source& runs) {
+    for (const origin_state& head : backup.applied) {
+        for (const void_span& span : void_spans_of(built, head.origin, checked)) {
+            if (head.counter < span.first) continue;
+            auto has = may_have(span, runs, {&backup, 1});
+            if (!has) return fail(has.error());
+            if (*has) return fail(has_void_changes(span));
         }
     }
     return {};

@@ -17,6 +17,15 @@ namespace weft {
                                               const version_vector& applied,
                                               const past::run_source& runs);
 
+// Whether a backup has more of a forked replica id than a later state, whose notes say that the fork healed.
+[[nodiscard]] bool is_of_void_side(const time_mark& backup, const state_image& later);
+
+// dot_reused unless the backup from which `built` was made is proved to lack the void changes that were
+// written again beyond `checked`.
+[[nodiscard]] result<void> check_valid_base(const time_mark& backup, const keyspace& built,
+                                            const version_vector& checked,
+                                            const past::run_source& runs);
+
 // Whether the run writes void changes again that a state built from `runs` or from one of `marks` may have.
 [[nodiscard]] result<bool> may_repeat_void_changes(const shared_bytes& run,
                                                    const past::run_source& runs,

@@ -127,12 +127,16 @@ std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc s
     return std::nullopt;
 }
 
-std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin) {
+std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin,
+                                     const version_vector& after) {
     std::vector<void_span> out;
     const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
     if (all == nullptr) return out;
     for (const auto& branch : all->as<map_store>().children()) {
         if (!branch.key.name().starts_with(to_string(origin))) continue;
+        bool is_new = false;
+        branch.value.for_each_dot([&](dot one) { is_new = is_new || !after.covers(one); });
+        if (!is_new) continue;
         for_each_note(state, spans_field, branch.key.name(), [&](auto, const value& content) {
             if (auto one = read_void_span(branch.key.name(), content)) out.push_back(*one);
         });

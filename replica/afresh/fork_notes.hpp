@@ -67,8 +67,9 @@ struct void_span {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
 };
-// Those of one replica id that were written again in this state.
-[[nodiscard]] std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin);
+// Those of one replica id that were written again in this state, by changes that `after` lacks.
+[[nodiscard]] std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin,
+                                                   const version_vector& after = {});
 // Nothing unless the operation is a write_of_span.
 [[nodiscard]] std::optional<void_span> void_span_in(const operation& op);
 // Whether a void change, too, may have had that dot.

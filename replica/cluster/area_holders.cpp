@@ -61,9 +61,11 @@ void area_holders::read_partial() {
     if (std::exchange(partial_, std::move(now)) != partial_) membership_.mark(stale::count);
 }
 
-// Waits for the first state, which may name this member already.
+// Waits for the first state, which may name this member already. But whoever has a write of this member must
+// know it as a holder, or might remove an expired object that it has renewed.
 void area_holders::name_self() {
-    if (initial_sync_.awaits() || durability_.disk_full()) return;
+    bool has_written = history_.last_operation().counter > 0;
+    if ((initial_sync_.awaits() && !has_written) || durability_.disk_full()) return;
     bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);
     bool holds = options_.is_partial() && !leaves_;
     if (named == holds) return;

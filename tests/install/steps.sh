@@ -88,7 +88,7 @@ only_own_names() {
     [[ -z $engine ]] || die "$1 exports the engine: $(head -n 20 <<<"$engine")"
 }
 
-# find_package takes the versions whose SONAME is the same, if they are not older than what is asked for.
+# find_package takes every version that is not older than what is asked for.
 check_versions() {
     local version takes
     mkdir "$scratch/version"

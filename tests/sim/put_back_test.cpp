@@ -8,9 +8,9 @@ namespace weft::sim {
 namespace {
 
 // The office makes `lost` changes that only its peer gets, and is rolled back. It sells 3 times 100 while the
-// peer is off. Then the fork heals, and the sales are written again.
-struct healed_office : archiving_office {
-    healed_office(int lost, bool archives_fork) : peer(join("peer", "hub")) {
+// peer is off. When the fork heals, the sales are written again.
+struct forked_office : archiving_office {
+    forked_office(int lost, bool archives_fork) : peer(join("peer", "hub")) {
         add_to(hub, "other");
         run_ms(15'000);
         archive_options archive = std::exchange(hub.options().archive, {});
@@ -31,6 +31,8 @@ struct healed_office : archiving_office {
         during_fork = now();
         peer.set_archive(store.environment());
         if (!archives_fork) peer.options().archive = archive;
+    }
+    void heal() {
         start(peer);
         wait_until([&] { return count_of(peer, "sold") == 300; }, 120'000);
         run_ms(30'000);
@@ -48,7 +50,8 @@ BOOST_AUTO_TEST_SUITE(put_back_offices)
 BOOST_AUTO_TEST_CASE(a_restore_after_a_fork_counts_each_change_once) {
     for (int lost : {1, 2, 3, 8}) {
         BOOST_TEST_INFO_SCOPE(lost << " changes were lost");
-        healed_office s(lost, true);
+        forked_office s(lost, true);
+        s.heal();
         std::string later = s.now();
         add_to(s.hub, "later");
         s.run_ms(5'000);
@@ -64,7 +67,8 @@ BOOST_AUTO_TEST_CASE(a_restore_after_a_fork_counts_each_change_once) {
 BOOST_AUTO_TEST_CASE(a_time_between_a_fork_and_its_healing_has_each_change_once) {
     for (bool archives_fork : {true, false}) {
         BOOST_TEST_INFO_SCOPE("the void runs are archived: " << archives_fork);
-        healed_office s(3, archives_fork);
+        forked_office s(3, archives_fork);
+        s.heal();
         BOOST_TEST(count_of(s.restored({.when = {s.during_fork}}), "sold") == 300);
         for (host* at : {&s.hub, &s.peer}) {
             add_to(*at, "sold", 7);
@@ -77,6 +81,69 @@ BOOST_AUTO_TEST_CASE(a_time_between_a_fork_and_its_healing_has_each_change_once)
             s.run_ms(5'000);
         }
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_of_the_void_side_is_not_the_base_of_later_moments) {
+    for (int lost : {2, 3, 6, 8}) {
+        for (bool archives_fork : {true, false}) {
+            BOOST_TEST_INFO_SCOPE(lost << " lost; the void runs are archived: " << archives_fork);
+            forked_office s(lost, archives_fork);
+            must_be(s.backup(s.hub, {.name = "during"}));
+            s.heal();
+            must_be(s.backup(s.hub, {.kind = backup_kind::full}));
+            host& latest = s.restored({});
+            BOOST_TEST(count_of(latest, "sold") == 300);
+            BOOST_TEST(count_of(latest, "other") == 1 + lost);
+            BOOST_TEST(count_of(s.restored({.when = {"during"}}), "other") == 1);
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(without_a_later_backup_one_of_the_void_side_is_refused_as_a_base) {
+    forked_office s(2, false);
+    must_be(s.backup(s.hub, {.name = "during"}));
+    s.heal();
+    for (const std::string& name : s.objects_at(backups_prefix)) {
+        if (name.find("during") == std::string::npos) s.store.objects.erase(name);
+    }
+    sim_directory into(fresh_facts(5));
+    auto done = s.restore_to(into, {});
+    BOOST_CHECK(!done && done.error().code == errc::dot_reused);
+}
+
+BOOST_AUTO_TEST_CASE(a_rejoin_reports_a_directory_that_has_forked) {
+    for (int lost : {1, 2, 8}) {
+        forked_office s(lost, false);
+        BOOST_REQUIRE(s.hub.stop());
+        s.start(s.peer);
+        s.hub.options().rejoin = true;
+        s.hub.options().join = {"sim:peer"};
+        s.start(s.hub);
+        s.wait_until([&] { return reported(s.hub, "rejoin.failed", "another history"); });
+        BOOST_TEST(!reported(s.hub, "rejoin.done"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_gateway_that_writes_before_its_area_has_come_counts_as_a_holder) {
+    archiving_office s;
+    host& gateway = s.gateway("gateway", "site:2");
+    for (int i = 0; i < 3'000; ++i)
+        must_be(s.hub->area("site:1").counter(to_hex(s.random().next())).increment());
+    s.network().slow("hub", "gateway", 2);
+    must_be(gateway->hold("site:1"));
+    must_be(gateway->area("site:1").transact([](transaction& t) {
+        (void)t.counter("n").increment();
+        (void)t.counter("n").expire_after(std::chrono::seconds(10));
+    }));
+    s.wait_until([&] { return s.count_in(s.hub, "site:1") == 1; });
+    s.network().cut("hub", "gateway");
+    s.cut("hub", "gateway");
+    BOOST_REQUIRE(!gateway->area("site:1").check_synced());
+    must_be(gateway->area("site:1").counter("n").expire_after(std::chrono::hours(1)));
+    s.run_ms(60'000);
+    s.network().heal_all();
+    s.run_ms(30'000);
+    BOOST_TEST(s.count_in(s.hub, "site:1") == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_restored_office_keeps_what_a_member_that_is_away_has_renewed) {
