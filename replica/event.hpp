@@ -38,11 +38,16 @@ struct link_down {
 struct log_synced { // answers sync_log
     log_index durable_end{};
 };
+struct log_rest { // what the log has behind some run
+    std::uint64_t bytes = 0;
+    log_index end{};
+};
 struct log_read { // answers read_log
     session_id session{};
     log_index first{};
     std::vector<shared_bytes> runs;
     bool for_check = false;
+    log_rest rest = {};
 };
 struct snapshot_written { // answers write_snapshot
     snapshot_info what;

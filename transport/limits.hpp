@@ -17,6 +17,8 @@ inline constexpr std::size_t kept_frames_max = 4'096; // whose pieces wait for t
 inline constexpr std::int64_t kept_pieces_ms_max = 86'400'000; // then they are dropped
 // For so long kept pieces do not give way to a frame that can wait.
 inline constexpr std::int64_t kept_pieces_ms_min = 60'000;
+// From this rate on a line is fast: its large frames do not wait for those on slow lines.
+inline constexpr std::uint64_t fast_line_bytes_per_s = 1U << 20U;
 
 // The send window. It bounds the data that is under way on one link.
 inline constexpr std::size_t window_bytes_min = 4U << 10U;

@@ -666,6 +666,15 @@ std::uint64_t wal::size_bytes() const {
     return segments_.empty() ? 0 : position() - segments_.front().start;
 }
 
+std::uint64_t wal::bytes_from(log_index first) const {
+    auto index = static_cast<std::uint64_t>(first);
+    if (index >= end_) return 0;
+    if (index < segments_.front().first) return size_bytes();
+    const segment& s = segments_[segment_of(index)];
+    auto past = std::ranges::upper_bound(s.places, index, {}, &place::index);
+    return position() - s.start - std::prev(past)->offset;
+}
+
 std::uint64_t wal::position() const {
     return segments_.empty() ? 0 : segments_.back().start + segments_.back().size;
 }

@@ -105,6 +105,7 @@ public:
     log_index durable_end() const override { return log_index{durable_end_}; }
     shared_end synced_end() const override { return synced_end_; }
     std::uint64_t size_bytes() const override;
+    [[nodiscard]] std::uint64_t bytes_from(log_index first) const override;
     result<void> close_clean() override;
 
 private:

@@ -10,16 +10,30 @@
 namespace weft {
 namespace {
 
+constexpr std::uint64_t tail_runs_summed_max = 8'192; // of more, a sample is taken
+
+// The runs behind the session's cursor. Of those on the disk it is not known which the peer has already.
+std::uint64_t unsent_run_bytes(const core& c, const session& s) {
+    const log_tail& tail = c.data.history.tail();
+    bool reads_disk = s.sending.cursor < tail.begin();
+    if (!s.sending.wanted || (reads_disk && s.sending.unread_end == log_index{}))
+        return c.data.history.lacked_by(s.known).bytes;
+    std::uint64_t out = reads_disk ? s.sending.unread_bytes : 0;
+    auto end = static_cast<std::uint64_t>(tail.end());
+    auto at = static_cast<std::uint64_t>(reads_disk ? std::max(s.sending.unread_end, tail.begin())
+                                                    : s.sending.cursor);
+    for (std::uint64_t step = 1 + (end - at) / tail_runs_summed_max; at < end; at += step) {
+        const logged_run& run = tail.at(log_index{at});
+        if (s.lacks({run.origin, run.end - 1}, c.data.ids.id())) out += step * run.size;
+    }
+    return out;
+}
+
 // A line with pieces counts what it was handed. Without one, all counts that the peer has not confirmed.
 std::uint64_t bytes_to_send(const core& c, const session& s, bool has_line) {
-    const history& kept = c.data.history;
-    if (s.state.serving && !s.known.covers(kept.floor()))
+    if (s.state.serving && !s.known.covers(c.data.history.floor()))
         return s.state.serving->size - std::min(s.state.serving->size, s.state.serve_next);
-    version_vector has = has_line ? s.known : s.their_applied;
-    for (const auto& e : kept.applied().above(has)) {
-        if (!s.wants(e.replica, c.data.ids.id())) has.advance(e.replica, e.counter);
-    }
-    return kept.lacked_by(has).bytes;
+    return unsent_run_bytes(c, s) + (has_line ? 0 : s.flow.sent_bytes - s.flow.acked_bytes);
 }
 
 } // namespace

@@ -24,7 +24,7 @@ struct area_channels::channel {
     std::optional<channel_close> closed;   // what this side said
     std::optional<error> lost;             // why it ended, if the core was not the one to close it
     std::size_t queued_bytes = 0;
-    std::size_t queued_data_frames = 0; // on a link with pieces
+    std::size_t queued_data_frames = 0; // on a link with pieces; they are not in `queued_bytes`
     std::uint64_t taken_bytes = 0;
 
     // The core may close the channel from inside a handler, so each call has its own copy.
@@ -51,8 +51,16 @@ public:
         of_->handlers = std::move(handlers);
         if (auto all = all_.lock()) all->run_.post([of = of_] { of->deliver(); });
     }
-    void send(bytes body) override { queue(std::move(body), false); }
-    void send_data(bytes body) override { queue(std::move(body), true); }
+    void send(bytes body) override {
+        auto all = all_.lock();
+        if (all && !of_->closed && !of_->lost)
+            all->queue(of_->over, channel_data{of_->area, std::move(body)}, of_);
+    }
+    void send_data(std::vector<shared_bytes> body) override {
+        paced_line* line = carrier();
+        if (line == nullptr) return send_parts(std::move(body));
+        if (!of_->closed) all_.lock()->queue_data(*line, of_, std::move(body));
+    }
     paced_line* carrier() const override {
         auto all = all_.lock();
         return all && !of_->lost ? all->listener_.line(of_->over) : nullptr;
@@ -71,12 +79,6 @@ public:
     std::string peer() const override { return of_->url; }
 
 private:
-    void queue(bytes body, bool is_data) {
-        auto all = all_.lock();
-        if (all && !of_->closed && !of_->lost)
-            all->queue(of_->over, channel_data{of_->area, std::move(body)}, of_, is_data);
-    }
-
     std::weak_ptr<area_channels> all_;
     std::shared_ptr<channel> of_;
 };
@@ -159,8 +161,7 @@ void area_channels::take(session_id id, const channel_close& frame) {
 
 // ---- frames that go
 
-void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr<channel> of,
-                          bool is_data) {
+void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr<channel> of) {
     auto over = links_.find(id);
     if (over == links_.end()) return;
     std::size_t counted = 0;
@@ -177,26 +178,30 @@ void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr
     if (const auto* closes = std::get_if<channel_close>(&what)) {
         frame.what = queued_frame::kind::end;
         frame.area = closes->of.area;
-    } else if (is_data) {
-        frame.what = queued_frame::kind::data;
-        frame.area = of->area;
-        ++of->queued_data_frames;
     }
     if (of) {
-        frame.left = [weak = weak_from_this(), of, counted, is_data] {
-            if (auto self = weak.lock()) self->on_left(of, counted, is_data);
+        frame.left = [of, counted] {
+            of->queued_bytes -= counted;
+            of->taken_bytes += counted;
         };
     }
     line->send(std::move(frame));
 }
 
-void area_channels::on_left(const std::shared_ptr<channel>& of, std::size_t counted_bytes,
-                            bool is_data) {
-    of->queued_bytes -= counted_bytes;
-    of->taken_bytes += counted_bytes;
-    if (!is_data || --of->queued_data_frames > 0) return;
-    drained_.push_back(of);
-    pump_soon();
+// The body is the end of a channel_data, so it need not be copied.
+void area_channels::queue_data(paced_line& line, const std::shared_ptr<channel>& of,
+                               std::vector<shared_bytes> body) {
+    auto left = [weak = weak_from_this(), of, size = size_of_parts(body)] {
+        of->taken_bytes += limits::frame_header_bytes + size;
+        auto self = weak.lock();
+        if (--of->queued_data_frames > 0 || !self) return;
+        self->drained_.push_back(of);
+        self->pump_soon();
+    };
+    auto head = encode_area_in_parts({shared_bytes(encode_area_frame(channel_data{of->area, {}}))});
+    body.insert(body.begin(), head.begin(), head.end());
+    ++of->queued_data_frames;
+    line.send({std::move(body), queued_frame::kind::data, of->area, std::move(left)});
 }
 
 void area_channels::pump_soon() {

@@ -76,9 +76,9 @@ private:
     };
 
     [[nodiscard]] std::shared_ptr<channel> find(session_id id, const std::string& area) const;
-    void queue(session_id id, const area_frame& what, std::shared_ptr<channel> of,
-               bool is_data = false);
-    void on_left(const std::shared_ptr<channel>& of, std::size_t counted_bytes, bool is_data);
+    void queue(session_id id, const area_frame& what, std::shared_ptr<channel> of);
+    void queue_data(paced_line& line, const std::shared_ptr<channel>& of,
+                    std::vector<shared_bytes> body);
     void pump_soon();
     void close(channel& which);
     void pump(session_id id);

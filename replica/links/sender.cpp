@@ -126,6 +126,8 @@ void sender::on_log_read(const log_read& read) {
         at = next(at);
     }
     s->sending.cursor = at;
+    s->sending.unread_bytes = read.rest.bytes;
+    s->sending.unread_end = read.rest.end;
     send_runs(*s, batch, changes);
 }
 
@@ -162,7 +164,7 @@ void sender::send_runs(session& s, runs_message& batch, std::uint64_t changes) {
     // old release.
     if (s.beats.sent_formats != formats_.revision()) heartbeats_.send(s, 0);
     for (const shared_bytes& run : batch.runs) {
-        sessions_.hand_to_link(s, run.view.size());
+        sessions_.hand_to_link(s, run);
         s.flow.sent_bytes += run.view.size();
     }
     if (peer_entry* entry = sessions_.entry_of(s)) entry->traffic.changes_out += changes;

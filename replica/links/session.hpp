@@ -39,6 +39,8 @@ struct session_greeting {
     version_vector their_floor;     // what it holds only as state
 };
 
+using run_in_memory = std::pair<std::uintptr_t, std::size_t>; // its address and its size
+
 // The bytes that went over the link, and those that are on their way. Of `sessions`.
 struct session_flow {
     std::uint64_t sent_bytes = 0;    // of runs
@@ -46,6 +48,7 @@ struct session_flow {
     std::uint64_t taken_bytes = 0;   // of runs that came
     std::uint64_t saved_bytes = 0;   // by the compression of runs, in both directions
     std::size_t undrained_bytes = 0; // sent since the link was last drained
+    std::vector<run_in_memory> shared_runs; // the large ones of these, on a link with pieces
     // When the peer last took or confirmed outstanding bytes, or had none outstanding.
     instant moved;
     instant last_run_at; // when a run last came
@@ -67,6 +70,8 @@ struct session_sending {
     std::optional<replica_id> passed_over; // the first id of which a run was withheld from the peer
     bool reading = false;                  // a read_log is under way
     log_index read_from{};                 // the cursor when that read began
+    std::uint64_t unread_bytes = 0;        // of the log behind the last read, up to:
+    log_index unread_end{};
 };
 
 // Whether the two sides have one history. Of `forks`.

@@ -9,7 +9,8 @@ namespace {
 
 // Runs handed to a link before it is drained: enough to keep it busy, too little to be a queue.
 constexpr std::size_t link_bytes_max = 4 * limits::batch_bytes_target;
-constexpr std::int64_t backlog_lasts_ms = 3'000; // longer than a piece takes on the thinnest line
+// A silent link ends before another is asked, so that the other goes on with its pieces.
+constexpr std::int64_t backlog_lasts_ms = limits::silence_ms_max + limits::heartbeat_ms;
 
 } // namespace
 
@@ -21,7 +22,7 @@ std::optional<session> sessions::remove(session_id id) {
     auto gone = all_.extract(id);
     if (gone.empty()) return std::nullopt;
     session& s = gone.mapped();
-    sending_bytes_ -= s.flow.undrained_bytes;
+    release_undrained(s);
     vector_bytes_ -= s.counted_bytes;
     return std::move(s);
 }
@@ -78,6 +79,28 @@ void sessions::hand_to_link(session& s, std::size_t size) {
     sending_bytes_ += size;
 }
 
+void sessions::hand_to_link(session& s, const shared_bytes& run) {
+    hand_to_link(s, run.view.size());
+    if ((s.greeting.features & feature_pieces) == 0 || run.view.size() < limits::batch_bytes_target)
+        return;
+    s.flow.shared_runs.emplace_back(reinterpret_cast<std::uintptr_t>(run.view.data()),
+                                    run.view.size());
+    auto& [kept, uses] = shared_runs_[s.flow.shared_runs.back()];
+    kept = run;
+    if (uses++ > 0) sending_bytes_ -= run.view.size();
+}
+
+void sessions::release_undrained(session& s) {
+    for (const run_in_memory& run : std::exchange(s.flow.shared_runs, {})) {
+        if (--shared_runs_.at(run).second > 0) {
+            sending_bytes_ += run.second;
+        } else {
+            shared_runs_.erase(run);
+        }
+    }
+    sending_bytes_ -= std::exchange(s.flow.undrained_bytes, 0);
+}
+
 // Whether the peer has yet to take or confirm something. On a full disk runs are not sent yet.
 bool sessions::owes(const session& s) const {
     return !durability_.disk_full() &&
@@ -128,7 +151,7 @@ void sessions::count_came(session_id id, std::size_t frame_bytes, instant when) 
 }
 
 void sessions::count_line(session_id id, std::optional<instant> confirmed_at,
-                          std::optional<instant> peer_backlog_at) {
+                          std::optional<instant> peer_backlog_at, bool is_fast) {
     session* s = find(id);
     if (s == nullptr) return;
     if (confirmed_at) {
@@ -137,7 +160,8 @@ void sessions::count_line(session_id id, std::optional<instant> confirmed_at,
     }
     if (!peer_backlog_at) return;
     s->flow.moved = std::max(s->flow.moved, *peer_backlog_at); // its Ack may wait there
-    s->flow.backlog_until = peer_backlog_at->after_ms(backlog_lasts_ms);
+    s->flow.backlog_until =
+        peer_backlog_at->after_ms(is_fast ? limits::repair_ms : backlog_lasts_ms);
 }
 
 void sessions::count_drained(session_id id, instant when) {
@@ -147,7 +171,7 @@ void sessions::count_drained(session_id id, instant when) {
     s->flow.moved = when;
     if (s->state.serving && s->state.serve_next < s->state.serving->size)
         s->state.last_served_at = when;
-    sending_bytes_ -= std::exchange(s->flow.undrained_bytes, 0);
+    release_undrained(*s);
 }
 
 bool sessions::waits_for_room() const {

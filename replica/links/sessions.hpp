@@ -52,6 +52,8 @@ public:
     // within the peer's credit.
     [[nodiscard]] std::size_t room(const session& s) const;
     void hand_to_link(session& s, std::size_t size);
+    // A large run that waits for several thin lines is in memory once, and counts once.
+    void hand_to_link(session& s, const shared_bytes& run);
     // Whether the link takes nothing of what was sent, or the peer confirms nothing. A slow link that takes
     // something is not stalled, nor one over which nothing is to be sent.
     [[nodiscard]] bool stalled(const session& s) const;
@@ -70,7 +72,7 @@ public:
     void count_came(session_id id, std::size_t frame_bytes, instant when);
     // As in paced_line. A session that waits for its turn on a line that moves is not stalled.
     void count_line(session_id id, std::optional<instant> confirmed_at,
-                    std::optional<instant> peer_backlog_at);
+                    std::optional<instant> peer_backlog_at, bool is_fast);
     // The session's link has sent everything. If waits_for_room() then, call core::step with `woken`.
     void count_drained(session_id id, instant when);
     [[nodiscard]] bool waits_for_room() const;
@@ -85,6 +87,7 @@ public:
 
 private:
     [[nodiscard]] bool owes(const session& s) const;
+    void release_undrained(session& s);
 
     const replica_options& options_;
     step_context& step_;
@@ -94,6 +97,8 @@ private:
 
     std::map<session_id, session> all_;
     std::size_t sending_bytes_ = 0;
+    // How often each waits. Until then its memory is kept, so that no other run gets its address.
+    std::map<run_in_memory, std::pair<shared_bytes, std::size_t>> shared_runs_;
     std::size_t vector_bytes_ = 0;
 };
 

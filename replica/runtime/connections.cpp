@@ -50,9 +50,10 @@ paced_line* connections::open_link::line() const {
     return channel != nullptr ? channel->carrier() : own_line.get();
 }
 
-// What other areas have waiting counts in their channels.
+// Data on a line with pieces is left out: sessions keep it within the budget.
 std::size_t connections::open_link::queued_bytes() const {
-    return wire->queued_bytes() + (own_line ? own_line->waiting_bytes("") : 0);
+    std::size_t all = wire->queued_bytes();
+    return own_line ? all - std::min(all, own_line->queued_data_bytes_max()) : all;
 }
 
 connections::connections(std::size_t buffer_bytes_max) : buffer_bytes_max_(buffer_bytes_max) {}
@@ -196,15 +197,15 @@ void connections::send_frame(session_id id, open_link& over, const message& what
                                                                     : queued_frame::kind::control});
     }
     const auto* runs = std::get_if<runs_message>(&what);
-    if (over.channel == nullptr && runs != nullptr &&
-        size_of_parts(runs->runs) >= uncopied_bytes_min) {
-        std::vector<shared_bytes> parts = encode_in_parts(*runs);
+    bool is_for_channel = over.channel != nullptr && is_data;
+    if (is_for_channel || (runs != nullptr && size_of_parts(runs->runs) >= uncopied_bytes_min)) {
+        std::vector<shared_bytes> parts = parts_of_message(what);
         counted.bytes += limits::frame_header_bytes + size_of_parts(parts);
+        if (is_for_channel) return over.channel->send_data(std::move(parts));
         return over.wire->send_parts(std::move(parts));
     }
     bytes body = encode_message(what);
     counted.bytes += limits::frame_header_bytes + body.size();
-    if (over.channel != nullptr && is_data) return over.channel->send_data(std::move(body));
     over.wire->send(std::move(body));
 }
 
@@ -262,13 +263,19 @@ void connections::report_to(core& decisions, instant now) {
         for (const auto& [id, one] : links_)
             decisions.links.sessions.count_taken(id, one.wire->taken_bytes(), now);
         if (lines_) lines_->store.drop_expired(now);
+        if (lines_ && lines_->store.take_was_full()) {
+            decisions.basics.step.report_rate_limited(
+                severity::warning, "link.pieces_wait", "large changes wait at their senders",
+                "others that arrive in pieces have used the memory for that. --buffer-bytes-max "
+                "raises it");
+        }
     }
     if (now >= next_line_poll_) {
         next_line_poll_ = now.after_ms(line_poll_ms);
         for (const auto& [id, one] : links_) {
             if (const paced_line* line = one.line())
-                decisions.links.sessions.count_line(id, line->confirmed_at(),
-                                                    line->peer_backlog_at());
+                decisions.links.sessions.count_line(
+                    id, line->confirmed_at(), line->peer_backlog_at(), line->is_fast_for_peer());
         }
     }
     for (const auto& [id, size] : std::exchange(heard_, {}))

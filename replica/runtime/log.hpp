@@ -61,6 +61,8 @@ public:
     using shared_end = std::shared_ptr<const std::atomic<log_index>>;
     [[nodiscard]] virtual shared_end synced_end() const { return {}; }
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
+    // About how many bytes the runs from that index on take.
+    [[nodiscard]] virtual std::uint64_t bytes_from(log_index) const { return size_bytes(); }
 
     // A clean stop: syncs and writes the end mark. Nothing may be appended after.
     [[nodiscard]] virtual result<void> close_clean() = 0;

@@ -13,7 +13,9 @@ void storage_effects::perform(read_log& what) {
     log_index first = std::max(what.first, parts_.log->seek(what.known));
     auto runs = parts_.log->read(first, what.bytes_max);
     if (runs) {
-        driver_.post(log_read{what.session, first, std::move(*runs), what.for_check});
+        log_index behind{static_cast<std::uint64_t>(first) + runs->size()};
+        log_rest rest{parts_.log->bytes_from(behind), parts_.log->end()};
+        driver_.post(log_read{what.session, first, std::move(*runs), what.for_check, rest});
     } else {
         driver_.fatal(runs.error());
     }

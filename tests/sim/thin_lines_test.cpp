@@ -156,8 +156,9 @@ BOOST_AUTO_TEST_CASE(another_member_goes_on_with_the_pieces_of_a_run) {
     s.run_ms(20'000);
     BOOST_REQUIRE(s.has(other, "", "large"));
     BOOST_TEST(s.sent_by["other"] < 40'000U, "it does not come twice");
-    s.office.kill(false);
-    BOOST_TEST(s.ms_until(s.gateway, "", "large") < 9'000);
+    s.cut("office", "gateway"); // the line falls silent
+    s.ms_until(s.gateway, "", "large");
+    BOOST_TEST(s.sent_by["other"] < 170'000U);
 }
 
 // One chunk of a state takes longer than the line lasts, and than a transfer may stall.
@@ -208,6 +209,8 @@ BOOST_AUTO_TEST_CASE(the_priority_and_the_rate_of_one_end_hold_in_both_direction
         s.put(from, "alarms", "photo", 200'000);
         std::int64_t ms = s.ms_until(to, "alarms", "photo");
         BOOST_TEST(ms < 11'800);
+        BOOST_TEST(from->status()->links.at(0).bytes_per_s == 19'500.0,
+                   boost::test_tools::tolerance(0.1));
         ms += s.ms_until(to, "readings", "large");
         BOOST_TEST(ms < 33'000);
         BOOST_TEST(s.sent_by[from.name()] < 20 * static_cast<std::size_t>(ms) + 5'000);
@@ -228,6 +231,60 @@ BOOST_AUTO_TEST_CASE(the_status_says_what_waits_in_all_areas_and_for_how_long) {
     s.run_ms(6'000);
     BOOST_TEST(link().waiting_bytes == 0U);
     BOOST_TEST((s.has(s.office, "", "large") && s.has(s.office, "site", "99")));
+}
+
+BOOST_AUTO_TEST_CASE(the_status_knows_a_backlog_of_mixed_sizes_in_memory_and_on_the_disk) {
+    for (bool restarts : {false, true}) {
+        thin_line s(50, 50);
+        s.gateway.options().snapshot_log_bytes = 1'000'000;
+        s.link();
+        BOOST_REQUIRE(s.office.stop());
+        for (int i = 0; i < 1'140; ++i, s.run_ms(5))
+            s.put(s.gateway, "", std::to_string(i), i < 40 ? 100'000 : 1);
+        if (restarts) BOOST_REQUIRE(s.gateway.stop());
+        if (restarts) s.start(s.gateway);
+        s.start(s.office);
+        s.run_ms(15'000);
+        std::int64_t stated_ms = s.gateway->status()->links.at(0).remaining_ms.value();
+        BOOST_TEST(std::abs(s.ms_until(s.office, "", "1139") - stated_ms) < 5'000);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(large_changes_on_thin_lines_do_not_hold_up_a_fast_member) {
+    for (std::string area : {"", "site"}) {
+        thin_line s(100'000, 1);
+        s.office.options().buffer_bytes_max = limits::buffer_bytes_min;
+        std::vector<host*> far(8);
+        for (host*& one : far) one = &s.add("far" + std::to_string(s.all().size()), {"office"});
+        s.link({area});
+        for (host* one : far) {
+            s.network().slow("office", one->name(), 20);
+            s.network().slow(one->name(), "office", 20);
+        }
+        s.put(s.office, area, "large", 4'000'000);
+        for (host* one : std::span(far).first(3)) s.put(*one, area, one->name(), 4'000'000);
+        s.run_ms(3'000);
+        s.put(s.office, area, "small", 1);
+        BOOST_TEST(s.ms_until(s.gateway, area, "small") <= 100);
+        s.put(s.gateway, area, "up", 4'000'000);
+        BOOST_TEST(s.ms_until(s.office, area, "up") <= 1'000);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_primary_is_elected_and_stays_while_a_large_value_passes) {
+    thin_line s(50, 50);
+    s.gateway.options().join = std::exchange(s.gateway.options().peers, {});
+    s.link({"site"});
+    s.put(s.office, "site", "down", 2'000'000);
+    s.put(s.gateway, "site", "up", 2'000'000);
+    s.office->enable_primary({}, false, [](const auto& how) {
+        BOOST_CHECK_MESSAGE(how, (how ? "" : how.error().detail));
+    });
+    s.wait_until([&] { return s.office->primary().here; }, 15'000);
+    std::uint64_t token = s.office->primary().token;
+    s.put(s.office, "", "down", 1'000'000);
+    s.ms_until(s.gateway, "", "down");
+    BOOST_TEST((s.office->primary().here && s.office->primary().token == token));
 }
 
 BOOST_AUTO_TEST_CASE(a_catch_up_fills_a_fast_and_long_line) {

@@ -31,7 +31,11 @@ struct two_ends {
     }
     // Carries frames from a to b at 10 KB/s, and answers at once, until so many bytes or all have passed.
     void carry(std::size_t bytes_max = SIZE_MAX) {
-        for (std::size_t passed = 0; !a.sent.empty() && passed < bytes_max;) {
+        for (std::size_t passed = 0; passed < bytes_max;) {
+            // The pace makes pauses. A sender that waits for room probes after a longer one.
+            for (int ms = 0; a.sent.empty() && ms < 400; ms += 10)
+                all.run_until(all.now().after_ms(10));
+            if (a.sent.empty()) return;
             bytes body = std::move(a.sent.front());
             a.sent.pop_front();
             passed += body.size();
@@ -110,8 +114,8 @@ BOOST_AUTO_TEST_CASE(a_frame_waits_for_room_and_kept_pieces_give_way_after_a_min
     s.carry();
     BOOST_TEST(s.arrived.size() == 1U);
     BOOST_TEST(s.b.context.store.reserved_bytes() == 400'000U);
-    s.all.run_until(s.all.now().after_ms(limits::kept_pieces_ms_min));
-    s.carry();
+    for (instant end = s.all.now().after_ms(2 * limits::kept_pieces_ms_min); s.all.now() < end;)
+        s.carry();
     BOOST_TEST(s.arrived.size() == 2U);
     BOOST_TEST(s.b.context.store.reserved_bytes() == 0U);
 }

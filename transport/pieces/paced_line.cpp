@@ -107,7 +107,7 @@ void paced_line::write(std::vector<shared_bytes> body, instant now) {
         wire_.send_parts(std::move(body));
     }
     on_sent_(size);
-    window_.on_sent(size, now);
+    window_.on_sent(size, !sender_.empty(), now);
     if (window_.wants_probe()) probe(now);
     pace(size, now);
 }
@@ -129,7 +129,9 @@ void paced_line::pace(std::size_t size, instant now) {
 void paced_line::probe(instant now) {
     probed_at_ = now;
     window_.on_probe(!sender_.empty(), now);
-    send_urgent(encode_piece_frame(line_probe{!sender_.empty()}));
+    bool is_fast = window_.is_fast() &&
+                   (rate_bytes_per_s_ == 0 || rate_bytes_per_s_ >= limits::fast_line_bytes_per_s);
+    send_urgent(encode_piece_frame(line_probe{!sender_.empty(), is_fast}));
     gauge_->waiting_bytes = sender_.waiting_bytes() + window_.under_way_bytes();
 }
 
@@ -155,6 +157,7 @@ result<std::optional<shared_bytes>> paced_line::take(const piece_frame& frame, i
     } else if (const auto* cancel = std::get_if<frame_cancel>(&frame)) {
         receiver_.cancel(cancel->id);
     } else if (const auto* asked = std::get_if<line_probe>(&frame)) {
+        is_fast_for_peer_ = asked->is_fast;
         if (asked->has_backlog) peer_backlog_at_ = now;
         send_urgent(encode_piece_frame(line_receipt{static_cast<std::uint32_t>(now.ns / 1'000)}));
     } else if (const auto* receipt = std::get_if<line_receipt>(&frame)) {
@@ -168,7 +171,8 @@ result<std::optional<shared_bytes>> paced_line::take(const piece_frame& frame, i
     } else if (const auto* first = std::get_if<line_priority>(&frame)) {
         sender_.prefer(first->area);
     }
-    for (const frame_grant& one : receiver_.grant(now)) send_urgent(encode_piece_frame(one));
+    for (const frame_grant& one : receiver_.grant(is_fast_for_peer_, now))
+        send_urgent(encode_piece_frame(one));
     pump();
     return std::nullopt;
 }

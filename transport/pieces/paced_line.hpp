@@ -55,6 +55,10 @@ public:
     [[nodiscard]] std::size_t waiting_bytes(const std::string& area) const {
         return sender_.waiting_bytes(area);
     }
+    // So much of the link's own queue may be frames that took their turn.
+    [[nodiscard]] std::size_t queued_data_bytes_max() const { return window_.under_way_bytes(); }
+    // What the peer's newest probe says of its direction.
+    [[nodiscard]] bool is_fast_for_peer() const { return is_fast_for_peer_; }
     // When the peer last confirmed data, and when it last showed that more data waits there.
     [[nodiscard]] std::optional<instant> confirmed_at() const { return confirmed_at_; }
     [[nodiscard]] std::optional<instant> peer_backlog_at() const { return peer_backlog_at_; }
@@ -83,6 +87,7 @@ private:
     bool stated_rate_ = false;
     std::set<std::string> unstated_first_;
     instant probed_at_;
+    bool is_fast_for_peer_ = false;
     std::optional<instant> confirmed_at_;
     std::optional<instant> peer_backlog_at_;
 };
@@ -90,8 +95,8 @@ private:
 // A link inside another one: the channel of an area.
 class inner_link : public link {
 public:
-    // As `send`, for runs and states. Other frames may pass them.
-    virtual void send_data(bytes body) = 0;
+    // As `send_parts`, for runs and states. Other frames may pass them.
+    virtual void send_data(std::vector<shared_bytes> body) = 0;
     // The line that carries it; null if that link has no pieces, or has ended.
     [[nodiscard]] virtual paced_line* carrier() const = 0;
 };

@@ -32,7 +32,9 @@ struct piece_frame_writer {
         out.raw(what.content);
     }
     void operator()(const frame_cancel& what) const { out.u32(what.id); }
-    void operator()(const line_probe& what) const { out.u8(what.has_backlog ? 1 : 0); }
+    void operator()(const line_probe& what) const {
+        out.u8(static_cast<std::uint8_t>((what.has_backlog ? 1U : 0U) | (what.is_fast ? 2U : 0U)));
+    }
     void operator()(const line_receipt& what) const { out.u32(what.clock_us); }
     void operator()(const line_rate& what) const { out.varint(what.bytes_per_s); }
     void operator()(const line_priority& what) const { out.text(what.area); }
@@ -43,6 +45,11 @@ frame_name read_frame_name(byte_reader& in) {
     std::uint64_t size = in.varint();
     if (size == 0 || size > limits::frame_bytes_max) in.reject("invalid size of a frame");
     return {hash, static_cast<std::size_t>(size)};
+}
+
+line_probe read_line_probe(byte_reader& in) {
+    std::uint8_t flags = in.u8();
+    return {(flags & 1U) != 0, (flags & 2U) != 0};
 }
 
 line_rate read_line_rate(byte_reader& in) {
@@ -86,7 +93,7 @@ result<piece_frame> decode_piece_frame(byte_view body) {
         case 2: out = frame_grant{in.u32(), in.varint()}; break;
         case 3: out = frame_piece{in.u32(), in.varint(), in.raw(in.left())}; break;
         case 4: out = frame_cancel{in.u32()}; break;
-        case 5: out = line_probe{in.u8() != 0}; break;
+        case 5: out = read_line_probe(in); break;
         case 6: out = line_receipt{in.u32()}; break;
         case 7: out = read_line_rate(in); break;
         case 8: out = line_priority{std::string(in.text(limits::name_bytes_max))}; break;

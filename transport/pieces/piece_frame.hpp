@@ -41,6 +41,7 @@ struct frame_cancel {
 // Each probe is answered at once, by one receipt.
 struct line_probe {
     bool has_backlog = false; // more waits at the sender
+    bool is_fast = false;     // the line, in this direction
 };
 struct line_receipt {
     std::uint32_t clock_us = 0; // the receiver's monotonic clock, which wraps

@@ -23,12 +23,12 @@ result<void> piece_receiver::begin(const frame_begin& what, instant now) {
     return {};
 }
 
-std::vector<frame_grant> piece_receiver::grant(instant now) {
+std::vector<frame_grant> piece_receiver::grant(bool is_fast, instant now) {
     heard_at_ = now;
     std::vector<frame_grant> out;
     for (auto& [id, frame] : open_) {
         if (frame.content) continue;
-        frame.content = store_.admit({frame.name, true}, now);
+        frame.content = store_.admit({frame.name, true}, now, is_fast);
         if (frame.content) out.push_back({id, frame.content->size()});
     }
     return out;

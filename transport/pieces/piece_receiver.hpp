@@ -20,7 +20,7 @@ public:
 
     [[nodiscard]] result<void> begin(const frame_begin& what, instant now);
     // Admits the frames that wait, as far as there is room now.
-    [[nodiscard]] std::vector<frame_grant> grant(instant now);
+    [[nodiscard]] std::vector<frame_grant> grant(bool is_fast, instant now);
     // The frame, if this was its last piece and its hash is right.
     [[nodiscard]] result<std::optional<shared_bytes>> take(const frame_piece& piece, instant now);
     void cancel(std::uint32_t id);

@@ -6,16 +6,18 @@
 
 namespace weft {
 
-std::optional<bytes> piece_store::admit(const frame_begin& what, instant now) {
+std::optional<bytes> piece_store::admit(const frame_begin& what, instant now, bool is_fast) {
     if (what.asks && kept_.contains(what.name))
         return std::move(kept_.extract(what.name).mapped().content);
-    // A frame that is larger than its half waits until little else is reserved.
+    // A frame that is larger than its part waits until little else is reserved.
     std::size_t size = what.name.size;
-    std::size_t most =
-        what.asks ? std::clamp(size + bytes_max_ / 8, bytes_max_ / 2, bytes_max_) : bytes_max_;
+    std::size_t most = what.asks ? std::clamp(size + bytes_max_ / 8,
+                                              bytes_max_ / 4 * (is_fast ? 3 : 2), bytes_max_)
+                                 : bytes_max_;
     while (reserved_ + size > most) {
-        if (!drop_oldest(what.asks ? now.after_ms(-limits::kept_pieces_ms_min) : now))
-            return std::nullopt;
+        if (drop_oldest(what.asks ? now.after_ms(-limits::kept_pieces_ms_min) : now)) continue;
+        was_full_ = was_full_ || !is_fast;
+        return std::nullopt;
     }
     reserved_ += size;
     bytes out;

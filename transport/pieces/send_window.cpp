@@ -9,6 +9,7 @@ constexpr double window_growth_max = 4;   // in one round trip
 constexpr double window_halving_s = 0.25; // and two round trips, while it is not used
 constexpr double drain_pause_s = 5;       // and twenty round trips
 constexpr double rate_memory_s = 3;
+constexpr double local_round_trip_s = 0.01;
 constexpr double pace_gain = 1.25; // so that the window stays the limit
 
 double seconds_between(instant earlier, instant later) {
@@ -32,7 +33,8 @@ bool send_window::is_open(instant now) {
     return !drains_ && sent_ - confirmed_ < size_;
 }
 
-void send_window::on_sent(std::size_t size, instant now) {
+void send_window::on_sent(std::size_t size, bool has_backlog, instant now) {
+    is_continued_ = is_continued_ && has_backlog;
     if (sent_ == probed_) unprobed_since_ = now;
     sent_ += size;
 }
@@ -56,7 +58,9 @@ void send_window::on_probe(bool has_backlog, instant now) {
     }
     instant first_at = sent_ == probed_ ? now : unprobed_since_;
     probes_.push_back({now, sent_, sent_ - confirmed_, first_at,
-                       probes_.empty() ? first_at : probes_.front().first_at, has_backlog});
+                       probes_.empty() ? first_at : probes_.front().first_at, has_backlog,
+                       is_continued_});
+    if (sent_ > probed_) is_continued_ = has_backlog;
     probed_ = sent_;
 }
 
@@ -70,10 +74,9 @@ void send_window::on_receipt(std::uint32_t peer_clock_us, instant now) {
     double waited_s = queued_s(answered, peer_clock_us);
     if (answered.end > confirmed_) {
         resize(answered, waited_s, now);
-        if (answered.has_backlog) measure_rate(answered, now);
+        measure_rate(answered, now);
     }
     confirmed_ = answered.end;
-    receipt_at_ = now;
 }
 
 // The round trip bounds the error of clocks that drift apart.
@@ -116,9 +119,13 @@ void send_window::resize(const probe& answered, double waited_s, instant now) {
 }
 
 void send_window::measure_rate(const probe& answered, instant now) {
-    double took_s = seconds_between(std::max(receipt_at_, answered.first_at), now);
-    // Its data began to trickle out long before the backlog.
-    if (took_s > round_trip_s_ + rate_memory_s) return;
+    // A pause that the pace has caused counts; one in which nothing waited does not.
+    double took_s = seconds_between(
+        answered.is_continued ? measured_at_ : std::max(measured_at_, answered.first_at), now);
+    measured_at_ = now;
+    bool has_trickled = took_s > round_trip_s_ + rate_memory_s ||
+                        answered.end - confirmed_ < limits::piece_bytes_min / 2;
+    if (!answered.has_backlog || has_trickled) return;
     double kept = rate_memory_s / (rate_memory_s + took_s);
     delivered_bytes_ = kept * delivered_bytes_ + static_cast<double>(answered.end - confirmed_);
     delivering_s_ = kept * delivering_s_ + took_s;
@@ -130,6 +137,11 @@ std::size_t send_window::piece_bytes() const {
 
 double send_window::delivered_bytes_per_s() const {
     return delivering_s_ > 0 ? delivered_bytes_ / delivering_s_ : 0;
+}
+
+bool send_window::is_fast() const {
+    return delivered_bytes_per_s() >= limits::fast_line_bytes_per_s ||
+           (delivering_s_ < 1 && lowest_round_trip_s_.value_or(1) < local_round_trip_s);
 }
 
 } // namespace weft

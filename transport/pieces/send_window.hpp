@@ -21,7 +21,7 @@ class send_window {
 public:
     // Whether more data may be sent.
     [[nodiscard]] bool is_open(instant now);
-    void on_sent(std::size_t size, instant now);
+    void on_sent(std::size_t size, bool has_backlog, instant now);
     // How fast data may be sent; 0 for as fast as the window allows.
     [[nodiscard]] double pace_bytes_per_s(instant now) const;
     // Whether a probe must be sent now.
@@ -38,6 +38,8 @@ public:
     [[nodiscard]] std::uint64_t under_way_bytes() const { return probed_ - confirmed_; }
     // Over the last seconds in which data waited for the line; 0 if none ever did.
     [[nodiscard]] double delivered_bytes_per_s() const;
+    // By that rate. Until it was measured for a second, a line in a local network counts as fast.
+    [[nodiscard]] bool is_fast() const;
 
 private:
     struct probe {
@@ -47,6 +49,7 @@ private:
         instant first_at;              // when the data since the previous probe began
         instant oldest_at;             // when the unconfirmed data began
         bool has_backlog = false;
+        bool is_continued = false; // data has waited ever since the previous probe
     };
 
     [[nodiscard]] double queued_s(const probe& answered, std::uint32_t peer_clock_us);
@@ -71,7 +74,8 @@ private:
     double smoothed_round_trip_s_ = 0;
     std::optional<double> lowest_round_trip_s_;
 
-    instant receipt_at_;
+    instant measured_at_; // the last receipt that confirmed data
+    bool is_continued_ = false;
     double delivered_bytes_ = 0; // this and the time fade together
     double delivering_s_ = 0;
 };
