@@ -81,12 +81,12 @@ result<void> past::open(reader& into, replica_id origin, shared_bytes run) {
     if (!known && applied_.size() >= limits::vector_entries_max) return fail(too_many_origins());
     // A state that ends inside a run has the hash of that run.
     run_hash last = header.first == next ? header.previous : hash_of(run.view);
-    if (!holds || last != (known ? origin_of(origin).last : run_hash{}) ||
-        is_known_void(image_.objects, header, run.view)) {
+    if (!holds || last != (known ? origin_of(origin).last : run_hash{})) {
         return fail(errc::dot_reused, "the run at " + to_string(dot{header.origin, header.first}) +
                                           " does not continue the state before it: two histories "
                                           "under one replica id");
     }
+    if (auto valid = check_not_void(image_.objects, header, run.view); !valid) return valid;
     into = {std::move(run), std::move(*decoded), 0};
     while (into.run->changes[into.next].end <= next) ++into.next;
     return {};

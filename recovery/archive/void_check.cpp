@@ -51,13 +51,15 @@ result<bool> may_have(const void_span& span, const past::run_source& runs,
 
 } // namespace
 
-bool is_known_void(const keyspace& state, const run_header& header, byte_view run) {
+result<void> check_not_void(const keyspace& state, const run_header& header, byte_view run) {
     auto names_it = [&](const void_span& one) {
         return one.first <= header.first && header.first <= one.last &&
                (one.hash == run_hash{} || one.hash == hash_of(run));
     };
-    return is_void(state, header.origin, run) ||
-           std::ranges::any_of(void_spans_of(state, header.origin), names_it);
+    if (is_void(state, header.origin, run) ||
+        std::ranges::any_of(void_spans_of(state, header.origin), names_it))
+        return fail(has_void_changes({.origin = header.origin, .first = header.first}));
+    return {};
 }
 
 result<void> check_no_void_runs(const state_image& built, const version_vector& applied,

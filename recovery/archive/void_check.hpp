@@ -8,8 +8,9 @@
 // takes both would count them twice.
 namespace weft {
 
-// Whether the state's notes on forks say that this run, which it lacks, is void.
-[[nodiscard]] bool is_known_void(const keyspace& state, const run_header& header, byte_view run);
+// dot_reused if the state's notes on forks say that this run, which it lacks, is void.
+[[nodiscard]] result<void> check_not_void(const keyspace& state, const run_header& header,
+                                          byte_view run);
 
 // dot_reused if `built` has taken a run from `runs` that its notes call void. Its header must still have the
 // counters of the state from which it was built.

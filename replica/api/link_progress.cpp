@@ -56,7 +56,8 @@ std::vector<link_progress> progress_of_links(driver& member) {
         return {};
     };
     if (!member.with_open_core(count) || links.empty()) return {};
-    for (const auto& area : member.ties().all->open_engines()) (void)area->with_open_core(count);
+    area_set& areas = *member.ties().all;
+    for (const auto& area : areas.open_engines()) (void)area->with_open_core(count);
     std::vector<link_progress> all;
     for (const auto& [name, link] : links) {
         const auto& [line, waiting_bytes] = link;

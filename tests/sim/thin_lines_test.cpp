@@ -1,5 +1,5 @@
 #include "tests/sanitized.hpp"
-#include "tests/sim/member_story.hpp"
+#include "tests/sim/story.hpp"
 #include "transport/message.hpp"
 #include "transport/pieces/piece_frame.hpp"
 
