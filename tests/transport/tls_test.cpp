@@ -34,10 +34,12 @@ tls_files secret_in(const std::string& file) {
 using maker = std::unique_ptr<transport> (*)(asio_loop&, std::shared_ptr<arrivals>,
                                              std::shared_ptr<tls_keys>, event_sink*);
 
+// NOLINTBEGIN(performance-unnecessary-value-param): it must be a `maker`
 std::unique_ptr<transport> ws_without_keys(asio_loop& run, std::shared_ptr<arrivals> arriving,
                                            std::shared_ptr<tls_keys> /*keys*/, event_sink* events) {
     return make_ws_transport(run, std::move(arriving), events);
 }
+// NOLINTEND(performance-unnecessary-value-param)
 
 class secured_rig final : public socket_rig {
 public:
@@ -314,7 +316,7 @@ BOOST_AUTO_TEST_CASE(files_are_read_as_people_save_them) {
     ours.issue(here / "one.pem", "berlin", -1, 1);
     ours.issue(here / "two.pem", "berlin", -1, 1);
     std::ofstream(here / "short") << "hunter2\n";
-    std::ofstream(here / "utf16", std::ios::binary) << "\xFF\xFEw\0e\0f\0t\0";
+    std::ofstream(here / "utf16", std::ios::binary) << std::string_view("\xFF\xFEw\0e\0f\0t\0", 10);
     struct wrong {
         tls_files files;
         const char* told;
