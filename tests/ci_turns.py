@@ -21,8 +21,8 @@ TURNS = [
     ("tsan", 7, ["replica/runtime/*", "replica/api/*", "replica/read_gate.*", "transport/*", "node/http/*"]),
     ("arm64", 9, ["base/*", "replica/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
     ("newest", 4, ["transport/*", "json/*", "node/http/*", "tests/newest/*"]),
-    ("fuzz", 7, ["*codec*", "transport/wire*", "json/*", "node/import/*", "node/redis/*", "recovery/disk/*",
-                 "recovery/stores/*", "tests/fuzz/*"]),
+    ("fuzz", 13, ["*codec*", "transport/wire*", "json/*", "node/import/*", "node/redis/*", "recovery/disk/*",
+                  "recovery/stores/*", "tests/fuzz/*"]),
 ]
 
 
