@@ -157,7 +157,7 @@ int run(const import_command& args) {
                        {"expire_ms", args.expire_ms == 0 ? "" : std::to_string(args.expire_ms)},
                        {"ack", last ? args.ack : "memory"},
                        {"timeout_ms", ms_parameter(args.timeout_s)}}),
-            std::move(batch->text));
+            batch->text);
         if (!answer) {
             if (!last) coming.wait();
             summary();

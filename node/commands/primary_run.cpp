@@ -119,14 +119,14 @@ public:
         return target_of({"primary", "jobs"}, {{"job", args_.job}, {"run", id_}});
     }
 
-    struct decision_ {
+    struct decision {
         bool begins = false; // start the program now
         bool again = false;  // somebody began it before, and it did not come to its end
         std::optional<int> ends_with_status; // there is nothing to do: exit with this status
     };
     // Asks the node what to do. `fencing_token` is the primary's fencing token while this node is the
     // primary, and 0 otherwise.
-    decision_ next(std::uint64_t fencing_token) {
+    decision next(std::uint64_t fencing_token) {
         if (steady::now() < next_poll_ && fencing_token == asked_fencing_token_) return {};
         asked_fencing_token_ = fencing_token;
         next_poll_ = steady::now() + (fencing_token == 0 ? std::chrono::seconds(1) : retry_pause);
@@ -138,8 +138,8 @@ public:
                             " is of a release that knows no --job: restart it with this one");
                 return {.ends_with_status = data_problem};
             }
-            return waited_too_long() ? decision_{.ends_with_status = complain(answer.error())}
-                                     : decision_{};
+            return waited_too_long() ? decision{.ends_with_status = complain(answer.error())}
+                                     : decision{};
         }
         const json::object* job = answer->at("job").if_object();
         if (answer->at("begins").as_bool()) return {true, answer->at("again").as_bool(), {}};
@@ -295,20 +295,20 @@ int run(const primary_run_command& args) {
                         "', which may not have run");
             return data_problem;
         } else {
-            cluster_job::decision_ decision_;
-            decision_.begins = may_run;
+            cluster_job::decision decision;
+            decision.begins = may_run;
             if (job) {
-                decision_ = job->next(may_run ? now.fencing_token : 0);
-                if (decision_.ends_with_status) return *decision_.ends_with_status;
+                decision = job->next(may_run ? now.fencing_token : 0);
+                if (decision.ends_with_status) return *decision.ends_with_status;
                 // The answer may have taken a while.
                 std::uint64_t asked = now.fencing_token;
                 now = allowed->now();
                 may_run = now.fencing_token == asked && steady::now() < now.until;
             }
-            if (decision_.begins && may_run) {
+            if (decision.begins && may_run) {
                 running_fencing_token = now.fencing_token;
                 stop_requested = false;
-                program.start(running_fencing_token, now.until, now.stop, decision_.again);
+                program.start(running_fencing_token, now.until, now.stop, decision.again);
             }
         }
         // Waits for news, but only briefly, because the node may fall silent. Then takes all pending signals:
