@@ -7,6 +7,23 @@
 #include <tuple>
 
 namespace weft {
+namespace {
+
+// The largest odd group in which each region is a minority; empty if there is none. Earlier members are
+// preferred.
+std::vector<std::string> balanced_group(const std::vector<eligible_member>& all) {
+    for (std::size_t size = limits::voters_max; size >= 3; size -= 2) {
+        std::map<std::string, std::size_t> seats;
+        std::vector<std::string> out;
+        for (const eligible_member& one : all) {
+            if (seats[one.region]++ < size / 2) out.push_back(one.name);
+            if (out.size() == size) return out;
+        }
+    }
+    return {};
+}
+
+} // namespace
 
 std::vector<std::string> choose_voters(std::vector<eligible_member> all) {
     std::sort(all.begin(), all.end(), [](const eligible_member& x, const eligible_member& y) {
@@ -24,6 +41,52 @@ std::vector<std::string> choose_voters(std::vector<eligible_member> all) {
     std::vector<std::string> out;
     for (const auto& [round, one] : by_round) {
         if (out.size() < limits::voters_max) out.push_back(one->name);
+    }
+    return out;
+}
+
+std::vector<std::string> spread_voters(std::vector<eligible_member> all,
+                                       const std::vector<voter>& now, const std::string& leader,
+                                       const std::vector<voter>& here) {
+    auto votes = [&](const std::string& name) {
+        return std::ranges::count(now, name, &voter::member) > 0;
+    };
+    auto is_here = [&](const std::string& name) {
+        return name == leader || std::ranges::count(here, name, &voter::member) > 0;
+    };
+    auto rank = [&](const eligible_member& one) {
+        bool waits = !votes(one.name) && is_here(one.name);
+        return std::tuple(one.name == leader, votes(one.name), waits, one.priority);
+    };
+    std::ranges::sort(all, [&](const eligible_member& x, const eligible_member& y) {
+        return rank(x) != rank(y) ? rank(x) > rank(y) : x.name < y.name;
+    });
+    std::vector<std::string> out = balanced_group(all);
+    if (out.empty()) return choose_voters(std::move(all));
+
+    std::vector<std::string> surplus;
+    std::vector<std::string> spare;
+    for (const eligible_member& one : all) {
+        if (std::ranges::count(out, one.name) == 0)
+            (votes(one.name) ? surplus : spare).push_back(one.name);
+    }
+    // A member learns that it is to vote only once it has a seat in this list.
+    auto seated = [&] {
+        std::vector<std::string> names = out;
+        names.resize(std::min(names.size(), limits::voters_max - surplus.size()));
+        names.insert(names.end(), surplus.begin(), surplus.end());
+        return names;
+    };
+    if (!surplus.empty()) {
+        std::vector<std::string> others = seated();
+        others.pop_back();
+        if (std::ranges::all_of(others, is_here)) surplus.pop_back();
+    }
+    out = seated();
+    // Others stand in for a member that does not come.
+    if (!std::ranges::all_of(out, [&](const auto& name) { return votes(name) || is_here(name); })) {
+        spare.resize(std::min(spare.size(), limits::voters_max - out.size()));
+        out.insert(out.end(), spare.begin(), spare.end());
     }
     return out;
 }

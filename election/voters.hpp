@@ -20,6 +20,13 @@ struct eligible_member {
 // region the priority counts, then the name.
 [[nodiscard]] std::vector<std::string> choose_voters(std::vector<eligible_member> all);
 
+// Like choose_voters, but where the regions allow it, no region gets half of the voters. For that, there may
+// be fewer voters, and one of `now` is left out at a time. That happens only while all others are `here`.
+[[nodiscard]] std::vector<std::string> spread_voters(std::vector<eligible_member> all,
+                                                     const std::vector<voter>& now,
+                                                     const std::string& leader,
+                                                     const std::vector<voter>& here);
+
 // The next list of voters on the way from `now` to those members of `wanted` that are `here`; nothing if
 // `now` is to stay. `wanted` has the best first. One voter comes or goes at a time, and never `self`.
 //

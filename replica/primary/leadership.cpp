@@ -142,7 +142,8 @@ std::vector<std::string> leadership::chosen_voters() const {
     std::vector<eligible_member> all;
     all.reserve(cluster_.members.size());
     for (const auto& [name, one] : cluster_.members) all.push_back(one);
-    std::vector<std::string> out = choose_voters(std::move(all));
+    std::vector<std::string> out = spread_voters(std::move(all), raft_.state().newest.voters,
+                                                 context_.self(), links_.available());
     if (out.empty()) out.push_back(context_.self()); // the list of members has just begun
     return out;
 }

@@ -41,7 +41,8 @@ result<void> primary_callers::check_request(const primary_request& what) const {
 // False only if this replica knows that the member does not vote.
 bool primary_callers::votes(const std::string& member) const {
     const std::vector<voter>& voters = raft_.state().newest.voters;
-    if (!voters.empty()) return std::ranges::count(voters, member, &voter::member) > 0;
+    if (!voters.empty() && cluster_.copy.at <= raft_.state().newest.at)
+        return std::ranges::count(voters, member, &voter::member) > 0;
     const primary_record& copy = cluster_.copy; // this replica is no voter, and has only the copy
     return copy.voting.empty() || copy.at < record_.current().at ||
            std::ranges::count(copy.voting, member) > 0;

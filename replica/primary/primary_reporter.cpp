@@ -61,7 +61,10 @@ void primary_reporter::name_primary(primary_status& status) const {
 }
 
 void primary_reporter::list_voters(primary_status& status) const {
-    const std::vector<voter>& voters = raft_.state().newest.voters;
+    std::vector<voter> voters = raft_.state().newest.voters;
+    // The log of a former voter stands still.
+    if (cluster_.copy.at > raft_.state().newest.at && !cluster_.wants_as_voter(context_.self()))
+        voters.clear();
     for (const voter& one : voters) {
         bool self = one.id == raft_.state().self;
         status.voters.push_back({one.member, self, self || cluster_.is_linked(one.member)});
@@ -81,8 +84,9 @@ void primary_reporter::list_voters(primary_status& status) const {
 // Whether this replica would hear of another primary: it is linked with the present one, or with most of the
 // voters, or hears of them through other members.
 bool primary_reporter::would_hear_of_successor() const {
+    bool votes = raft_.votes() && cluster_.wants_as_voter(context_.self());
     if (cluster_.is_linked(record_.current().holder) ||
-        (!cluster_.all_linked && !raft_.votes() && !cluster_.links.empty()))
+        (!cluster_.all_linked && !votes && !cluster_.links.empty()))
         return true;
     const std::vector<std::string>& voting = cluster_.copy.voting;
     auto there = std::count_if(voting.begin(), voting.end(), [&](const std::string& one) {

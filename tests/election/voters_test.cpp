@@ -35,6 +35,37 @@ std::string way(const std::string& from, const std::vector<std::string>& wanted,
     return out + " …";
 }
 
+// A leader's reviews. A member is here once it is wanted, unless it is away.
+struct growing_cluster {
+    std::vector<eligible_member> all;
+    std::vector<voter> now = some("a");
+    std::string away;
+
+    void add(const std::string& region) {
+        all.push_back({std::string(1, static_cast<char>('a' + all.size())), region});
+    }
+    void settle() {
+        for (int review = 0; review < 40; ++review) {
+            std::vector<voter> here;
+            for (const eligible_member& m : all) {
+                if (m.votes && away.find(m.name) == away.npos) here.push_back(one(m.name[0]));
+            }
+            auto wanted = spread_voters(all, now, "a", here);
+            BOOST_TEST(wanted.size() <= 7U);
+            for (eligible_member& m : all) m.votes = std::ranges::count(wanted, m.name) > 0;
+            auto next = next_voters(now, one('a').id, wanted, here);
+            BOOST_TEST((!next || review < 30), "the voters come to rest");
+            now = next.value_or(now);
+            for (const voter& v : now) BOOST_TEST(std::ranges::count(wanted, v.member) == 1);
+        }
+    }
+    [[nodiscard]] std::size_t voters_in(const std::string& region) const {
+        return static_cast<std::size_t>(std::ranges::count_if(all, [&](const eligible_member& m) {
+            return m.region == region && std::ranges::count(now, m.name, &voter::member) > 0;
+        }));
+    }
+};
+
 } // namespace
 
 BOOST_AUTO_TEST_SUITE(voters)
@@ -81,6 +112,37 @@ BOOST_AUTO_TEST_CASE(regions_take_turns_and_who_votes_stays) {
     all[12].votes = true; // oslo6
     chosen = choose_voters(all);
     BOOST_TEST(chosen.front() == "oslo6");
+}
+
+BOOST_AUTO_TEST_CASE(three_regions_of_any_size_bear_the_loss_of_one) {
+    for (int shape = 0; shape < 2 * 8 * 4 * 4; ++shape) {
+        growing_cluster c;
+        for (auto [region, size] :
+             {std::pair{"x", shape / 2 % 8}, {"y", shape / 16 % 4}, {"z", shape / 64}}) {
+            for (int i = 0; i <= size; ++i) {
+                c.add(region);
+                if (shape % 2 == 0) c.settle();
+            }
+        }
+        c.settle();
+        BOOST_TEST(c.now.size() % 2 == 1U);
+        for (const char* region : {"x", "y", "z"})
+            BOOST_TEST(2 * c.voters_in(region) < c.now.size(), "shape " << shape);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(no_voter_gives_way_while_another_is_away) {
+    growing_cluster c;
+    c.away = "f";
+    for (const char* region : {"x", "x", "x", "y", "y", "z"}) c.add(region);
+    c.settle();
+    BOOST_TEST((c.now == some("abcde")));
+    c.away = "d";
+    c.settle();
+    BOOST_TEST((c.now == some("abcde")));
+    c.away.clear();
+    c.settle();
+    BOOST_TEST((c.now == some("abdef")));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
