@@ -56,16 +56,17 @@ result<archive_reader> archive_reader::open(object_store& store) {
     auto parts = store.list(states_prefix);
     if (!parts) return fail(parts.error());
     for (stored_object& one : *parts) out.parts_.insert(std::move(one.name));
-    auto packs = out.store_->list(runs_prefix);
-    if (!packs) return fail(packs.error());
-    for (const stored_object& one : *packs) {
-        if (auto name = parse_pack_name(one.name)) out.runs_.add(*name);
-    }
+    // Runs are written before their marks, so they are listed after them.
     auto marks = out.store_->list(marks_prefix);
     if (!marks) return fail(marks.error());
     for (const stored_object& one : *marks) {
         if (auto name = parse_mark_batch_name(one.name))
             out.marks_[name->member].push_back({*name, nullptr});
+    }
+    auto packs = out.store_->list(runs_prefix);
+    if (!packs) return fail(packs.error());
+    for (const stored_object& one : *packs) {
+        if (auto name = parse_pack_name(one.name)) out.runs_.add(*name);
     }
     out.find_void_backups();
     return out;
@@ -150,11 +151,15 @@ result<const listed_backup*> archive_reader::find(std::string_view name) const {
 result<const mark_batch*> archive_reader::read(batch_place& which) {
     if (which.content) return which.content.get();
     auto content = store_->get(to_string(which.name), 0, UINT32_MAX);
-    if (!content && content.error().code == errc::not_found) content = read_merged(which.name);
+    bool is_merged = !content && content.error().code == errc::not_found;
+    if (is_merged) content = read_merged(which.name);
     if (!content) return fail(content.error());
     auto batch = decode_mark_batch(*content);
     if (!batch)
         return fail(batch.error().code, to_string(which.name) + ": " + batch.error().detail);
+    // The runs of later marks may not be listed.
+    auto is_later = [&](const time_mark& one) { return one.wall_ms > which.name.last_ms; };
+    if (is_merged) std::erase_if(batch->marks, is_later);
     which.content = std::make_shared<const mark_batch>(std::move(*batch));
     return which.content.get();
 }

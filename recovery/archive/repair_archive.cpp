@@ -82,8 +82,13 @@ result<archive_holes> holes_in_areas(object_store& store, const std::set<std::st
     archive_holes out;
     for (const std::string& area : areas) {
         auto part = open_area_objects(*whole, area);
-        auto archive = archive_reader::open(*part);
-        auto some = archive ? holes_in(*archive, *part) : fail(archive.error());
+        auto look = [&] {
+            auto archive = archive_reader::open(*part);
+            return archive ? holes_in(*archive, *part) : fail(archive.error());
+        };
+        auto some = look();
+        // A listing of several pages can miss objects that are merged meanwhile.
+        if (some && !some->missing.empty()) some = look();
         if (!some) return fail(in_area(area, some.error()));
         for (auto which : {&archive_holes::missing, &archive_holes::gaps}) {
             for (const missing_runs& one : (*some).*which)

@@ -140,7 +140,7 @@ result<void> find_missing(object_store& whole, const std::string& area,
     }
     for (const listed_backup& backup : *backups) {
         auto need = [&](const std::string& name) {
-            if (!there.contains(name))
+            if (!there.contains(name) && !whole.get(name, 0, 1)) // it may be newer than the listing
                 missing.push_back(name + ", which backup " + backup.name + " needs");
         };
         for (const std::string& name : objects_of(backup.what)) {

@@ -66,6 +66,39 @@ BOOST_DATA_TEST_CASE(a_backup_has_each_change_whole, boost::unit_test::data::xra
     s.expect_verified();
 }
 
+BOOST_AUTO_TEST_CASE(an_archive_that_grows_between_listings_has_no_holes) {
+    struct busy_store final : object_store {
+        archiving_office s;
+        std::unique_ptr<object_store> real = s.store.open();
+        bool backs_up = false;
+
+        result<std::vector<stored_object>> list(std::string_view prefix,
+                                                std::string_view after) override {
+            auto out = real->list(prefix, after);
+            for (const char* area : {"", "a"}) archiving_office::add_in(s.hub, area);
+            s.run_ms(1'200);
+            if (std::exchange(backs_up, false)) must_be(s.backup(s.hub, {}));
+            return out;
+        }
+        result<bytes> get(std::string_view name, std::uint64_t offset,
+                          std::uint64_t size) override {
+            return real->get(name, offset, size);
+        }
+        result<bool> put(std::string_view name, byte_view content) override {
+            return real->put(name, content);
+        }
+        result<void> remove(std::string_view name) override { return real->remove(name); }
+        [[nodiscard]] std::string place() const override { return real->place(); }
+    } live;
+    BOOST_TEST(must_be(find_missing_runs(live)).empty());
+    live.backs_up = true;
+    BOOST_TEST(must_be(check_objects(live)).missing.empty());
+    sim_time time(live.s.timeline(), 0, 0);
+    for (const verified_moment& one : must_be(verify_archive(live, time, "")))
+        BOOST_TEST(!one.problem,
+                   one.area << ' ' << one.name << ": " << one.problem.value_or(error{}).detail);
+}
+
 BOOST_AUTO_TEST_CASE(the_archive_is_two_intervals_behind_at_most) {
     archiving_office s;
     must_be(s.hub.stop());
