@@ -51,6 +51,7 @@ replica_sources = files(
   'areas/area_offers.cpp',
   'areas/area_release.cpp',
   'areas/area_removal.cpp',
+  'areas/area_exposure.cpp',
   'areas/area_report.cpp',
   'areas/area_set.cpp',
   'areas/area_summary.cpp',

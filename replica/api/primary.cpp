@@ -276,13 +276,6 @@ void replica::note_runbook(std::string text, bool runs, std::function<void(resul
                 std::move(done));
 }
 
-result<std::vector<region_exposure>>
-replica::exposure(const std::optional<std::string>& archive_region) const {
-    return member()->with_open_core([&](core& c) -> result<std::vector<region_exposure>> {
-        return c.links.holders.exposure(archive_region);
-    });
-}
-
 void replica::leave_primary(std::function<void(result<void>)> done) {
     ask_primary([](elector& all, elector::answer to) { all.leave(std::move(to)); },
                 std::move(done));

@@ -8,7 +8,8 @@
 
 namespace weft {
 
-// What the common area would lose with a region, if its members and their disks were gone now.
+// What would be lost with a region, if its members and their disks were gone now. It counts all areas that
+// this member holds.
 struct region_exposure {
     std::string region; // empty: members without one
     std::vector<std::string> members;
@@ -18,10 +19,13 @@ struct region_exposure {
         std::string member; // who wrote it
         dot first;
         std::uint64_t operations = 0;
+        std::string area = {};
     };
-    std::vector<part> parts;
+    std::vector<part> parts; // the first 1,000
     // Members that this member has no link with. What they have or wrote meanwhile is not counted.
     std::vector<std::string> unknown;
+    // When the oldest missing change was made, in Unix milliseconds; 0 if the log does not reach back so far.
+    std::optional<std::uint64_t> since_ms = {};
 };
 
 } // namespace weft

@@ -152,6 +152,29 @@ result<std::vector<area_status>> replica::areas() const {
     return common->ties().all->status();
 }
 
+// Each area has a task of its own, so that many areas do not stall the loop.
+result<std::vector<region_exposure>>
+replica::exposure(const std::optional<std::string>& archive_region) const {
+    std::shared_ptr<driver> common = member();
+    if (holds_an_area_lock(*common))
+        return fail(errc::nested_transaction, "ask for the exposure outside of a transaction");
+    std::vector<region_exposure> out;
+    auto names = on_loop_of<std::vector<std::string>>(*common, [&](area_set& all) {
+        out = all.regions();
+        all.add_exposure("", archive_region, out);
+        return all.names();
+    });
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names) {
+        auto added = on_loop_of<void>(*common, [&](area_set& all) {
+            all.add_exposure(name, archive_region, out);
+            return result<void>{};
+        });
+        if (!added) return fail(added.error());
+    }
+    return out;
+}
+
 result<void> replica::hold(std::string_view area) {
     if (auto good = check_area_name(area); !good) return good;
     std::shared_ptr<driver> common = member();

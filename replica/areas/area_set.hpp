@@ -86,6 +86,12 @@ public:
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
 
+    // The regions of the members, with nothing missing yet.
+    [[nodiscard]] std::vector<region_exposure> regions();
+    // Adds what an area would lose with each region. The empty name is the common area.
+    void add_exposure(const std::string& name, const std::optional<std::string>& archive_region,
+                      std::vector<region_exposure>& regions);
+
     // ---- for archives and backups, on the loop
 
     [[nodiscard]] std::vector<std::string> names() const;
@@ -171,6 +177,10 @@ private:
     // area_expiry.cpp
     void check_expiries();
     void end_expiry_waits(bool only_links);
+
+    // area_exposure.cpp
+    [[nodiscard]] region_exposure exposure_of(held_area& area, const region_exposure& lost,
+                                              bool archive_stays);
 
     // area_messages.cpp
     void check_awaited_writes();

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/api/region_exposure.hpp"
 #include "replica/areas/area_summary.hpp"
 #include "replica/areas/area_ties.hpp"
 
@@ -42,6 +43,8 @@ struct held_area {
         version_vector confirmed;         // by others, before the area was opened
     };
     std::unique_ptr<in_memory> open;
+    // What the loss of the whole area would cost, and its hash then. So it need not be opened again for that.
+    std::unique_ptr<std::pair<std::uint64_t, region_exposure>> whole_loss;
 
     // Whether the area has presence or messages for its holders, though their hashes may be equal.
     [[nodiscard]] bool wants_links() const { return open && open->last.wants_links; }

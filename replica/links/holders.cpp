@@ -109,35 +109,13 @@ version_vector holders::elsewhere() const {
     return out;
 }
 
-std::vector<region_exposure>
-holders::exposure(const std::optional<std::string>& archive_region) const {
-    std::map<std::string, region_exposure> all;
-    for (const listed_member& one : membership_.listed().members) {
-        region_exposure& region = all[one.what.region];
-        region.region = one.what.region;
-        region.members.push_back(one.what.name);
-    }
-    std::vector<region_exposure> out;
-    for (auto& [name, region] : all) {
-        bool archive_stays = marks_.archived() && archive_region != name;
-        version_vector safe = archive_stays ? marks_.archived()->upto : version_vector();
-        for (const listed_member& one : membership_.listed().members) {
-            auto known = peers_.named(one.what.name);
-            bool is_own = one.what.name == options_.name;
-            if (!is_own && !(known && peers_[*known].session)) {
-                region.unknown.push_back(one.what.name);
-            } else if (one.what.region != name) {
-                safe.join(is_own ? durability_.durable() : peers_[*known].durable);
-            }
-        }
-        region.missing = history_.lacked_by(safe);
-        for (const auto& e : history_.applied().above(safe)) {
-            std::uint64_t there = safe.at(e.replica);
-            region.parts.push_back(
-                {history_.member_of(e.replica), {e.replica, there + 1}, e.counter - there});
-        }
-        out.push_back(std::move(region));
-    }
+version_vector holders::confirmed_by(const std::string& member) const {
+    if (member == options_.name) return durability_.durable();
+    auto known = peers_.named(member);
+    if (!known) return {};
+    const peer_entry& p = peers_[*known];
+    version_vector out = p.durable;
+    if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));
     return out;
 }
 

@@ -1,6 +1,5 @@
 #pragma once
 #include "replica/api/options.hpp"
-#include "replica/api/region_exposure.hpp"
 #include "replica/cluster/membership.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
@@ -10,9 +9,7 @@
 #include "replica/step_context.hpp"
 
 #include <map>
-#include <optional>
 #include <string>
-#include <vector>
 
 namespace weft {
 
@@ -39,9 +36,8 @@ public:
     [[nodiscard]] version_vector elsewhere() const;
     // What would be lost with this machine: operations that no other member and no archive confirmed.
     [[nodiscard]] missing_part only_here() const;
-    // What would be lost with each region.
-    [[nodiscard]] std::vector<region_exposure>
-    exposure(const std::optional<std::string>& archive_region) const;
+    // What a member has confirmed to be on its disk.
+    [[nodiscard]] version_vector confirmed_by(const std::string& member) const;
 
 private:
     [[nodiscard]] bool members_may_return() const;

@@ -1,0 +1,137 @@
+// What the areas of a member would lose with a region.
+#include "replica/api/replica.hpp"
+#include "replica/api/replica_probe.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t exposed_parts_max = 1'000;
+
+bool survives(const std::string& member, const region_exposure& lost) {
+    return std::ranges::count(lost.members, member) == 0;
+}
+
+// What the members outside that region have confirmed, and the archive.
+version_vector safe_without(driver& engine, const region_exposure& lost, bool archive_stays,
+                            const std::set<std::string>& gone) {
+    return engine.with_core([&](core& c) {
+        const auto& archived = c.data.marks.archived();
+        version_vector out = archive_stays && archived ? archived->upto : version_vector();
+        auto add = [&](const std::string& member) {
+            if (!member.empty() && survives(member, lost) && !gone.contains(member))
+                out.join(c.links.holders.confirmed_by(member));
+        };
+        add(c.name());
+        for (const peer_entry& one : c.links.peers) add(one.name);
+        return out;
+    });
+}
+
+region_exposure missing_beyond(driver& engine, replica& shown, const version_vector& safe) {
+    region_exposure out;
+    engine.with_core([&](core& c) {
+        out.missing = c.data.history.lacked_by(safe);
+        for (const auto& e : c.applied().above(safe)) {
+            std::uint64_t there = safe.at(e.replica);
+            out.parts.push_back({c.data.history.member_of(e.replica),
+                                 {e.replica, there + 1},
+                                 e.counter - there,
+                                 engine.area()});
+        }
+    });
+    if (out.missing.changes == 0) out.missing.changes = out.missing.operations; // none is in memory
+    for (const auto& one : out.parts) {
+        if (out.since_ms == 0U) break;
+        out.since_ms = std::min<std::uint64_t>(out.since_ms.value_or(UINT64_MAX),
+                                               replica_probe(shown).stamp_of(one.first).ms());
+    }
+    return out;
+}
+
+void add_missing(region_exposure& sum, const region_exposure& more) {
+    sum.missing.operations += more.missing.operations;
+    sum.missing.changes += more.missing.changes;
+    sum.missing.bytes += more.missing.bytes;
+    if (more.since_ms) sum.since_ms = std::min(sum.since_ms.value_or(UINT64_MAX), *more.since_ms);
+    for (const auto& one : more.parts) {
+        if (sum.parts.size() < exposed_parts_max) sum.parts.push_back(one);
+    }
+}
+
+} // namespace
+
+std::vector<region_exposure> area_set::regions() {
+    if (in_use() && view_.is_stale()) follow_member();
+    if (member_ == nullptr) return {};
+    std::map<std::string, std::vector<std::string>> members;
+    std::vector<std::string> unlinked;
+    member_->with_core([&](core& c) {
+        for (const listed_member& one : c.links.membership.listed().members) {
+            members[one.what.region].push_back(one.what.name);
+            auto known = c.links.peers.named(one.what.name);
+            if (one.what.name != c.name() && !(known && c.links.peers[*known].session))
+                unlinked.push_back(one.what.name);
+        }
+    });
+    std::vector<region_exposure> out;
+    out.reserve(members.size());
+    for (auto& [region, names] : members)
+        out.push_back({region, std::move(names), {}, {}, unlinked});
+    return out;
+}
+
+void area_set::add_exposure(const std::string& name,
+                            const std::optional<std::string>& archive_region,
+                            std::vector<region_exposure>& regions) {
+    for (region_exposure& lost : regions) {
+        if (member_ == nullptr) return;
+        bool archive_stays = archive_region != lost.region;
+        if (name.empty()) {
+            add_missing(lost,
+                        missing_beyond(*member_, *replica::view_of(engine_of(name)),
+                                       safe_without(*member_, lost, archive_stays, circle_->gone)));
+        } else if (held_area* area = find(name); area != nullptr && !survives(member_name_, lost)) {
+            add_missing(lost, exposure_of(*area, lost, archive_stays));
+        }
+    }
+}
+
+// A closed area does not remember who confirmed it. If in doubt, all of it counts as missing.
+region_exposure area_set::exposure_of(held_area& area, const region_exposure& lost,
+                                      bool archive_stays) {
+    area_summary summary = summary_now(area);
+    if (summary.hash == 0 || (archive_stays && archive_ != 0 && summary.archived_at == archive_))
+        return {};
+    // Whether those who confirmed the area before it was opened are outside of the region.
+    bool confirmed_outside = lost.members.size() == 1 && archive_stays;
+    for (const auto& [id, peer] : offers_.links()) {
+        if (!survives(peer.name, lost) || !peer.has(area.name)) continue;
+        if (channels_->has(id, area.name)) {
+            // Until the peer's Hello is here, nothing better is known.
+            confirmed_outside = confirmed_outside || (area.open && area.open->channels_to_come > 0);
+        } else if (!offers_.is_coming(id, area.name) && summary.only_here == 0) {
+            return {}; // a peer with another state would get a channel
+        }
+    }
+    if (confirmed_outside && summary.only_here == 0) return {};
+    bool was_closed = !area.open;
+    if (was_closed && area.whole_loss && area.whole_loss->first == summary.hash)
+        return area.whole_loss->second;
+    if (!open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
+    std::shared_ptr<driver> engine = area.open->engine;
+    version_vector safe;
+    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, circle_->gone);
+    if (confirmed_outside) safe.join(area.open->confirmed);
+    region_exposure out = missing_beyond(*engine, *area.open->shown, safe);
+    if (safe.empty())
+        area.whole_loss =
+            std::make_unique<std::pair<std::uint64_t, region_exposure>>(summary.hash, out);
+    return out;
+}
+
+} // namespace weft
