@@ -37,6 +37,7 @@ struct restore_command {
     std::string url;
     std::string dir;
     restore_options options;
+    std::string report_file; // for a drill: gets the JSON, too
     bool json = false;
 };
 

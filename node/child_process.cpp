@@ -11,7 +11,6 @@
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <utility>
 
 extern char** environ; // NOLINT(readability-redundant-declaration): POSIX leaves it to the program
 
@@ -127,23 +126,6 @@ result<program_end> run_to_end(const process_command& what, std::chrono::millise
     ::close(ends[0]);
     out.status = shell_status(how);
     return out;
-}
-
-result<background_program> background_program::start(const process_command& what,
-                                                     const std::string& log_file) {
-    int log = ::open(log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-    if (log < 0) return fail(errc::io_failed, log_file + ": " + std::strerror(errno));
-    auto id = spawn(what, log);
-    ::close(log);
-    if (!id) return fail(id.error());
-    return background_program(*id);
-}
-
-void background_program::kill() {
-    if (id_ == 0) return;
-    ::kill(-id_, SIGKILL);
-    int ignored = 0;
-    ::waitpid(std::exchange(id_, 0), &ignored, 0);
 }
 
 } // namespace weft

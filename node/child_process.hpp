@@ -5,7 +5,6 @@
 #include <map>
 #include <stop_token>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace weft {
@@ -32,23 +31,5 @@ struct program_end {
 [[nodiscard]] result<program_end> run_to_end(const process_command& what,
                                              std::chrono::milliseconds patience,
                                              const std::stop_token& stop = {});
-
-// A program that runs beside this process, until the object is destroyed.
-class background_program {
-public:
-    [[nodiscard]] static result<background_program> start(const process_command& what,
-                                                          const std::string& log_file);
-    background_program(background_program&& other) noexcept : id_(std::exchange(other.id_, 0)) {}
-    background_program& operator=(background_program&& other) noexcept {
-        std::swap(id_, other.id_);
-        return *this;
-    }
-    ~background_program() { kill(); }
-    void kill(); // sends SIGKILL, and waits for the end
-
-private:
-    explicit background_program(int id) : id_(id) {}
-    int id_;
-};
 
 } // namespace weft

@@ -125,6 +125,10 @@ void warn_of_exposed(const store_options& store);
 [[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what,
                                                      const std::string& area = {});
 
+// Whether the node has a primary. Waits until a primary that was just lost is missed, and a little for the
+// next one.
+[[nodiscard]] result<bool> has_lasting_primary(const std::string& dir);
+
 // Gives each area that the node holds to `take`, as GET /v1/areas has it. not_found: the node is of a release
 // without areas.
 [[nodiscard]] result<void> each_area(client& node, std::string_view prefix,

@@ -23,6 +23,7 @@ struct dr_settings {
     std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
     bool primary_moves = false;                     // the role may move to another region by itself
     std::map<std::string, std::string> places = {}; // the region of each address
+    std::vector<archive_options> stores = {};       // where the node archives, and makes backups
 };
 
 struct serve_command {
@@ -245,10 +246,11 @@ struct dr_command {
     std::string book; // the name of a shipped runbook, or a file
     std::map<std::string, std::string> variables;
     bool dry_run = false;
-    bool here = false;  // run: by this command, and not by the primary
-    std::string lose;   // drill: the region
-    std::string report; // drill: a second place for the report
-    bool keep = false;  // drill: keep the copy of the data
+    bool here = false;   // run: by this command, and not by the primary
+    std::string lose;    // drill: the region
+    std::string report;  // drill: a second place for the report
+    bool keep = false;   // drill: keep the copy of the data
+    store_options store; // how ${archive} is reached
     bool json = false;
 };
 
@@ -395,6 +397,7 @@ struct verify_command {
     std::string dir;
     std::optional<std::string> area; // nothing: all that the node holds
     std::string peer;                // empty: all
+    bool only_linked = false;
     bool json = false;
 };
 

@@ -53,7 +53,8 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     book(run, asked);
     variables(run, asked);
     run.add_flag("--dry-run", asked.dry_run, "say what it would do");
-    run.add_flag("--here", asked.here, "run it at this node, for when there is no primary");
+    run.add_flag("--here", asked.here, "run it in this command, also if there is a primary");
+    add_store_options(run, asked.store);
     run.add_flag("--json", asked.json, "one JSON object");
     auto [drill, played] =
         sub(what::drill, "drill",
@@ -61,12 +62,15 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     drill.footer(
         "Example:\n"
         "  weft dr drill lose-region --lose north --set to=rome\n\n"
-        "The copy runs inside this command, as a cluster of its own, and cannot reach the real "
-        "one.\n"
-        "Exit status: 0 the targets in [dr] of the configuration are met, 2 they are missed.");
+        "The copy runs inside this command, as a cluster of its own. The runbook's weft commands\n"
+        "act on the copy, or are left out; they may read the real archive. Checks that call your\n"
+        "programs or URLs do run.\n"
+        "Exit status: 0 work goes on within the targets of [dr], 2 it does not.");
     book(drill, played);
     variables(drill, played);
-    drill.add_option("--lose", played.lose, "the region; 'all' for every member")
+    drill
+        .add_option("--lose", played.lose,
+                    "the region; 'all' for every member, 'none' for no member")
         ->type_name("REGION")
         ->required();
     drill
@@ -75,6 +79,7 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
         ->type_name("FILE");
     drill.add_flag("--keep", played.keep,
                    "leave the copy, to look at it; 'weft dr clean' removes it");
+    add_store_options(drill, played.store);
     drill.add_flag("--json", played.json, "one JSON object");
     (void)sub(what::clean, "clean", "remove what drills left behind");
 }

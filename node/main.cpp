@@ -1,5 +1,6 @@
 #include "base/descriptors.hpp"
 #include "node/commands.hpp"
+#include "node/drill/fence.hpp"
 #include "node/terminal.hpp"
 
 #include <csignal>
@@ -19,6 +20,9 @@ int main(int argc, char** argv) try {
     // at exit.
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     auto parsed = weft::parse_command_line(argc, argv);
+    if (auto* asked = std::get_if<weft::command>(&parsed)) {
+        if (auto refused = weft::confine_to_drill(*asked)) parsed = *refused;
+    }
     const int* ended = std::get_if<int>(&parsed);
     int status = ended != nullptr ? *ended
                                   : std::visit([](const auto& one) { return weft::run(one); },

@@ -1,8 +1,9 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
+#include "node/drill/drill.hpp"
+#include "node/drill/report.hpp"
 #include "node/progress_line.hpp"
-#include "node/runbooks/drill.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 
@@ -41,6 +42,16 @@ void print_regions(const json::object& now) {
         return;
     }
     print_table(table, 5);
+    for (const json::value& one : now.at("regions").as_array()) {
+        const json::value* left = one.as_object().if_contains("majority_left");
+        if (left == nullptr || *left != false) continue;
+        std::string region = plain(one.at("region"));
+        print_line(
+            "WARNING: without " +
+            (region.empty() ? "the members that have no region" : "region '" + region + "'") +
+            " no majority of the voters is left. That takes voters in three regions; else "
+            "the runbook is lose-majority");
+    }
 }
 
 int print_status(const dr_command& args, const json::object& now) {
@@ -53,7 +64,8 @@ int print_status(const dr_command& args, const json::object& now) {
     }
     print_regions(now);
     print_line("");
-    if (const json::value* areas = now.if_contains("areas"); areas != nullptr && *areas != 0) {
+    const json::value* areas = now.if_contains("areas");
+    if (areas != nullptr && *areas != 0 && !now.contains("stores")) { // a node of an older release
         print_line("other areas    not counted above. Only this member has " +
                    counted(now.at("only_here_in_areas").to_number<std::uint64_t>(), "operation") +
                    " of them; see 'weft areas' at each member");
@@ -108,19 +120,21 @@ int run_here(const dr_command& args, const runbook& book, runbook_progress& prog
     return show(args, json_of(progress, book));
 }
 
+error no_primary_goes_on() {
+    return {errc::timed_out,
+            "a runbook is under way, and there is no primary to go on with it. Choose one with "
+            "'weft primary transfer NAME', or run a runbook at this node with --here"};
+}
+
 int run_by_primary(const dr_command& args, const runbook_progress& asked) {
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto begun = node->ask("POST", target_of({"dr"}), encode_runbook(asked));
     if (!begun) return complain(begun.error());
-    auto role = node->ask("GET", target_of({"primary"}));
-    if (role && role->at("primary").is_null())
-        print_error(
-            "weft: nobody is the primary: the runbook waits for the next one. 'weft dr run --here' "
-            "works through it at this node");
     progress_line line = progress_line::for_terminal();
     constexpr std::chrono::minutes away_max(5);
     auto heard = std::chrono::steady_clock::now();
+    auto led = heard;
     for (;;) { // this node may stop with the old primary; the next primary goes on
         auto now = node->ask("GET", target_of({"dr"}));
         if (now) heard = std::chrono::steady_clock::now();
@@ -132,6 +146,12 @@ int run_by_primary(const dr_command& args, const runbook_progress& asked) {
             for (const json::value& one : now->at("runbook").at("steps").as_array()) {
                 if (one.at("state") == "begun") line.show(plain(one.at("name")));
             }
+        }
+        auto role = node->ask("GET", target_of({"primary"}));
+        if (!role || !role->at("primary").is_null()) led = std::chrono::steady_clock::now();
+        if (std::chrono::steady_clock::now() - led > std::chrono::minutes(1)) {
+            line.clear();
+            return complain(no_primary_goes_on());
         }
         bool is_gone = std::chrono::steady_clock::now() - heard > away_max;
         if (!now && (is_gone || now.error().code != errc::unreachable))
@@ -157,7 +177,40 @@ bool understands(const runbook& book, const std::string& dir) {
     return true;
 }
 
+int run_runbook(const dr_command& args, const runbook& book, runbook_progress asked) {
+    auto led = has_lasting_primary(args.dir);
+    // The files that store options name are those of this machine.
+    if (args.here || args.store != store_options{}) return run_here(args, book, asked);
+    if (!led)
+        return complain(
+            {led.error().code, led.error().detail + ". With --here a runbook needs no node"});
+    if (*led) return run_by_primary(args, asked);
+    auto now = ask_at_once(args.dir, "dr");
+    if (now && now->at("runbook_runs").as_bool()) return complain(no_primary_goes_on());
+    print_error("weft: nobody is the primary, so this command works through the runbook");
+    return run_here(args, book, asked);
+}
+
 } // namespace
+
+result<bool> has_lasting_primary(const std::string& dir) {
+    auto began = std::chrono::steady_clock::now();
+    for (;;) {
+        auto now = ask_at_once(dir, "primary");
+        if (!now) return fail(now.error());
+        if (!now->at("enabled").as_bool()) return false;
+        std::chrono::duration<double> silence(
+            now->at("settings").at("silence_s").to_number<double>());
+        const json::value& name = now->at("primary");
+        bool has = !name.is_null();
+        for (const json::value& one : now->at("voters").as_array()) {
+            if (one.at("self").as_bool())
+                has = has && (now->at("here") == true || now->at("heard") == true);
+        }
+        if (std::chrono::steady_clock::now() - began > silence * (has ? 1.5 : 3)) return has;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+}
 
 int run(const dr_command& args) {
     using what = dr_command::what;
@@ -191,10 +244,11 @@ int run(const dr_command& args) {
     if (args.asked == what::drill) return run_drill(args, *text);
     auto book = parse_runbook(*text, args.book, args.variables);
     if (!book) return complain(book.error());
+    if (auto archive = args.variables.find("archive"); archive != args.variables.end())
+        add_store_arguments(*book, archive->second, args.store);
     if (!understands(*book, args.dir)) return data_problem;
     if (args.dry_run) return print_plan(*book);
-    runbook_progress asked{args.book, *text, args.variables, {}, {}};
-    return args.here ? run_here(args, *book, asked) : run_by_primary(args, asked);
+    return run_runbook(args, *book, {args.book, *text, args.variables, {}, {}});
 }
 
 } // namespace weft

@@ -72,10 +72,11 @@ void print(const restore_command& args, const restore_report& r) {
     }
 }
 
-json::object json_of(const restore_report& r) {
+json::object json_of(const restore_report& r, const std::string& dir) {
     json::object writers;
     for (const auto& [member, ids] : r.writers) writers[member] = ids;
     return {{"cluster", r.cluster},
+            {"dir", dir},
             {"from", r.from},
             {"objects", r.objects},
             {"areas", r.areas},
@@ -112,8 +113,12 @@ int run(const restore_command& args) {
     waiting.reset();
     line.clear();
     if (!made) return complain(made.error());
+    if (!args.report_file.empty()) {
+        if (auto saved = write_file(args.report_file, to_text(json_of(*made, args.dir))); !saved)
+            return complain(saved.error());
+    }
     if (args.json) {
-        print_content(to_text(json_of(*made)));
+        print_content(to_text(json_of(*made, args.dir)));
     } else {
         print(args, *made);
     }

@@ -162,7 +162,9 @@ int run(const serve_command& args) {
     health how(node);
     api routes(node);
     routes.set_health(how);
-    routes.expects(args.dr);
+    dr_settings dr = args.dr;
+    dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
+    routes.expects(std::move(dr));
     for (const configured_check& one : args.checks) how.add(check_of(one));
     runbook_worker runbooks(node, args.dir);
     live_config config(args, node, log);

@@ -29,6 +29,14 @@ bool any_is(const json::array& peers, std::string_view outcome) {
     });
 }
 
+void drop_unlinked(json::value& compared) {
+    json::array& peers = compared.as_object()["peers"].as_array();
+    auto is_away = [](const json::value& one) {
+        return one.at("outcome") == "not_compared" && one.at("error").at("code") == "unreachable";
+    };
+    peers.erase(std::remove_if(peers.begin(), peers.end(), is_away), peers.end());
+}
+
 // Compares each area that the node holds. With `only`, the areas that this peer holds too, with it alone.
 // Gives {"area", "peers", "error"} for each.
 result<json::array> verify_areas(client& node, const std::string& only) {
@@ -92,6 +100,7 @@ int run(const verify_command& args) {
     auto answer = node->ask(
         "POST", target_of({"verify"}, {{"peer", args.peer}, {"area", args.area.value_or("")}}));
     if (!answer) return complain(answer.error());
+    if (args.only_linked) drop_unlinked(*answer);
     const json::array peers = answer->at("peers").as_array();
     if (!args.json) {
         for (const json::value& one : peers)
@@ -109,7 +118,8 @@ int run(const verify_command& args) {
             unknown = true;
             areas = json::array();
         }
-        for (const json::value& area : *areas) {
+        for (json::value& area : *areas) {
+            if (args.only_linked) drop_unlinked(area);
             differs = differs || any_is(area.at("peers").as_array(), "differs");
             unknown = unknown || !area.at("error").is_null() ||
                       any_is(area.at("peers").as_array(), "not_compared");

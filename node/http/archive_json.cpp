@@ -91,6 +91,7 @@ result<backup_request> read_backup_request(std::string_view body) {
                                    {"kind", text("kind", kind)},
                                    {"name", text("name", out.options.name)},
                                    {"codec", text("codec", packed)},
+                                   {"scratch", flag("scratch", out.options.scratch)},
                                    {"new_archive", flag("new_archive", out.new_archive)},
                                    {"store", store}});
     if (!read) return fail(read.error());

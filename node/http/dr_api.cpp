@@ -5,6 +5,7 @@
 #include "node/http/primary_json.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 
+#include <algorithm>
 #include <optional>
 
 // What a disaster would cost, and runbooks that the primary works through.
@@ -12,15 +13,26 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-json::object json_of(const region_exposure& one) {
+json::object json_of(const region_exposure& one, const primary_status& primary,
+                     std::uint64_t now_ms) {
+    auto voters =
+        static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
+            return std::ranges::count(one.members, v.name) > 0;
+        }));
+    std::uint64_t since_ms = std::min(one.since_ms.value_or(now_ms), now_ms);
     json::array parts;
     for (const auto& part : one.parts)
         parts.push_back(json::object{{"member", part.member},
+                                     {"area", part.area},
                                      {"from", to_string(part.first)},
                                      {"operations", part.operations}});
     return {{"region", one.region},
             {"members", json::array(one.members.begin(), one.members.end())},
             {"missing", json_of(one.missing)},
+            {"age_ms", since_ms == 0 ? json::value() : json::value(now_ms - since_ms)},
+            {"voters", voters},
+            {"majority_left",
+             primary.enabled ? json::value(2 * voters < primary.voters.size()) : json::value()},
             {"parts", std::move(parts)},
             {"unknown", json::array(one.unknown.begin(), one.unknown.end())}};
 }
@@ -50,11 +62,18 @@ http_response api::disaster_report(const grant& by) const {
     }
     auto regions = node_.exposure(archive_region);
     if (!regions) return refusal(regions.error());
+    primary_status primary = node_.primary();
     json::array all;
-    for (const region_exposure& one : *regions) all.push_back(json_of(one));
+    for (const region_exposure& one : *regions)
+        all.push_back(json_of(one, primary, node_.wall_ms()));
     json::object places;
     for (const auto& [address, region] : dr_.places) places[address] = region;
-    primary_status primary = node_.primary();
+    json::array stores;
+    for (const archive_options& one : dr_.stores) {
+        if (!one.url.empty() && by.role >= access_role::operate)
+            stores.push_back(json::object{
+                {"url", one.url}, {"interval_ms", one.interval_ms}, {"store", json_of(one.store)}});
+    }
     return ok(json::object{{"regions", std::move(all)},
                            {"areas", status ? status->areas.held : 0},
                            {"only_here_in_areas", status ? status->areas.only_here : 0},
@@ -62,6 +81,8 @@ http_response api::disaster_report(const grant& by) const {
                            {"rpo_s", dr_.rpo_s == 0 ? json::value() : json::value(dr_.rpo_s)},
                            {"primary_moves", dr_.primary_moves},
                            {"places", std::move(places)},
+                           {"configured", dr_.configured},
+                           {"stores", std::move(stores)},
                            {"runbook", runbook_of(primary.runbook, by)},
                            {"runbook_runs", primary.runbook_runs},
                            {"last_failover", primary.past.empty()

@@ -60,8 +60,10 @@ void api::change_primary(const http_request& request, const reply_function& repl
     if (!asked) return reply(refusal(asked.error()));
     if (!asked->transfer.empty())
         return node_.transfer_primary(asked->transfer, asked->drain_ms, done);
-    primary_settings how = asked->enable ? primary_settings{} : node_.primary().settings;
-    if (asked->enable && dr_.configured) how.stays_in_region = !dr_.primary_moves;
+    primary_status now = node_.primary();
+    bool is_first = asked->enable && !(asked->again && now.enabled);
+    primary_settings how = is_first ? primary_settings{} : now.settings;
+    if (is_first && dr_.configured) how.stays_in_region = !dr_.primary_moves;
     if (asked->settings.is_object()) {
         if (auto read = read_primary_settings(asked->settings, how); !read)
             return reply(refusal(read.error()));

@@ -179,6 +179,39 @@ result<runbook> parse_runbook(std::string_view text, const std::string& file_nam
     return out;
 }
 
+std::vector<std::string> store_arguments(const store_options& store) {
+    std::vector<std::string> out;
+    for (const auto& [flag, text] : {std::pair{"--key-file=", store.key_file},
+                                     {"--s3-endpoint=", store.endpoint},
+                                     {"--s3-region=", store.region},
+                                     {"--s3-credentials=", store.credentials_file},
+                                     {"--s3-ca=", store.ca_file}}) {
+        if (!text.empty()) out.push_back(flag + text);
+    }
+    if (store.path_style) out.emplace_back("--s3-path-style");
+    return out;
+}
+
+void add_store_arguments(runbook& book, const std::string& url, const store_options& store) {
+    constexpr std::array commands = {"backup", "backups", "restore", "revert"};
+    auto flag_of = [](const std::string& arg) {
+        std::string flag = arg.substr(0, arg.find('='));
+        return flag == "--key" ? "--key-file" : flag;
+    };
+    for (runbook_step& step : book.steps) {
+        for (runbook_action* one : {&step.before, &step.action, &step.after, &step.undo}) {
+            if (one->what != runbook_action::kind::weft ||
+                std::ranges::count(one->argv, url) == 0 ||
+                std::count(commands.begin(), commands.end(), one->argv.front()) == 0)
+                continue;
+            for (const std::string& arg : store_arguments(store)) {
+                if (std::ranges::count(one->argv, flag_of(arg), flag_of) == 0)
+                    one->argv.push_back(arg);
+            }
+        }
+    }
+}
+
 result<std::string> read_runbook(const std::string& name_or_file) {
     if (std::string_view shipped = shipped_runbook(name_or_file); !shipped.empty())
         return std::string(shipped);

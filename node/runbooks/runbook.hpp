@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "base/store_options.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -48,6 +49,11 @@ using runbook_variables = std::map<std::string, std::string>;
 // names the variables that are not given.
 [[nodiscard]] result<runbook> parse_runbook(std::string_view text, const std::string& file_name,
                                             const runbook_variables& values);
+
+// These options as the program takes them: "--key-file=FILE".
+[[nodiscard]] std::vector<std::string> store_arguments(const store_options& store);
+// Gives the options to each `weft` command of the runbook that uses the archive at `url`, and lacks them.
+void add_store_arguments(runbook& book, const std::string& url, const store_options& store);
 
 // The text of a runbook that comes with weft; empty if there is none of that name.
 [[nodiscard]] std::string_view shipped_runbook(std::string_view name);

@@ -19,8 +19,8 @@ namespace json = boost::json;
 namespace {
 
 using clock = std::chrono::steady_clock;
-constexpr std::size_t message_bytes_max = 100;
-constexpr std::size_t step_bytes_max = 3 * message_bytes_max;
+constexpr std::size_t message_bytes_max = 250;
+constexpr std::size_t step_bytes_max = 2 * message_bytes_max;
 
 constexpr std::array state_names{
     std::pair{step_state::waiting, "waiting"},   std::pair{step_state::begun, "begun"},
@@ -90,24 +90,25 @@ private:
             auto holds = perform(step.after, step);
             if (holds) return ends(was_begun ? step_state::done : step_state::held, *holds);
         }
-        bool outside = reaches_outside(step.action);
-        if (around_.only_weft && outside)
-            return ends(step_state::left_out, "it acts outside the cluster");
-        if (was_begun && outside && !step.repeat) {
+        if (was_begun && reaches_outside(step.action) && !step.repeat) {
             return ends(step_state::failed,
                         "nobody knows whether it was done, and it may not be repeated");
         }
         if (exists(step.before)) {
             auto holds = perform(step.before, step);
-            if (!holds) return ends(step_state::failed, "before it: " + holds.error().detail);
-            if (!exists(step.action)) return ends(step_state::done, *holds);
+            if (!holds && !is_left_out(holds))
+                return ends(step_state::failed, "before it: " + holds.error().detail);
+            if (!exists(step.action) && !exists(step.after))
+                return holds ? ends(step_state::done, *holds)
+                             : ends(step_state::left_out, holds.error().detail);
         }
         std::string message;
         if (exists(step.action)) {
             now.state = step_state::begun;
             begun_ = true;
             if (auto kept = around_.keep(progress_); !kept) return kept;
-            auto done = perform(step.action, step);
+            auto done = act(step.action, step);
+            if (is_left_out(done)) return ends(step_state::left_out, done.error().detail);
             if (!done) return ends(step_state::failed, done.error().detail);
             message = *done;
         }
@@ -119,6 +120,11 @@ private:
         auto until = clock::now() + step.timeout;
         for (;;) {
             auto holds = perform(step.after, step);
+            if (is_left_out(holds)) {
+                now.state = begun_ ? step_state::done : step_state::left_out;
+                now.message = "its result was not checked";
+                return {};
+            }
             bool late = clock::now() >= until;
             if (!holds && !late && !stop_.stop_requested()) {
                 wait_for_a_moment(stop_, std::chrono::milliseconds(200));
@@ -137,8 +143,8 @@ private:
             const runbook_step& step = what_.steps[at];
             bool was = now.state == step_state::done || (at == from && begun_);
             if (!was || step.undo.what == runbook_action::kind::none) continue;
-            if (around_.only_weft && reaches_outside(step.undo)) continue;
-            auto done = perform(step.undo, step);
+            auto done = act(step.undo, step);
+            if (is_left_out(done)) continue;
             if (at == from && done) continue; // it stays the one that failed
             now.state = done ? step_state::undone : step_state::failed;
             if (!done)
@@ -158,8 +164,27 @@ private:
         return arrives.get();
     }
 
+    tl::unexpected<error> leave_out(const runbook_action& what, const std::string& why) {
+        around_.drill->left_out.insert(to_string(what) + ": " + why);
+        return fail(errc::not_held, why);
+    }
+    // No request and no program fails with this code.
+    static bool is_left_out(const result<std::string>& outcome) {
+        return !outcome && outcome.error().code == errc::not_held;
+    }
+
+    // Performs what is no check.
+    result<std::string> act(const runbook_action& what, const runbook_step& step) {
+        if (around_.drill != nullptr && reaches_outside(what))
+            return leave_out(what, "it acts outside the cluster");
+        return perform(what, step);
+    }
+
     // Performs an action. Gives the last line that it printed, or why it failed.
     result<std::string> perform(const runbook_action& what, const runbook_step& step) {
+        runbook_drill* drill = around_.drill;
+        if (drill != nullptr && reaches_outside(what))
+            drill->outside_checks.insert(to_string(what));
         if (what.what == runbook_action::kind::http) {
             std::string body = what.argv.size() > 2 ? what.argv[2] : "";
             auto answer = ask(what.argv[0], what.argv[1], body, step.timeout);
@@ -177,6 +202,7 @@ private:
             all.insert(all.end(), what.argv.begin(), what.argv.end());
             argv = own_program(all, around_.dir);
         }
+        if (drill != nullptr) argv.environment[runbook_drill::variable] = drill->fence;
         auto ended = run_to_end(argv, step.timeout, stop_);
         if (!ended) return fail(ended.error());
         std::string message = last_line(ended->output);
@@ -184,6 +210,9 @@ private:
             return fail(errc::timed_out, to_string(what) + ": it took longer than " +
                                              std::to_string(step.timeout.count()) + " s");
         if (ended->status == 0) return message;
+        if (drill != nullptr && !reaches_outside(what) &&
+            ended->status == runbook_drill::left_out_status)
+            return leave_out(what, message);
         return fail(errc::io_failed, to_string(what) + ": status " + std::to_string(ended->status) +
                                          (message.empty() ? "" : ": " + message));
     }
@@ -309,7 +338,7 @@ result<void> keep_at_voters(replica& node, runbook_progress now) {
 // On the primary, until no runbook is in progress.
 void work_as_primary(replica& node, const std::string& dir, const std::stop_token& stop) {
     runbook_surroundings around{
-        dir, [&](const runbook_progress& now) { return keep_at_voters(node, now); }, false, true};
+        dir, [&](const runbook_progress& now) { return keep_at_voters(node, now); }, nullptr, true};
     while (!stop.stop_requested()) {
         primary_status now = node.primary();
         if (!now.runbook_runs) return;

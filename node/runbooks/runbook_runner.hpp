@@ -6,7 +6,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -46,6 +46,16 @@ struct runbook_progress {
 [[nodiscard]] result<runbook_progress> decode_runbook(std::string_view from);
 [[nodiscard]] boost::json::object json_of(const runbook_progress& now, const runbook& what);
 
+// What a drill tells the runbook's commands, and what it learns about them.
+struct runbook_drill {
+    static constexpr const char* variable = "WEFT_DRILL";
+    static constexpr int left_out_status = 77; // of a `weft` command that a drill does not allow
+
+    std::string fence;                         // the content of the variable
+    std::set<std::string> left_out = {};       // each action or check, with the reason
+    std::set<std::string> outside_checks = {}; // the programs and URLs that checks called
+};
+
 // How a runbook is worked through.
 struct runbook_surroundings {
     std::string dir; // of the node that weft commands are for
@@ -53,7 +63,7 @@ struct runbook_surroundings {
     std::function<result<void>(const runbook_progress&)> keep;
     // Set in a drill: requests and programs would reach the real world, so they are left out as the action or
     // the undo of a step. Checks still run.
-    bool only_weft = false;
+    runbook_drill* drill = nullptr;
     bool supervised = false; // programs end with the role of the primary, and with its node
 };
 // Goes on with the first step that waits. Fails if `keep` does, or when `stop` is requested; another primary

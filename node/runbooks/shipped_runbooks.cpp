@@ -34,7 +34,7 @@ undo = { weft = "delete weft-runbook" }
         std::string_view("lose-majority"),
         std::string_view(
             R"(# Most members that elect the primary are gone for good, so they elect nobody any more.
-# Run it at a member that lives, with --here: there is no primary that could.
+# Run it at a member that lives.
 name = "most voters are lost"
 
 [[step]]
@@ -74,6 +74,7 @@ undo = { weft = "primary transfer ${from} --drain 30" }
         std::string_view("restore"),
         std::string_view(
             R"(# Every machine is lost, and the archive is left. Run it with --here, on a new machine.
+# An encrypted archive needs --key-file, and a bucket may need --s3-endpoint.
 name = "a cluster begins anew from its archive"
 
 [variables]
@@ -84,11 +85,11 @@ cluster = "the name of the new cluster"
 [[step]]
 name = "the archive can be read"
 before = { weft = "backups list ${archive}" }
+timeout = 600
 
 [[step]]
 name = "the latest state is restored"
 weft = "restore ${archive} --dir ${into} --as-cluster ${cluster}"
-after = { run = ["test", "-e", "${into}/identity.weft"] }
 timeout = 86400
 )")},
     std::pair{
@@ -102,7 +103,7 @@ to = "the member there that is to be the primary"
 
 [[step]]
 name = "every member that is linked holds the same state"
-before = { weft = "verify" }
+after = { weft = "verify --linked" }
 timeout = 600
 
 [[step]]

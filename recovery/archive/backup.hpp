@@ -20,6 +20,8 @@ struct backup_options {
     std::string name = {}; // by default the time and the kind
     codec packed = codec::zstd;
     store_options store = {};
+    // A copy that will be thrown away. Afterwards status, health and metrics show the backup before it.
+    bool scratch = false;
 };
 
 // Makes a backup of a running replica at `url`. Writers go on meanwhile. If a backup was interrupted within

@@ -134,6 +134,7 @@ public:
                                         means_.work, [this](int change) { count_call(change); })),
           repository_(std::make_shared<repository>(means_.store, from->area())),
           done_(std::move(done)), is_named_(!options_.name.empty()), end_(std::move(end)) {
+        if (options_.scratch) status_before_ = from->backup();
         status_.under_way = true;
         status_.place = repository_->store().place();
         status_.begun_ms = from->wall_ms();
@@ -172,7 +173,8 @@ public:
                 return there{std::move(*backups), std::move(*parts)};
             },
             [this](there found) {
-                if (auto still = engine_.lock()) keep_place(*still, *repository_);
+                if (auto still = engine_.lock(); still && !options_.scratch)
+                    keep_place(*still, *repository_);
                 parts_there_ = std::make_shared<const existing_parts>(std::move(found.second));
                 choose_base(found.first);
             },
@@ -253,7 +255,7 @@ private:
     void fall_back_to_full(const std::string& why) {
         if (options_.kind != backup_kind::full)
             status_.note = "a full backup was made, and not a " + status_.kind + " one: " + why;
-        if (hold_) remove_backup_marker(engine_.lock()->files()); // its state is too old
+        if (hold_ && !options_.scratch) remove_backup_marker(engine_.lock()->files()); // too old
         release_snapshot();
         parts_.restart();
         has_ended_areas_ = false;
@@ -316,8 +318,9 @@ private:
         manifest_.state = std::move(*header);
         manifest_.packed = options_.packed;
         choose_name();
-        write_backup_marker(engine->environment().files,
-                            {status_.place, options_.name, from, status_.begun_ms});
+        if (!options_.scratch)
+            write_backup_marker(engine->environment().files,
+                                {status_.place, options_.name, from, status_.begun_ms});
         publish_status("copying the state");
         read_some();
     }
@@ -505,7 +508,7 @@ private:
                 return *there == content;
             },
             [this](bool fresh) {
-                if (fresh) remove_backup_marker(engine_.lock()->files());
+                if (fresh && !options_.scratch) remove_backup_marker(engine_.lock()->files());
                 if (fresh) return finish(check_none_left_out(options_.name, areas_));
                 if (!is_named_) { // another member made one of the same second
                     names_.insert(std::exchange(options_.name, {}));
@@ -526,7 +529,9 @@ private:
         status_.moment_ms = manifest_.moment.wall_ms;
         status_.error = outcome ? "" : to_string(outcome.error());
         publish_status(outcome ? "done" : "failed");
-        if (role_ != role::part) {
+        if (options_.scratch) {
+            engine->set_backup(status_before_);
+        } else if (role_ != role::part) {
             engine->environment().events.on(
                 {outcome ? severity::info : severity::warning,
                  outcome ? "backup.done" : "backup.failed",
@@ -619,6 +624,7 @@ private:
     delayed_steps delayed_;
     store_patience patience_;
     backup_status status_;
+    std::optional<backup_status> status_before_; // of a scratch backup
     backup_manifest manifest_;
     std::shared_ptr<const existing_parts> parts_there_;
     bool is_named_; // the caller chose the name

@@ -220,7 +220,7 @@ public:
     void set_archived(archived_part what);
     [[nodiscard]] std::optional<archived_part> archived();
     // The newest backup of this area. From any thread.
-    void set_backup(backup_status status);
+    void set_backup(std::optional<backup_status> status);
     [[nodiscard]] std::optional<backup_status> backup() const;
 
     // ---- the other members

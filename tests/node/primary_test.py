@@ -545,7 +545,7 @@ timeout = 20
         def unknown():
             return [one["unknown"] for one in json.loads(a.do("dr status", "--json"))["regions"]]
         eventually("c may have written, also if its own region is lost", lambda: unknown() == [["c"], ["c"]])
-        eventually("the area", lambda: re.search(r"other areas +not counted.* has [1-9]", a.do("dr status")))
+        eventually("the area", lambda: '"area":"site:1"' in a.do("dr status", "--json"))
 
     def test_a_drill_loses_a_region_of_a_copy_and_touches_nothing(self):
         nodes = self.elect(list("abcde"), regions=self.north_and_south)
@@ -579,7 +579,7 @@ timeout = 20
         words = [WEFT, "dr", "drill", book, "--lose", "north", "--dir", a.dir]
         drill = subprocess.Popen([str(w) for w in words], env=clean_environment(), stderr=subprocess.DEVNULL)
         copies = self.place / "a.drills"
-        eventually("the copy writes", lambda: list(copies.glob("copy-*/a/log-*")))
+        eventually("the copy writes", lambda: list(copies.glob("copy-*/*-a/log-*")))
         self.assertIn("0 copies removed", a.do("dr clean"))
         drill.kill()
         drill.wait()
