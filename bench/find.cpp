@@ -236,4 +236,37 @@ void writes_beside_live_result(benchmark::State& state) {
 }
 BENCHMARK(writes_beside_live_result)->Iterations(1);
 
+// How long does `update` of one field take, beside a read of the struct and a put of that field?
+void update_of_one_field(benchmark::State& state) {
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    constexpr std::size_t count = 1'000;
+    add_jobs(*r, count);
+    auto jobs = r->collection<job>("job:");
+    auto ns_each = [](auto change) {
+        std::size_t calls = bench::sized(200'000);
+        auto began = std::chrono::steady_clock::now();
+        for (std::size_t i = 0; i < calls; ++i) change(job_key(i % count)).value();
+        return std::chrono::duration<double, std::nano>(std::chrono::steady_clock::now() - began)
+                   .count() /
+               static_cast<double>(calls);
+    };
+    for (auto _ : state) {
+        std::vector<double> times;
+        std::vector<double> ratios;
+        for (int round = 0; round < rounds; ++round) {
+            times.push_back(ns_each([&](const std::string& key) {
+                return jobs.update(key, [](job& one) { ++one.seen; });
+            }));
+            ratios.push_back(times.back() / ns_each([&](const std::string& key) {
+                                 return r->map(key).put("seen",
+                                                        jobs.get(key).value().value().seen + 1);
+                             }));
+        }
+        report_rounds(state, "ns", times);
+        report_rounds(state, "to_by_hand", ratios);
+    }
+}
+BENCHMARK(update_of_one_field)->Iterations(1);
+
 } // namespace

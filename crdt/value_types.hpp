@@ -52,6 +52,7 @@ struct value_traits<std::chrono::time_point<std::chrono::system_clock, Duration>
 // An empty optional is null. If it is a member of a struct, the field is absent.
 template <class T>
 struct value_traits<std::optional<T>> {
+    using wrapped_type = T; // must have value_traits, too
     static value wrap(const std::optional<T>& content) {
         return content ? value_traits<T>::wrap(*content) : value();
     }
@@ -68,6 +69,7 @@ struct value_traits<std::optional<T>> {
 template <class T>
     requires(!std::same_as<T, std::byte>)
 struct value_traits<std::vector<T>> {
+    using wrapped_type = T; // must have value_traits, too
     static value wrap(const std::vector<T>& all) {
         std::vector<value> elements;
         elements.reserve(all.size());

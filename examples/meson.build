@@ -14,6 +14,9 @@ example_programs += executable('example_robots', 'robots/robots.cpp',
 
 example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, override_options: without_work)
 
+example_programs += executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp', 'shop/new_till.cpp',
+  dependencies: weft, include_directories: root, override_options: without_work)
+
 # The program of the README, as it stands there but for the directory of its data.
 example_programs += executable('example_readme',
   custom_target('readme_cpp',

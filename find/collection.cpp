@@ -15,21 +15,31 @@ void visit_rows(const frozen_state& state, const shown_rows& rows, const object_
 
 std::vector<std::string> fields_read_by(const object_query& asked) {
     std::vector<std::string> out = asked.test.fields;
-    for (const member_order& by : asked.order) out.push_back(by.member.field);
+    for (const member_order& by : asked.order) {
+        out.push_back(by.member.field);
+        out.insert(out.end(), by.member.former.begin(), by.member.former.end());
+    }
     return out;
 }
 
 } // namespace
 
-result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit) {
+result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit,
+                          result_gaps* gaps) {
     auto open = in.lock();
     if (!open) return fail(open.error());
-    auto state = (*open)->freeze();
+    auto state =
+        gaps == nullptr ? (*open)->freeze() : touch_feed::freeze(**open, gaps->is_complete);
     if (!state) return fail(state.error());
     matches found(std::move(asked));
     found.read_all(*state);
     found.show(*state);
-    visit_rows(*state, *found.shown(), visit);
+    if (gaps != nullptr) {
+        gaps->unreadable = found.unreadable();
+    } else if (!found.unreadable().empty()) {
+        touch_feed::warn(**open, found.asked().prefix, found.unreadable().front());
+    }
+    if (visit) visit_rows(*state, *found.shown(), visit);
     return {};
 }
 
@@ -39,6 +49,7 @@ public:
     struct moment {
         std::shared_ptr<const shown_rows> rows;
         frozen_state objects;
+        result_gaps gaps;
     };
 
     state(weak_replica of, object_query asked)
@@ -71,7 +82,9 @@ public:
         if (!objects) return fail(taken.error());
         note_touched(*taken);
         read(*objects);
-        return moment{found_.shown(), *objects};
+        if (!found_.unreadable().empty())
+            touch_feed::warn(**open, prefix(), found_.unreadable().front());
+        return moment{found_.shown(), *objects, {found_.unreadable(), touched_.is_complete()}};
     }
 
 private:
@@ -118,12 +131,34 @@ result<void> live_objects::for_each(const object_visitor& visit) const {
     return {};
 }
 
+result<result_gaps> live_objects::gaps() const {
+    auto now = state_->now();
+    if (!now) return fail(now.error());
+    return std::move(now->value().gaps);
+}
+
+result<scoped_subscription>
+live_objects::on_gaps(std::function<void(const result_gaps&)> callback) const {
+    auto open = state_->of().lock();
+    if (!open) return fail(open.error());
+    struct reported {
+        std::shared_ptr<const shown_rows> rows;
+        std::optional<result_gaps> gaps;
+    };
+    auto deliver = [kept = state_, last = std::make_shared<reported>(),
+                    callback = std::move(callback)] {
+        auto now = kept->now(last->rows.get());
+        if (!now || !*now) return;
+        last->rows = (*now)->rows;
+        if (std::exchange(last->gaps, (*now)->gaps) != (*now)->gaps) callback((*now)->gaps);
+    };
+    return (*open)->on_touch(state_->prefix(), std::move(deliver));
+}
+
 result<scoped_subscription> live_objects::on_change(live_callback callback) const {
     auto open = state_->of().lock();
     if (!open) return fail(open.error());
-    // If the area's state has not arrived yet, the callback gets the result when it arrives.
-    if (auto now = state_->now(); !now && now.error().code != errc::not_here_yet)
-        return fail(now.error());
+    if (auto now = state_->now(); !now) return fail(now.error());
     auto delivered =
         std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());
     auto deliver = [kept = state_, delivered, callback = std::move(callback)] {

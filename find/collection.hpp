@@ -24,6 +24,11 @@ public:
     [[nodiscard]] result<void> for_each(const object_visitor& visit) const;
     // As live_result::on_change.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const;
+    // As live_result::gaps.
+    [[nodiscard]] result<result_gaps> gaps() const;
+    // As live_result::on_gaps.
+    [[nodiscard]] result<scoped_subscription>
+    on_gaps(std::function<void(const result_gaps&)> callback) const;
 
 private:
     class state;
@@ -58,13 +63,21 @@ public:
         return objects_.on_change(std::move(callback));
     }
 
+    // What the result lacks now: unreadable objects, and whether its area has come.
+    [[nodiscard]] result<result_gaps> gaps() const { return objects_.gaps(); }
+    // Calls `callback` with `gaps` once at first, and then whenever they change.
+    [[nodiscard]] result<scoped_subscription>
+    on_gaps(std::function<void(const result_gaps&)> callback) const {
+        return objects_.on_gaps(std::move(callback));
+    }
+
 private:
     live_objects objects_;
 };
 
 // Gives the objects of one state to `visit`, in the order of the query.
 [[nodiscard]] result<void> find_objects(const weak_replica& in, object_query asked,
-                                        const object_visitor& visit);
+                                        const object_visitor& visit, result_gaps* gaps = nullptr);
 
 // The maps whose keys begin with a prefix, as structs. Given by replica::collection. It holds no objects:
 // each call reads the replica. Keys are whole keys, with the prefix.
@@ -85,7 +98,20 @@ public:
     // Writes the members that differ. Inside a transaction, use t.map(key).put(content) instead.
     result<void> put(std::string_view key, const Struct& content) const {
         auto good = check(key);
+        if (good && has_documents_)
+            return document_handle(access_, object_path().child(key)).put(content);
         return good ? map_at(key).put(content) : good;
+    }
+    // As map_handle::update: tasks.update("task:7", [](task& one) { one.done = true; });
+    template <std::invocable<Struct&> Change>
+    result<void> update(std::string_view key, Change change) const {
+        auto good = check(key);
+        return good ? map_at(key).template update<Struct>(std::move(change)) : good;
+    }
+    // Saves a form, as map_handle::update.
+    result<void> update(std::string_view key, const Struct& as_read, const Struct& edited) const {
+        auto good = check(key);
+        return good ? map_at(key).update(as_read, edited) : good;
     }
     // Removes the map of that key, as far as this replica has seen it.
     result<void> remove(std::string_view key) const {
@@ -95,24 +121,40 @@ public:
 
     // `find` and `live` take any number of conditions, which must all hold, any number of orders, and
     // `first`. Without arguments they give all objects, in the order of their keys.
+    // Objects with an unreadable field are left out. `find` also takes a pointer to result_gaps, which names
+    // them. Without it an event does, and an area that has not come is not_here_yet.
     template <class... Parts>
     [[nodiscard]] result<std::vector<keyed<Struct>>> find(Parts... parts) const {
         std::vector<keyed<Struct>> out;
-        auto read = find_objects(of_, query_of(std::move(parts)...), [&](const frozen_object& one) {
-            out.push_back({std::string(one.key()), one.get<Struct>().value()});
-        });
+        result_gaps* gaps = nullptr;
+        (take_gaps(gaps, parts), ...);
+        object_query asked = query_of(std::move(parts)...);
+        asked.check = [&](const frozen_object& one) {
+            out.push_back({std::string(one.key()), Struct{}});
+            auto failure = one.read_into(out.back().content);
+            if (failure) out.pop_back();
+            return failure;
+        };
+        auto read = find_objects(of_, std::move(asked), {}, gaps);
         if (!read) return fail(read.error());
         return out;
     }
     template <class... Parts>
     [[nodiscard]] live_result<Struct> live(Parts... parts) const {
-        return live_result<Struct>({of_, query_of(std::move(parts)...)});
+        static_assert(!(std::is_pointer_v<Parts> || ...), "a live result has gaps() and on_gaps()");
+        object_query asked = query_of(std::move(parts)...);
+        asked.check = [](const frozen_object& one) {
+            Struct content{};
+            return one.read_into(content);
+        };
+        return live_result<Struct>({of_, std::move(asked)});
     }
 
 private:
     friend class replica;
-    collection_handle(const replica& of, access_ref access, std::string prefix)
-        : of_(of), access_(std::move(access)), prefix_(std::move(prefix)) {}
+    collection_handle(const replica& of, access_ref access, std::string prefix, bool has_documents)
+        : of_(of), access_(std::move(access)), prefix_(std::move(prefix)),
+          has_documents_(has_documents) {}
 
     [[nodiscard]] result<void> check(std::string_view key) const {
         if (key.starts_with(prefix_)) return {};
@@ -130,6 +172,11 @@ private:
         to.order.push_back(std::move(part.by));
     }
     static void add(object_query& to, first_objects part) { to.count = part.count; }
+    static void add(object_query& /*to*/, result_gaps* /*part*/) {}
+    template <class Part>
+    static void take_gaps(result_gaps*& gaps, const Part& part) {
+        if constexpr (std::is_pointer_v<Part>) gaps = part;
+    }
     template <class... Parts>
     [[nodiscard]] object_query query_of(Parts... parts) const {
         object_query out{prefix_};
@@ -140,11 +187,16 @@ private:
     weak_replica of_;
     access_ref access_;
     std::string prefix_;
+    bool has_documents_;
 };
 
 template <has_fields Struct>
 collection_handle<Struct> replica::collection(std::string prefix) const {
-    return {*this, access_, std::move(prefix)};
+    return {*this, access_, std::move(prefix), false};
+}
+template <has_fields Struct>
+collection_handle<Struct> replica::documents(std::string prefix) const {
+    return {*this, access_, std::move(prefix), true};
 }
 
 } // namespace weft

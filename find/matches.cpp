@@ -11,7 +11,9 @@ value rank_by(const std::vector<member_order>& order, const frozen_object& one) 
     std::string out;
     for (const member_order& by : order) {
         std::size_t begin = out.size();
-        append_in_order(out, by.member.read(one));
+        value member = by.member.read(one);
+        if (member.is_absent()) break; // unreadable: it might be the first
+        append_in_order(out, member);
         if (!by.descends) continue;
         for (std::size_t at = begin; at < out.size(); ++at) out[at] = static_cast<char>(~out[at]);
     }
@@ -72,6 +74,7 @@ void matches::show(const frozen_state& state) {
     if (stale_.empty() && !all_stale_) return;
     std::ranges::sort(stale_);
     const map_store& root = state.view().objects.root();
+    unreadable_.clear();
     shown_rows rows;
     auto old = shown_->begin();
     for (auto at = order_.begin(); at != order_.end() && rows.size() < asked_.count; ++at) {
@@ -79,6 +82,11 @@ void matches::show(const frozen_state& state) {
         while (old != shown_->end() && rank_less()(old->place, at->key)) ++old;
         bool stays = !all_stale_ && old != shown_->end() && old->place.key.name() == key &&
                      !std::ranges::binary_search(stale_, key, std::less<>());
+        if (auto failure =
+                stays || !asked_.check ? std::nullopt : asked_.check(state.find_map(key).value())) {
+            unreadable_.push_back(std::move(*failure));
+            continue;
+        }
         rows.push_back(
             {at->key, stays ? old->content : weigh({}, *root.find({key, of_map})).digest});
     }

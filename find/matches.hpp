@@ -27,6 +27,8 @@ public:
     // Each change makes a new list, so a holder can tell by the pointer whether its list is the newest.
     [[nodiscard]] const std::shared_ptr<const shown_rows>& shown() const { return shown_; }
     [[nodiscard]] bool shows(std::string_view key) const;
+    // The objects that `shown` passes over.
+    [[nodiscard]] const std::vector<unreadable_object>& unreadable() const { return unreadable_; }
 
 private:
     void add(const frozen_object& one);
@@ -37,6 +39,7 @@ private:
     ordered_map<child_key, value, child_less> ranks_;
     std::shared_ptr<const shown_rows> shown_ = std::make_shared<const shown_rows>();
     std::vector<std::string> stale_; // keys that were read again, and are or were in view
+    std::vector<unreadable_object> unreadable_;
     bool all_stale_ = false;
 };
 

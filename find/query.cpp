@@ -20,37 +20,55 @@ std::vector<T> joined_lists(std::vector<T> first_part, const std::vector<T>& res
     return first_part;
 }
 
+using object_predicate = std::function<bool(const frozen_object&)>;
+
+object_predicate failing(const object_test& test) {
+    return test.fails ? test.fails : object_predicate(std::not_fn(test.holds));
+}
+object_predicate all_of_two(object_predicate a, object_predicate b) {
+    return [a = std::move(a), b = std::move(b)](const frozen_object& of) { return a(of) && b(of); };
+}
+object_predicate any_of_two(object_predicate a, object_predicate b) {
+    return [a = std::move(a), b = std::move(b)](const frozen_object& of) { return a(of) || b(of); };
+}
+
 } // namespace
 
 object_test object_test::of(struct_member member, relation how, const value& wanted) {
-    object_test out{{}, {member.field}};
+    object_test out{{}, joined_lists(std::move(member.former), {member.field})};
     // An index does not know the default of a member, nor how the member rounds.
     if (how == relation::equal && member.is_exact && member.absent != wanted && wanted != value())
         out.equal.emplace_back(member.field, wanted);
-    out.holds = [read = std::move(member.read), how, wanted](const frozen_object& one) {
-        return is_related(read(one), how, wanted);
+    auto may_be = [&](bool outcome) {
+        return [read = member.read, how, wanted, outcome](const frozen_object& one) {
+            value has = read(one);
+            return has.is_absent() || is_related(has, how, wanted) == outcome;
+        };
     };
+    out.holds = may_be(true);
+    out.fails = may_be(false);
     return out;
 }
 
 object_test object_test::both(object_test a, object_test b) {
     if (!a.holds) return b;
-    return {[one = std::move(a.holds), other = std::move(b.holds)](const frozen_object& of) {
-                return one(of) && other(of);
-            },
-            joined_lists(std::move(a.fields), b.fields), joined_lists(std::move(a.equal), b.equal)};
+    auto fails = any_of_two(failing(a), failing(b));
+    return {all_of_two(std::move(a.holds), std::move(b.holds)),
+            joined_lists(std::move(a.fields), b.fields), joined_lists(std::move(a.equal), b.equal),
+            std::move(fails)};
 }
 
 object_test object_test::either(object_test a, object_test b) {
-    return {[one = std::move(a.holds), other = std::move(b.holds)](const frozen_object& of) {
-                return one(of) || other(of);
-            },
-            joined_lists(std::move(a.fields), b.fields)};
+    auto fails = all_of_two(failing(a), failing(b));
+    return {any_of_two(std::move(a.holds), std::move(b.holds)),
+            joined_lists(std::move(a.fields), b.fields),
+            {},
+            std::move(fails)};
 }
 
 object_test object_test::opposite(object_test a) {
-    return {[one = std::move(a.holds)](const frozen_object& of) { return !one(of); },
-            std::move(a.fields)};
+    auto holds = failing(a);
+    return {std::move(holds), std::move(a.fields), {}, std::move(a.holds)};
 }
 
 } // namespace weft

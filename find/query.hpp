@@ -25,7 +25,8 @@ struct struct_member {
     std::string field;
     value absent;          // what `read` gives of a map without the field
     bool is_exact = false; // `read` gives the field's own value, or `absent`
-    std::function<value(const frozen_object&)> read;
+    std::function<value(const frozen_object&)> read; // value::absent() if the field is unreadable
+    std::vector<std::string> former = {};            // the other fields that `read` reads
 };
 
 // Whether a member of that type reads exactly as its field is stored, so that an index can find it.
@@ -39,20 +40,31 @@ inline constexpr bool is_exact_member<std::optional<T>> = is_exact_member<T>;
 template <has_fields Struct, keepable T>
 [[nodiscard]] struct_member member_of(T Struct::* member) {
     struct_member out;
-    auto take_name = [&]<class Listed>(const Listed& one) {
-        if constexpr (std::same_as<Listed, field_of<Struct, T>>) {
-            if (one.member == member) out.field = one.name;
+    static_assert(is_one_value<T>(), "where and order_by need a member that is one value");
+    former_fields former;
+    members::each_field<Struct>([&](const auto& line, former_fields its) {
+        if constexpr (std::same_as<decltype(line.member), T Struct::*>) {
+            if (line.member != member) return;
+            out.field = line.name;
+            former = its;
         }
-    };
-    std::apply([&](const auto&... all) { (take_name(all), ...); }, fields<Struct>::list);
+    });
+    for (const former_field* one : former) out.former.emplace_back(one->name);
     if (out.field.empty())
         throw std::invalid_argument(
             "where and order_by need a struct member that weft::fields lists");
     out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(Struct{}.*member));
-    out.is_exact = is_exact_member<T>;
-    out.read = [name = out.field, absent = out.absent](const frozen_object& of) {
-        std::optional<T> found = of.field<T>(name);
-        return found ? comparable(value_traits<T>::wrap(*found)) : absent;
+    out.is_exact = is_exact_member<T> && former.empty();
+    out.read = [name = out.field, absent = out.absent, former](const frozen_object& of) {
+        value found = absent;
+        auto failure = of.with_fields([&](const stored_fields& all) {
+            value made;
+            const value* there = all.value_of(name, former, made);
+            if (there == nullptr) return;
+            auto content = value_traits<T>::unwrap(*there);
+            found = content ? comparable(value_traits<T>::wrap(*content)) : value::absent();
+        });
+        return failure ? value::absent() : found;
     };
     return out;
 }
@@ -63,6 +75,8 @@ struct object_test {
     std::vector<std::string> fields = {};            // the fields that `holds` reads
     // Every object that passes has these values in these fields, so an index can find the objects.
     std::vector<std::pair<std::string, value>> equal = {};
+    // The opposite of `holds`, except that both are true where an unreadable field decides.
+    std::function<bool(const frozen_object&)> fails = {};
 
     // How a member is compared with a value.
     enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
@@ -145,12 +159,22 @@ struct first_objects {
 // Limits a query to its first `count` objects.
 [[nodiscard]] constexpr first_objects first(std::size_t count) { return {count}; }
 
+// What the result of a query lacks.
+struct result_gaps {
+    std::vector<unreadable_object> unreadable; // these might belong to it, and are left out
+    bool is_complete = true; // false until the area's state has come; own writes show before
+
+    bool operator==(const result_gaps&) const = default;
+};
+
 // A whole query, in a form that does not depend on the struct.
 struct object_query {
     std::string prefix;
     object_test test = {};
     std::vector<member_order> order = {};
     std::size_t count = SIZE_MAX;
+    // Is asked about each object before it enters the result, in order.
+    std::function<std::optional<unreadable_object>(const frozen_object&)> check = {};
 };
 
 } // namespace weft

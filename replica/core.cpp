@@ -125,7 +125,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     if (area) area->area_holders.check_initial_sync();
     links.digests.tick();
     data.indexes.tick();
-    basics.subscribers.following().tick(basics.step);
+    basics.subscribers.following().tick(basics.step, data.initial_sync.awaits());
     basics.subscribers.notify_states(basics.step, view());
     links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {

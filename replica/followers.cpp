@@ -72,7 +72,8 @@ void followers::note_all() {
 
 bool followers::has_news() const { return std::ranges::any_of(all_, &follower::has_news); }
 
-void followers::tick(step_context& step) {
+void followers::tick(step_context& step, bool awaits_state) {
+    if (std::exchange(awaited_state_, awaits_state) != awaits_state) note_all();
     std::erase_if(all_, std::mem_fn(&follower::is_left));
     if (step.now < due()) return;
     next_wake_ = step.now.after_ms(limits::follower_pause_ms);

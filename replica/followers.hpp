@@ -47,7 +47,7 @@ public:
     void note_all();
     [[nodiscard]] bool has_news() const;
 
-    void tick(step_context& step);
+    void tick(step_context& step, bool awaits_state);
     [[nodiscard]] instant due() const { return has_news() ? next_wake_ : instant::never(); }
 
 private:
@@ -64,6 +64,7 @@ private:
 
     std::vector<follower> all_;
     instant next_wake_;
+    bool awaited_state_ = false;
 };
 
 } // namespace weft

@@ -1,38 +1,21 @@
 #include "replica/api/frozen_state.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/api/object_content.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 
 namespace weft {
 
-const object* frozen_object::field_for(const map_store& fields, std::string_view name,
-                                       bool is_struct) {
-    const object* map = is_struct ? fields.find({name, {type_kind::map}}) : nullptr;
-    if (map != nullptr) return map;
-    const child_entry* first = first_live(fields, name);
-    return first == nullptr ? nullptr : &first->value;
-}
-
-const value* frozen_object::by_rules(const object& there, const place& at, value& made) const {
-    std::vector<std::string_view> path;
-    for (const place* p = &at; p != nullptr; p = p->above) path.insert(path.begin(), p->name);
-    const auto& writes = there.as<register_store<value>>();
-    type_id as = path.size() == 1 ? type() : type_id{type_kind::lww_register};
-    auto ruled = of_->ruled->read(path, as, writes);
-    if (ruled && ruled->values.empty()) return nullptr;
-    if (ruled && ruled->values.size() == 1) {
-        made = std::move(ruled->values.front());
-        return &made;
-    }
-    const auto* newest = latest(writes);
-    return newest == nullptr ? nullptr : &newest->payload.content;
-}
-
-const value* frozen_object::read_value(const object& there, const place& at, value& made) const {
+const value* frozen_object::read_value(value& made) const {
+    const object& there = entry_->value;
     if (const auto* writes = there.writes()) {
-        if (of_->ruled != nullptr) return by_rules(there, at, made);
+        if (of_->ruled != nullptr) {
+            std::string_view name = key();
+            auto ruled = one_value_in(there, {&name, 1}, type(), *of_->ruled);
+            return ruled ? &(made = std::move(*ruled)) : nullptr;
+        }
         const auto* newest = latest(*writes);
         return newest == nullptr ? nullptr : &newest->payload.content;
     }

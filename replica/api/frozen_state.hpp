@@ -30,15 +30,49 @@ public:
     [[nodiscard]] type_id type() const { return entry_->key.type(); }
 
     // The content of a register as a T, of a counter as a number, of a flag as a bool, or of a map as a
-    // struct with weft::fields. Nothing if the object holds something else.
+    // struct with weft::fields. Nothing if the object holds something else, or one of its fields does.
     template <class T>
     [[nodiscard]] std::optional<T> get() const {
-        return read<T>(entry_->value, {nullptr, key()});
+        if constexpr (has_fields<T>) {
+            std::optional<T> out = T{};
+            if (type().kind != type_kind::map || read_into(*out)) out.reset();
+            return out;
+        } else {
+            static_assert(check_keepable<T>());
+            value made;
+            const value* content = read_value(made);
+            return content == nullptr ? std::nullopt : value_traits<T>::unwrap(*content);
+        }
+    }
+    // Fills a struct from a map. Gives the field that cannot be read, if there is one.
+    template <has_fields Struct>
+    [[nodiscard]] std::optional<unreadable_object> read_into(Struct& out) const {
+        return with_fields([&](const stored_fields& all) { members::read_map(all, out); });
+    }
+    // Calls `visit` with the fields of a map, and gives what it could not read.
+    template <class Visit>
+    std::optional<unreadable_object> with_fields(Visit visit) const {
+        std::optional<unreadable_object> failure;
+        std::string_view name = key();
+        bool is_map = std::holds_alternative<map_store>(entry_->value.data());
+        visit(stored_fields(is_map ? &entry_->value : nullptr, {&name, 1}, of_->ruled, failure));
+        return failure;
     }
     // As `get`, for a field of a map.
     template <class T>
     [[nodiscard]] std::optional<T> field(std::string_view name) const {
-        return read_field<T>(entry_->value, {nullptr, key()}, name);
+        std::optional<T> out;
+        auto failure = with_fields([&](const stored_fields& all) {
+            if constexpr (value_member<T>) {
+                value made;
+                if (const value* there = all.value_of(name, {}, made))
+                    out = value_traits<T>::unwrap(*there);
+            } else {
+                members::read_field(all, name, {}, out);
+            }
+        });
+        if (failure) out.reset();
+        return out;
     }
     template <class T, std::size_t N>
         requires(N > 1)
@@ -50,46 +84,13 @@ private:
     friend class frozen_range;
     friend class frozen_state;
     using entry = map_store::children_type::entry;
-    struct place { // a field; with a null `above`, the object itself
-        const place* above;
-        std::string_view name;
-    };
 
     frozen_object(std::shared_ptr<const frozen_part> of, const entry* which)
         : of_(std::move(of)), entry_(which) {}
 
-    [[nodiscard]] static const object* field_for(const map_store& fields, std::string_view name,
-                                                 bool is_struct);
-    [[nodiscard]] const value* by_rules(const object& there, const place& at, value& made) const;
-
-    template <class T>
-    [[nodiscard]] std::optional<T> read_field(const object& map, const place& at,
-                                              std::string_view name) const {
-        const auto* fields = std::get_if<map_store>(&map.data());
-        if (fields == nullptr) return std::nullopt;
-        const object* there = field_for(*fields, name, has_fields<T>);
-        return there == nullptr ? std::nullopt : read<T>(*there, {&at, name});
-    }
-    template <class T>
-    [[nodiscard]] std::optional<T> read(const object& there, const place& at) const {
-        if constexpr (has_fields<T>) {
-            if (std::get_if<map_store>(&there.data()) == nullptr || !there.live())
-                return std::nullopt;
-            T out{};
-            fill_members(out, [&]<class Member>(std::string_view name, std::type_identity<Member>) {
-                return this->template read_field<Member>(there, at, name);
-            });
-            return out;
-        } else {
-            static_assert(check_keepable<T>());
-            value made;
-            const value* content = read_value(there, at, made);
-            return content == nullptr ? std::nullopt : value_traits<T>::unwrap(*content);
-        }
-    }
     // The value of a register, counter or flag. Points into the state, or to `made`. Null if there is no
     // value.
-    [[nodiscard]] const value* read_value(const object& there, const place& at, value& made) const;
+    [[nodiscard]] const value* read_value(value& made) const;
 
     std::shared_ptr<const frozen_part> of_;
     const entry* entry_;

@@ -12,6 +12,7 @@ result<void> object_handle::change(action what, value argument, std::int64_t amo
     op.argument = std::move(argument);
     op.amount = amount;
     op.extra = std::move(extra);
+    op.refuses_twin = is_set(type_.kind) && what != action::remove;
     return access_->write(std::move(op));
 }
 
@@ -187,6 +188,13 @@ result<void> bounded_counter_handle::transfer(replica_id to, std::int64_t amount
     return with_spec(action::transfer, amount, to);
 }
 
+result<void> bounded_counter_handle::transfer(std::string_view member, std::int64_t amount) {
+    return access_->together([&](store_access& all) -> result<void> {
+        auto to = all.find_member(member);
+        return to ? bounded_counter_handle(all, path_).transfer(*to, amount) : fail(to.error());
+    });
+}
+
 result<std::int64_t> bounded_counter_handle::read() const {
     std::optional<std::int64_t> out;
     auto was_read =
@@ -252,27 +260,10 @@ result<void> object_scope::remove(std::string_view name) const {
     });
 }
 
-// These two read only to save a write. So they also work before the first state has come.
-result<void> map_handle::remove_if_there(std::string_view name, type_kind kind) {
-    return access_->together([&](store_access& all) -> result<void> {
-        const object_path field = path_.child(name);
-        bool is_there = false;
-        auto was_read = all.read([&](const state_view& now) {
-            is_there = now.objects.find(object_path::parts(field), {kind}) != nullptr;
-        });
-        return was_read && is_there ? map_handle(all, path_).remove_field(name) : was_read;
-    });
-}
-
-result<void> map_handle::put_value_if_other(std::string_view name, const value& wanted) {
-    result<std::optional<value>> has;
-    auto was_read = access_->read([&](const state_view& now) {
-        view_access seen(now);
-        has = map_handle(seen, path_).lww_register(name).get();
-    });
-    if (!was_read) return was_read;
-    if (!has) return fail(has.error());
-    return *has == wanted ? result<void>() : lww_register(name).set(wanted);
+// This reads only to save writes. So it also works before the first state has come.
+result<void> map_handle::put_members(const member_tree& content) {
+    return access_->together(
+        [&](store_access& all) { return write_members(all, path_, nullptr, content); });
 }
 
 result<std::vector<std::string>> map_handle::names() const {

@@ -4,6 +4,7 @@
 #include "replica/api/fields.hpp" // IWYU pragma: export
 #include "replica/api/store_access.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/structs/members.hpp"
 
 #include <chrono>
 #include <functional>
@@ -247,8 +248,11 @@ public:
     result<void> increment(std::int64_t by = 1);
     // Fails as `increment` does.
     result<void> decrement(std::int64_t by = 1);
-    // Gives rights of this replica to another one, which can use them once the change has reached it.
+    // Gives rights of this replica to another one, which can use them once the change has reached it. A
+    // member has another id in each area; not_found for an id that this area does not know.
     result<void> transfer(replica_id to, std::int64_t amount);
+    // The same for the member of that name. Further errors: as replica::id_of.
+    result<void> transfer(std::string_view member, std::int64_t amount);
     [[nodiscard]] result<std::int64_t> read() const;    // not_found before it was created
     [[nodiscard]] result<std::uint64_t> rights() const; // of this replica
     // The rights of each replica, as far as they are known here. This replica is listed under its newest id.
@@ -284,6 +288,7 @@ public:
 };
 
 // Sets. The element type is part of the identity: set<int> and set<string> of one name are two objects.
+// A write that would make the second one fails with wrong_type.
 template <class E, type_kind Kind>
 class set_handle : public object_handle {
     static_assert(check_keepable<E>());
@@ -552,8 +557,7 @@ public:
         return remove_field(one_text(several));
     }
 
-    // Writes one field. A struct with weft::fields becomes a nested map. Any other type that a member of such
-    // a struct may have becomes a register. An empty optional removes the field.
+    // Writes one field. It is stored like a member of a struct. An empty optional removes the field.
     result<void> put(std::string_view name, const value& content) {
         return lww_register(name).set(content);
     }
@@ -563,10 +567,17 @@ public:
         static_assert(check_field<T>());
         if constexpr (has_fields<T>) {
             return map(name).put(content);
-        } else if constexpr (is_optional<T>) {
-            return content ? put(name, *content) : remove_if_there(name, kind_of_field<T>);
-        } else {
+        } else if constexpr (value_member<T> && !is_optional<T>) {
             return lww_register<T>(name).set(content);
+        } else {
+            if constexpr (is_optional<T>) {
+                if (content) return put(name, *content);
+            }
+            member_tree tree;
+            tree.what = member_tree::form::record;
+            members::describe_field(content, tree.parts.emplace_back());
+            tree.parts.back().name = name;
+            return put_members(tree);
         }
     }
     // Refused, with the reason: one field has one name, and holds one text.
@@ -590,8 +601,10 @@ public:
         static_assert(check_field<T>());
         if constexpr (has_fields<T>) {
             return map(name).template get<T>();
-        } else {
+        } else if constexpr (value_member<T>) {
             return lww_register<T>(name).get();
+        } else {
+            return members::read_one<T>(*access_, path_, name);
         }
     }
     // The names of the fields that exist, in order.
@@ -600,24 +613,31 @@ public:
     // All members of a struct at once; only those whose value differs are written.
     template <has_fields Struct>
     result<void> put(const Struct& content) {
-        return access_->together([&](store_access& all) {
-            map_handle here(all, path_);
-            result<void> done;
-            auto write = [&](const auto& m) {
-                if (!done) return;
-                using member_type = std::decay_t<decltype(content.*(m.member))>;
-                static_assert(check_field<member_type>());
-                const member_type& wanted = content.*(m.member);
-                if constexpr (has_fields<member_type>) {
-                    done = here.map(m.name).put(wanted);
-                } else if constexpr (is_optional_struct<member_type>) {
-                    done = here.put(m.name, wanted);
-                } else {
-                    done = here.put_if_other(m.name, wanted);
+        return put_members(members::tree_of(content));
+    }
+    // Reads the struct, lets `change` edit it, and writes the members that changed, in one transaction.
+    // `change` must not write to the replica. If it returns an error, nothing is written. not_found if the
+    // map is absent; wrong_type as for `get`.
+    template <has_fields Struct, std::invocable<Struct&> Change>
+    result<void> update(Change change) {
+        return members::with_struct<Struct>(
+            *access_, path_, [&](store_access& all, Struct& content) {
+                member_tree before = members::tree_of(content);
+                if constexpr (std::is_void_v<std::invoke_result_t<Change, Struct&>>) {
+                    change(content);
+                } else if (result<void> changed = change(content); !changed) {
+                    return changed;
                 }
-            };
-            std::apply([&](const auto&... member) { (write(member), ...); }, fields<Struct>::list);
-            return done;
+                return write_members(all, path_, &before, members::tree_of(content));
+            });
+    }
+    // Saves a form: writes what differs between the struct as it was read and as it was edited. What others
+    // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone.
+    template <has_fields Struct>
+    result<void> update(const Struct& as_read, const Struct& edited) {
+        return members::with_struct<Struct>(*access_, path_, [&](store_access& all, const Struct&) {
+            member_tree before = members::tree_of(as_read);
+            return write_members(all, path_, &before, members::tree_of(edited));
         });
     }
     // All members from one state. Nothing if the map is absent; members without a field keep their default;
@@ -625,10 +645,8 @@ public:
     template <has_fields Struct>
     [[nodiscard]] result<std::optional<Struct>> get() const {
         result<std::optional<Struct>> out;
-        auto done = access_->read_at(path_, [&](const state_view& now) {
-            view_access all(now);
-            out = map_handle(all, path_).get_members<Struct>();
-        });
+        auto done = access_->read_at(
+            path_, [&](const state_view& now) { out = members::read_struct<Struct>(now, path_); });
         if (!done) return fail(done.error());
         return out;
     }
@@ -638,40 +656,7 @@ protected:
     using object_handle::path_;
 
 private:
-    template <class T>
-    static constexpr type_kind kind_of_field =
-        is_optional_struct<T> ? type_kind::map : type_kind::lww_register;
-    result<void> remove_if_there(std::string_view name, type_kind kind);
-    template <class T>
-    result<void> put_if_other(std::string_view name, const T& content) {
-        if constexpr (is_optional<T>) { // an empty one has no field
-            if (!content) return remove_if_there(name, kind_of_field<T>);
-        }
-        return put_value_if_other(name, value_traits<T>::wrap(content));
-    }
-    result<void> put_value_if_other(std::string_view name, const value& wanted);
-
-    template <has_fields Struct>
-    [[nodiscard]] result<std::optional<Struct>> get_members() const {
-        auto there = exists();
-        if (!there) return fail(there.error());
-        if (!*there) return std::optional<Struct>();
-        Struct out{};
-        result<void> done;
-        fill_members(out, [&]<class T>(std::string_view name, std::type_identity<T>) {
-            std::optional<T> found;
-            if (!done) return found;
-            auto content = get<T>(name);
-            if (!content) {
-                done = fail(content.error());
-            } else {
-                found = std::move(*content);
-            }
-            return found;
-        });
-        if (!done) return fail(done.error());
-        return std::optional<Struct>(std::move(out));
-    }
+    result<void> put_members(const member_tree& content);
 };
 
 inline map_handle object_scope::map(std::string_view name) const { return {access_, below(name)}; }

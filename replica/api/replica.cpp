@@ -195,6 +195,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
             }
         } unless_committed{&c};
         transaction t(c, change_life_);
+        t.has_areas_ = driver_->ties().all->in_use();
         driver_->leave_in(left);
         result<void> done = change(t);
         if (driver_->left_by_fork()) return fail(driver_->why_closed()); // by `change`

@@ -286,6 +286,9 @@ public:
     // The maps whose keys have this prefix, as structs, with queries and live results: find/collection.hpp.
     template <has_fields Struct>
     [[nodiscard]] collection_handle<Struct> collection(std::string prefix) const;
+    // The same with documents: a removed object stays removed, whatever others change in it meanwhile.
+    template <has_fields Struct>
+    [[nodiscard]] collection_handle<Struct> documents(std::string prefix) const;
     // An index orders the keys with that prefix by one field, at every member that holds this area. Each
     // member builds it in the background, and `status` says when it is ready. An index changes no answer.
     // add_index does nothing if the index exists; remove_index is not_found if it does not.
@@ -600,6 +603,7 @@ private:
     friend class area_set;
     friend class presence_handle;
     friend class scoped_subscription;
+    friend class touch_feed;
     friend class weak_replica;
 
     // The constructor for `area`. The new replica keeps `kept` alive, and its handles use `objects`.

@@ -37,6 +37,11 @@ public:
         return {};
     }
 
+    // As replica::id_of. Only a transaction answers.
+    [[nodiscard]] virtual result<replica_id> find_member(std::string_view /*name*/) const {
+        return fail(errc::invalid_argument, "a bounded counter cannot be in a map");
+    }
+
     // What handles read by: `check_known`, and then `read_object`, or `read_locked` for `read_alone_at`.
     result<void> read_at(const object_path& where,
                          const std::function<void(const state_view&)>& visitor) const {

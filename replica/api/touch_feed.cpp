@@ -10,17 +10,31 @@ namespace weft {
 
 result<touched_keys> touch_feed::take(replica& of, std::optional<frozen_state>* frozen) {
     return of.engine().with_open_core([&](core& c) -> result<touched_keys> {
-        if (frozen != nullptr) {
-            auto state = of.freeze();
-            if (!state) return fail(state.error());
-            frozen->emplace(*state);
-        }
+        if (frozen != nullptr) frozen->emplace(replica::frozen(c));
+        is_complete_ = !c.data.initial_sync.awaits();
         if (!touched_) {
             auto made = c.basics.subscribers.collect(prefix_, fields_);
             if (!made) return fail(made.error());
             touched_ = std::move(*made);
         }
         return std::exchange(*touched_, {});
+    });
+}
+
+result<frozen_state> touch_feed::freeze(replica& of, bool& is_complete) {
+    if (auto alone = of.check_alone(); !alone) return fail(alone.error());
+    return of.engine().with_open_core([&](core& c) -> result<frozen_state> {
+        is_complete = !c.data.initial_sync.awaits();
+        return replica::frozen(c);
+    });
+}
+
+void touch_feed::warn(replica& of, const std::string& prefix, const unreadable_object& left_out) {
+    (void)of.engine().with_open_core([&](core& c) {
+        c.basics.step.report_rate_limited(severity::warning, "collection.unreadable",
+                                          "a query of '" + prefix + "' leaves objects out",
+                                          left_out.why().detail);
+        return result<void>{};
     });
 }
 

@@ -24,6 +24,13 @@ public:
     [[nodiscard]] result<touched_keys> take(replica& of,
                                             std::optional<frozen_state>* frozen = nullptr);
 
+    // Whether the replica had its first state at the last `take`.
+    [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+    // Freezes what is here, also before the first state, and says whether that has come.
+    [[nodiscard]] static result<frozen_state> freeze(replica& of, bool& is_complete);
+    // Reports the event `collection.unreadable`, but not often.
+    static void warn(replica& of, const std::string& prefix, const unreadable_object& left_out);
     // Whether this thread is inside a transaction or a read of that replica, or of any area.
     [[nodiscard]] static bool is_inside_call(replica& of);
     // Inside a subscriber's callback: whether its subscription, or all events of the replica, have ended.
@@ -33,6 +40,7 @@ private:
     std::string prefix_;
     std::vector<std::string> fields_;
     std::shared_ptr<touched_keys> touched_;
+    bool is_complete_ = true;
 };
 
 } // namespace weft

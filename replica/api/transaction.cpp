@@ -36,9 +36,25 @@ void transaction::abort(std::string why) {
 
 result<void> transaction::write(operation&& op) {
     if (failure_) return fail(*failure_);
+    if (op.what == action::transfer) [[unlikely]] {
+        if (auto known = check_taker(op); !known) return fail(*(failure_ = known.error()));
+    }
     auto done = core_.apply(std::move(op));
     if (!done) failure_ = done.error();
     return done;
+}
+
+// Without areas a member has one id, and may get rights before it has met this one.
+result<void> transaction::check_taker(const operation& transfer) const {
+    if (transfer.extra == nullptr || (!has_areas_ && part_of_ == nullptr)) return {};
+    replica_id to = transfer.extra->to;
+    if (to == core_.data.ids.id() || core_.data.history.origins().contains(to)) return {};
+    for (const peer_entry& one : core_.links.peers) {
+        if (one.id == to) return {};
+    }
+    return fail(errc::not_found,
+                shown(transfer.path) + ": no holder of this area is known as " + to_string(to) +
+                    ". A member has another id in each area: give its name instead");
 }
 
 // An error of `what` fails the transaction, also if no write was attempted.

@@ -74,11 +74,16 @@ private:
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
     result<void> read(const std::function<void(const state_view&)>& visitor) const override;
     [[nodiscard]] result<void> check_known(const object_path& where) const override;
+    [[nodiscard]] result<replica_id> find_member(std::string_view name) const override {
+        return id_of(name);
+    }
+    [[nodiscard]] result<void> check_taker(const operation& transfer) const;
 
     core& core_;
     lifetime_token* life_ = nullptr;
     joint_transaction* part_of_ = nullptr;
     bool reads_blind_ = false;
+    bool has_areas_ = false; // the member has
     mutable std::optional<error> failure_;
 };
 

@@ -116,6 +116,15 @@ result<void> has_bound(const bounded_store& counter, const bounded_spec& wanted)
                     ", and a bound never changes; leave it out, or use another key");
 }
 
+result<void> check_no_twin(const keyspace& state, const operation& op) {
+    std::vector<type_id> types = state.types_at(op.path);
+    auto twin = std::ranges::find(types, op.type.kind, &type_id::kind);
+    if (twin == types.end() || std::ranges::count(types, op.type) > 0) return {};
+    return fail(errc::wrong_type,
+                shown(op.path) + " is a " + to_string(*twin) + ", and a " + to_string(op.type) +
+                    " would be a second set of that name; use the same element type");
+}
+
 // Whether an element of a list stands for the object at `path`. Mostly that is the item that first did.
 bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
     const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
@@ -351,6 +360,10 @@ result<void> local_changes::write(operation&& op) {
     if (op.type.kind == type_kind::expiry) {
         history_.apply_pending();
         return change_expiry(op);
+    }
+    if (op.refuses_twin && history_.objects().find(op.path, op.type) == nullptr) {
+        history_.apply_pending();
+        if (auto alone = check_no_twin(history_.objects(), op); !alone) return alone;
     }
     if (blind) {
         if (auto room = history_.own().has_room(); !room) return room;

@@ -62,6 +62,9 @@ struct operation {
     // If positive, the operation also sets the expiry of its key to this moment. If negative, it carries the
     // moment that its writer saw (crdt/expiry.hpp); the replica decides that, and not the caller.
     std::int64_t moment = 0;
+    // A caller sets this to have the operation refused if it would make a set beside one that differs only in
+    // its element type.
+    bool refuses_twin = false;
 };
 
 // An operation without an amount or extras. It borrows `path`.

@@ -86,6 +86,18 @@ class Examples(unittest.TestCase):
             "board: Paint (day 0), Sweep (day 3), Weld (day 8)",
             "board: Paint (day 0), Count bolts (day 2), Weld (day 8)"])
 
+    def test_two_versions_of_a_till_keep_what_the_other_wrote(self):
+        self.assertEqual([line.strip() for line in self.output("shop") if line.startswith(" ")], [
+            "shop:north order:1 Ada: 2 tea at 350; 1 cake at 420",
+            "shop:north order:2 Bob: 1 tea at 350",
+            "shop:south order:1 Cyd: 3 cake at 420",
+            "total 2730 cents; in stock 17 tea, 16 cake",
+            "9 more cakes: bound_exceeded",
+            "shop:north order:1 Ada Lovelace: 3 tea at 300 (regular guest); 1 cake at 420",
+            "shop:south order:1 Cyd: 3 cake at 420",
+            "total 2580 cents; in stock 15 tea, 16 cake",
+            "the old till bills Ada Lovelace 13.20 euros"])
+
     def test_conflicts_under_each_strategy(self):
         lines = self.output("conflicts")
         ours, theirs = '"Spreeathen"', '"Berlin an der Spree"'

@@ -1,0 +1,318 @@
+#include "replica/structs/member_tree.hpp"
+
+#include "replica/api/object_content.hpp"
+#include "replica/api/sequence_handles.hpp"
+#include "replica/structs/merging.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace weft {
+namespace {
+
+// Writes the fields of one map. After the first error it does nothing more.
+class field_writer {
+    using form = member_tree::form;
+
+public:
+    field_writer(store_access& all, const object_path& path, result<void>& outcome)
+        : all_(all), path_(path), outcome_(outcome) {}
+
+    void write_map(const member_tree* before, const member_tree& after) {
+        if (after.what == form::choice && before != nullptr) {
+            const member_tree& which = after.parts.front();
+            if (which.content != before->parts.front().content ||
+                look_at(which).content != which.content)
+                before = nullptr;
+        }
+        if (after.what == form::record) {
+            for (std::size_t at = 0; at < after.parts.size(); ++at)
+                write_field(before == nullptr ? nullptr : &before->parts[at], after.parts[at]);
+            return;
+        }
+        std::map<std::string, const member_tree*, std::less<>> old;
+        if (before == nullptr) {
+            read([&](const stored_fields& now) {
+                for (std::string_view name : now.names()) old.emplace(name, nullptr);
+            });
+        } else {
+            for (const member_tree& one : before->parts) old.emplace(one.name, &one);
+        }
+        for (const member_tree& one : after.parts) {
+            auto was = old.extract(one.name);
+            write_field(was ? was.mapped() : nullptr, one);
+        }
+        for (const auto& [name, was] : old) remove(name);
+    }
+
+private:
+    struct stored_member {
+        std::string_view name; // the member's, or a former one
+        std::optional<type_id> type;
+        std::optional<value> content;
+    };
+
+    void keep(result<void> step) {
+        if (outcome_) outcome_ = std::move(step);
+    }
+    void refuse(errc code, std::string_view name, const std::string& why) {
+        keep(fail(code, shown(object_path::parts(path_.child(name))) + " " + why));
+    }
+
+    // What the visitor sees is invalid after the next write.
+    template <class Visit>
+    std::optional<unreadable_object> read(Visit visit) {
+        std::optional<unreadable_object> failure;
+        object_path::parts parts(path_);
+        auto look = [&](const state_view& now) {
+            awaits_state_ = now.awaits_state;
+            visit(stored_fields(now.objects.find(parts, {type_kind::map}), parts, &now.conflicts,
+                                failure));
+        };
+        keep(all_.read(std::ref(look)));
+        return failure;
+    }
+
+    void apply(std::string_view name, type_id type, action what, const value& argument = {},
+               std::int64_t amount = 0) {
+        object_path field = path_.child(name);
+        object_path::parts parts(field);
+        if (outcome_)
+            keep(all_.write({parts, type, what, false, argument.borrowed(), amount, nullptr}));
+    }
+
+    void remove(std::string_view name) {
+        bool is_there = false;
+        read([&](const stored_fields& now) { is_there = now.find(name) != nullptr; });
+        if (is_there && outcome_) keep(map_handle(all_, path_).remove_field(name));
+    }
+
+    static bool is_retyped(const member_tree& of) {
+        return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
+    }
+    static type_id usual_type(const member_tree& of) {
+        if (of.what == form::value) return {};
+        if (of.what == form::set) return of.type;
+        return {of.what == form::list ? type_kind::list : type_kind::map};
+    }
+
+    stored_member look_at(const member_tree& member) {
+        stored_member out;
+        read([&](const stored_fields& now) {
+            out.name = now.name_in_use(member.name, member.former);
+            const auto* there = now.find(out.name, usual_type(member));
+            if (there == nullptr) return;
+            out.type = there->key.type();
+            if (member.what != form::value && !is_register(out.type->kind)) return;
+            value made;
+            if (const value* content = now.value_of(member.name, member.former, made))
+                out.content = *content;
+        });
+        return out;
+    }
+
+    void write_field(const member_tree* before, const member_tree& after) {
+        if (!outcome_ || (before != nullptr && is_same_content(*before, after))) return;
+        if (after.is_absent) {
+            remove(after.name);
+            for (const former_field* one : after.former) remove(one->name);
+            return;
+        }
+        if (before != nullptr && before->is_absent) before = nullptr;
+        stored_member now = look_at(after);
+        if (after.what == form::value) return write_value(before, after, now);
+        if (now.content == value()) { // an imported null
+            remove(now.name);
+            now.type.reset();
+        }
+        if (now.type && *now.type != usual_type(after) &&
+            !(after.what == form::set && is_set(now.type->kind)))
+            return refuse_twin(now);
+        if (after.what == form::set) return write_set(before, after, now);
+        if (after.what == form::list) return write_list(before, after, now.name);
+        // The member's default may differ from that of its type, which counts once the map is there.
+        member_tree defaults;
+        if (!now.type && before != nullptr && after.what != form::dictionary) {
+            if (awaits_state_) return refuse_unknown(now.name);
+            before = nullptr;
+            if (after.read_map != nullptr && !after.is_optional) {
+                std::optional<unreadable_object> none;
+                defaults = after.read_map({nullptr, object_path::parts(path_), nullptr, none});
+                if (!is_same_content(defaults, after)) before = &defaults;
+            }
+        }
+        field_writer(all_, path_.child(now.name), outcome_).write_map(before, after);
+    }
+
+    void refuse_twin(const stored_member& now) {
+        refuse(errc::wrong_type, now.name,
+               "holds a " + to_string(now.type.value_or(type_id{})) +
+                   ", and its member has another type; remove the field first");
+    }
+    void refuse_unknown(std::string_view name) {
+        refuse(errc::not_here_yet, name, "is not known before the first state has come");
+    }
+
+    void write_value(const member_tree* before, const member_tree& after,
+                     const stored_member& now) {
+        type_id type = now.type.value_or(after.type);
+        if (is_retyped(after) && (!is_register(type.kind) || after.type != type_id{}))
+            return refuse(errc::invalid_argument, now.name,
+                          "is a counter, flag or text, and cannot have a converter");
+        if (!now.type && before != nullptr && awaits_state_ && is_register(type.kind))
+            return refuse_unknown(now.name);
+        value stored = now.content.value_or(value());
+        const value& base = before != nullptr && now.type ? before->content : stored;
+        bool counts = is_plain_counter(type.kind) || (after.type.kind == type_kind::counter &&
+                                                      type == type_id{} && whole_number(stored));
+        if (auto wanted = whole_number(after.content); wanted && counts) {
+            std::int64_t by = 0;
+            if (__builtin_sub_overflow(*wanted, whole_number(base).value_or(0), &by))
+                return refuse(errc::over_limit, now.name, "would change by more than 64 bits hold");
+            if (by == 0 && now.type) return;
+            return is_register(type.kind) ? apply(now.name, type, action::increment, by)
+                                          : apply(now.name, type, action::increment, {}, by);
+        }
+        if (now.content == after.content) return;
+        if (is_register(type.kind)) return write_registers(after, now, type);
+        if (auto wanted = after.content.as_text(); wanted && type.kind == type_kind::text) {
+            std::string merged = base == stored ? std::string(*wanted)
+                                                : merge_texts(base.as_text().value_or(""), *wanted,
+                                                              stored.as_text().value_or(""));
+            return keep(text_handle(all_, path_.child(now.name)).assign(merged));
+        }
+        auto on = after.content.as_bool();
+        if (!on || !applies_to(action::enable, type.kind)) return refuse_twin(now);
+        apply(now.name, type, *on ? action::enable : action::disable);
+    }
+
+    // Older programs read and write the former fields. They empty an optional by removing its field, so a
+    // renamed optional must not have a second one.
+    void write_registers(const member_tree& after, const stored_member& now, type_id type) {
+        if (after.former.empty()) return apply(after.name, type, action::write, after.content);
+        if (after.is_optional && !is_retyped(after))
+            return apply(now.name, type, action::write, after.content);
+        std::map<std::string_view, value> writes{{after.name, after.content}};
+        for (const former_field* one : after.former) {
+            if (!one->is_one_way())
+                writes[one->name] =
+                    one->write == nullptr ? after.content : one->write(*one, after.content);
+        }
+        for (const auto& [name, content] : writes) apply(name, type, action::write, content);
+    }
+
+    void write_set(const member_tree* before, const member_tree& after, const stored_member& now) {
+        type_id type = now.type.value_or(after.type);
+        std::set<value> old;
+        if (before == nullptr) {
+            read([&](const stored_fields& stored) {
+                for (value& one : stored.set(now.name, type.element)) old.insert(std::move(one));
+            });
+        } else {
+            for (const member_tree& one : before->parts) old.insert(one.content);
+        }
+        for (const member_tree& one : after.parts) {
+            if (old.erase(one.content) == 0) apply(now.name, type, action::add, one.content);
+        }
+        for (const value& one : old) apply(now.name, type, action::remove_element, one);
+    }
+
+    // What is to become of a list, by the names of its objects.
+    struct list_plan {
+        std::vector<std::string> objects; // for each element of the vector; empty for a new one
+        std::set<std::string, std::less<>> leave;
+        std::map<std::string, std::vector<std::size_t>>
+            follow; // the elements to insert behind an object
+    };
+
+    void write_list(const member_tree* before, const member_tree& after, std::string_view name) {
+        std::vector<member_tree> stored;
+        auto failure = read([&](const stored_fields& now) {
+            for (const stored_fields& one : now.list(name))
+                stored.emplace_back(after.read_map(one)).name = one.name();
+        });
+        if (failure) return keep(fail(failure->why()));
+        const std::vector<member_tree>& base = before == nullptr ? stored : before->parts;
+        list_plan plan{std::vector<std::string>(after.parts.size()), {}, {}};
+        std::vector<std::string> base_objects;
+        for (const auto& one : match_elements(stored, base))
+            plan.leave.insert(base_objects.emplace_back(one ? stored[one->at].name : ""));
+        auto origins = match_elements(base, after.parts);
+        std::string previous;
+        for (std::size_t at = 0; at < origins.size(); ++at) {
+            const auto& from = origins[at];
+            if (from) plan.objects[at] = base_objects[from->at];
+            if (from && plan.objects[at].empty()) {
+                if (is_same_content(base[from->at], after.parts[at])) continue;
+                return refuse(errc::outdated, name,
+                              "has lost the changed element " + std::to_string(at) +
+                                  " meanwhile; read it again");
+            }
+            if (from && !from->moved) {
+                plan.leave.erase(previous = plan.objects[at]);
+            } else {
+                plan.follow[previous].push_back(at);
+            }
+        }
+        object_path list = path_.child(name);
+        keep(edit_object(all_, object_path::parts(list), {type_kind::list},
+                         [&](sequence_target& to) { return rearrange(to, plan); }));
+        for (std::size_t at = 0; at < origins.size(); ++at) {
+            const member_tree* was = origins[at] ? &base[origins[at]->at] : nullptr;
+            if (was == nullptr || !is_same_content(*was, after.parts[at]))
+                field_writer(all_, list.child(plan.objects[at]), outcome_)
+                    .write_map(was, after.parts[at]);
+        }
+    }
+
+    // A moved element is inserted before its old place is erased, so its object stays.
+    static result<void> rearrange(sequence_target& to, list_plan& plan) {
+        std::vector<std::string> places{""};
+        to.items().for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+            places.emplace_back(element->as_object().value_or(""));
+            return true;
+        });
+        result<void> done = to.create();
+        std::vector<std::pair<std::uint64_t, std::uint64_t>> erased; // first and end
+        std::uint64_t at = 0;
+        for (const std::string& place : places) {
+            if (!place.empty() && plan.leave.contains(place)) {
+                if (erased.empty() || erased.back().second != at) erased.emplace_back(at, at);
+                ++erased.back().second;
+            }
+            at += place.empty() ? 0 : 1;
+            for (std::size_t element : std::exchange(plan.follow[place], {})) {
+                if (!done) return done;
+                std::string& name = plan.objects[element];
+                if (name.empty()) {
+                    auto made = insert_object(to, at++, type_kind::map);
+                    if (!made) return fail(made.error());
+                    name = *made;
+                } else {
+                    value moved = value::of_object(name);
+                    done = insert_elements(to, at++, {&moved, 1});
+                }
+            }
+        }
+        for (; done && !erased.empty(); erased.pop_back())
+            done = erase_items(to, erased.back().first, erased.back().second - erased.back().first);
+        return done;
+    }
+
+    store_access& all_;
+    const object_path& path_;
+    result<void>& outcome_;
+    bool awaits_state_ = false;
+};
+
+} // namespace
+
+result<void> write_members(store_access& all, const object_path& path, const member_tree* before,
+                           const member_tree& after) {
+    result<void> outcome;
+    field_writer(all, path, outcome).write_map(before, after);
+    return outcome;
+}
+
+} // namespace weft

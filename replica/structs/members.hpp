@@ -1,0 +1,277 @@
+#pragma once
+#include "replica/structs/member_tree.hpp"
+
+#include <array>
+#include <charconv>
+#include <string>
+#include <utility>
+#include <variant>
+
+// Turns stored fields into the members of a struct, and members into a member_tree. Handles use this.
+namespace weft::members {
+
+// The field of a variant's map that holds the number of its alternative.
+inline constexpr std::string_view which_field = "which";
+
+// Fills a struct, std::map or std::variant from the fields of its map.
+template <class T>
+void read_map(const stored_fields& from, T& into);
+// The parts of a struct, std::map or std::variant.
+template <class T>
+void describe_map(const T& content, member_tree& out);
+
+// A struct, std::map or std::variant as a tree.
+template <class T>
+[[nodiscard]] member_tree tree_of(const T& content) {
+    member_tree out;
+    members::describe_map(content, out);
+    return out;
+}
+
+// A stored map as the tree of a T.
+template <class T>
+[[nodiscard]] member_tree read_tree(const stored_fields& from) {
+    T content{};
+    members::read_map(from, content);
+    return members::tree_of(content);
+}
+
+// The former fields of line I of a struct's list.
+template <class Struct, std::size_t I>
+[[nodiscard]] former_fields former_of() {
+    if constexpr (std::tuple_size_v<decltype(std::get<I>(fields<Struct>::list).former)> == 0) {
+        return {};
+    } else {
+        static const auto all = std::apply(
+            [](const auto&... one) {
+                return std::array<const former_field*, sizeof...(one)>{&one...};
+            },
+            std::get<I>(fields<Struct>::list).former);
+        return all;
+    }
+}
+
+// The number of lines in a struct's list.
+template <class Struct>
+inline constexpr std::size_t field_count =
+    std::tuple_size_v<std::remove_cvref_t<decltype(fields<Struct>::list)>>;
+
+// Calls `visit` with each line of a struct's list, and its former fields.
+template <class Struct, class Visit>
+void each_field(Visit visit) {
+    [&]<std::size_t... I>(std::index_sequence<I...>) {
+        (visit(std::get<I>(fields<Struct>::list), former_of<Struct, I>()), ...);
+    }(std::make_index_sequence<field_count<Struct>>());
+}
+
+// Reads one field, and says whether it is there. If not, optionals and containers become empty, and other
+// members stay as they are.
+template <class T>
+bool read_field(const stored_fields& from, std::string_view name, former_fields former, T& into) {
+    static_assert(check_field<T>());
+    if constexpr (!value_member<T>) name = from.name_in_use(name, former);
+    if constexpr (value_member<T>) {
+        value made;
+        const value* there = from.value_of(name, former, made);
+        if constexpr (is_optional<T>) into.reset();
+        if (there == nullptr) return false;
+        auto content = value_traits<T>::unwrap(*there);
+        if (content) into = std::move(*content);
+        if (!content) from.refuse(name, *there);
+        return content.has_value();
+    } else if constexpr (is_optional<T>) {
+        into = typename T::value_type{};
+        if (!members::read_field(from, name, {}, *into)) into.reset();
+        return into.has_value();
+    } else if constexpr (map_member<T>) {
+        auto there = from.map(name);
+        if (there || dictionary_member<T>) into = T{};
+        if (there) members::read_map(*there, into);
+        return there.has_value();
+    } else if constexpr (set_member<T>) {
+        using element = typename T::key_type;
+        into.clear();
+        for (const value& one : from.set(name, element_kind_of<element>())) {
+            auto content = value_traits<element>::unwrap(one);
+            if (content) into.insert(std::move(*content));
+            if (!content) from.refuse(name, one);
+        }
+        return !into.empty();
+    } else if constexpr (list_member<T>) {
+        into.clear();
+        for (const stored_fields& one : from.list(name))
+            members::read_map(one, into.emplace_back());
+        return from.find(name) != nullptr;
+    } else {
+        return false;
+    }
+}
+
+// The name of the field for a key of a std::map.
+template <class Key>
+[[nodiscard]] std::string name_of_key(const Key& key) {
+    static_assert(std::same_as<Key, std::string> || std::is_integral_v<Key> || std::is_enum_v<Key>,
+                  "the keys of a std::map must be std::string, integers or enums");
+    if constexpr (std::is_enum_v<Key>) {
+        return std::to_string(static_cast<std::underlying_type_t<Key>>(key));
+    } else if constexpr (std::is_integral_v<Key>) {
+        return std::to_string(key);
+    } else {
+        return key;
+    }
+}
+
+// The reverse of name_of_key.
+template <class Key>
+[[nodiscard]] std::optional<Key> key_of_name(std::string_view name) {
+    if constexpr (std::same_as<Key, std::string>) {
+        return std::string(name);
+    } else {
+        std::conditional_t<std::is_unsigned_v<Key>, std::uint64_t, std::int64_t> number = 0;
+        std::from_chars(name.data(), name.data() + name.size(), number);
+        auto key = static_cast<Key>(number);
+        return members::name_of_key(key) == name ? std::optional(key) : std::nullopt;
+    }
+}
+
+// Reads alternative `which` of a variant, if that is I or a later one.
+template <std::size_t I, class Variant>
+void read_alternative(const stored_fields& from, std::size_t which, Variant& into) {
+    if constexpr (I == std::variant_size_v<Variant>) {
+        from.refuse_as(which_field, "the unknown alternative " + std::to_string(which));
+    } else if (which == I) {
+        members::read_field(from, std::to_string(I), {}, into.template emplace<I>());
+    } else {
+        members::read_alternative<I + 1>(from, which, into);
+    }
+}
+
+template <class T>
+void read_map(const stored_fields& from, T& into) {
+    if constexpr (has_fields<T>) {
+        members::each_field<T>([&](const auto& line, former_fields former) {
+            members::read_field(from, line.name, former, into.*line.member);
+        });
+    } else if constexpr (is_variant<T>) {
+        std::size_t which = 0;
+        if (!members::read_field(from, which_field, {}, which))
+            from.refuse_as(which_field, "nothing");
+        members::read_alternative<0>(from, which, into);
+    } else {
+        for (std::string_view name : from.names()) {
+            auto key = members::key_of_name<typename T::key_type>(name);
+            if (key) members::read_field(from, name, {}, into[*key]);
+            if (!key) from.refuse_as(name, "an entry whose name is no number");
+        }
+    }
+}
+
+// Fills in how a member is stored, and its content.
+template <class T>
+void describe_field(const T& content, member_tree& out) {
+    static_assert(check_field<T>());
+    if constexpr (is_optional<T>) {
+        out.is_optional = true;
+        out.is_absent = !content;
+        if constexpr (value_member<T>) {
+            if (content) out.content = value_traits<T>::wrap(content);
+        } else if (content) {
+            members::describe_field(*content, out);
+        }
+    } else if constexpr (value_member<T>) {
+        out.content = value_traits<T>::wrap(content);
+    } else if constexpr (map_member<T>) {
+        members::describe_map(content, out);
+    } else if constexpr (set_member<T>) {
+        out.what = member_tree::form::set;
+        out.type = {type_kind::add_wins_set, element_kind_of<typename T::key_type>()};
+        for (const auto& one : content) members::describe_field(one, out.parts.emplace_back());
+    } else if constexpr (list_member<T>) {
+        out.what = member_tree::form::list;
+        for (const auto& one : content) out.parts.push_back(members::tree_of(one));
+        out.read_map = &read_tree<typename T::value_type>;
+    } else {
+        out.is_absent = true; // std::monostate
+    }
+}
+
+template <class T>
+void describe_map(const T& content, member_tree& out) {
+    auto add = [&out](std::string_view name, const auto& part, type_kind kind) -> member_tree& {
+        member_tree& added = out.parts.emplace_back();
+        added.name = name;
+        added.type = {kind};
+        members::describe_field(part, added);
+        return added;
+    };
+    if constexpr (has_fields<T>) {
+        out.what = member_tree::form::record;
+        if constexpr (std::default_initializable<T> && std::is_move_assignable_v<T>)
+            out.read_map = &read_tree<T>;
+        out.parts.reserve(field_count<T>);
+        members::each_field<T>([&](const auto& line, former_fields former) {
+            member_tree& added = add(line.name, content.*line.member, line.kind);
+            added.former = former;
+            added.is_key = line.is_key;
+        });
+    } else if constexpr (is_variant<T>) {
+        out.what = member_tree::form::choice;
+        add(which_field, content.index(), type_kind::lww_register);
+        std::visit(
+            [&](const auto& one) {
+                add(std::to_string(content.index()), one, type_kind::lww_register);
+            },
+            content);
+    } else {
+        out.what = member_tree::form::dictionary;
+        for (const auto& [key, one] : content)
+            add(members::name_of_key(key), one, out.type.kind).is_optional = true;
+    }
+}
+
+// The map at `path` as a struct; nothing if it is absent.
+template <class Struct>
+[[nodiscard]] result<std::optional<Struct>> read_struct(const state_view& now,
+                                                        const object_path& path) {
+    object_path::parts parts(path);
+    const object* there = now.objects.find(parts, {type_kind::map});
+    if (there == nullptr) return std::optional<Struct>();
+    std::optional<unreadable_object> failure;
+    Struct out{};
+    members::read_map({there, parts, &now.conflicts, failure}, out);
+    if (failure) return fail(failure->why());
+    return std::optional(std::move(out));
+}
+
+// One field of the map at `path`; nothing if it is absent.
+template <class T>
+[[nodiscard]] result<std::optional<T>> read_one(const store_access& from, const object_path& path,
+                                                std::string_view name) {
+    object_path::parts parts(path);
+    std::optional<unreadable_object> failure;
+    std::optional<T> out;
+    auto done = from.read_at(path.child(name), [&](const state_view& now) {
+        members::read_field(
+            {now.objects.find(parts, {type_kind::map}), parts, &now.conflicts, failure}, name, {},
+            out);
+    });
+    if (!done || failure) return fail(done ? failure->why() : done.error());
+    return out;
+}
+
+// Reads the struct at `path`, and calls `write` with it, in one transaction.
+template <class Struct, class Write>
+[[nodiscard]] result<void> with_struct(store_access& in, const object_path& path, Write write) {
+    return in.together([&](store_access& all) -> result<void> {
+        result<std::optional<Struct>> found;
+        auto done = all.read(
+            [&](const state_view& now) { found = members::read_struct<Struct>(now, path); });
+        if (!done || !found) return fail(done ? found.error() : done.error());
+        if (*found) return write(all, **found);
+        if (auto known = all.check_known(path); !known) return known;
+        return fail(errc::not_found, shown(object_path::parts(path)) +
+                                         " is not there, or was deleted; `put` makes it");
+    });
+}
+
+} // namespace weft::members

@@ -1,0 +1,136 @@
+#include "replica/structs/merging.hpp"
+
+#include "crdt/sequence/text_difference.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace weft {
+namespace {
+
+std::string fingerprint(const member_tree& of) {
+    std::vector<std::string> parts;
+    parts.reserve(of.parts.size());
+    for (const member_tree& one : of.parts) parts.push_back(one.name + '\xff' + fingerprint(one));
+    if (of.what != member_tree::form::list) std::ranges::sort(parts); // containers may be unordered
+    byte_writer out;
+    out.varint(of.is_absent ? 0 : 1);
+    encode(out, of.content);
+    for (const std::string& one : parts) out.text(one);
+    return std::string(as_text(out.view()));
+}
+
+std::vector<value> identities_of(const std::vector<member_tree>& elements) {
+    std::vector<value> out;
+    for (const member_tree& one : elements) {
+        std::string key;
+        for (const member_tree& part : one.parts) {
+            if (part.is_key) key += fingerprint(part);
+        }
+        if (key.empty()) key = fingerprint(one);
+        out.push_back(value::of_bytes(as_bytes(key)));
+    }
+    return out;
+}
+
+// Counts the equal members. Earlier ones count more, because names and ids come first.
+std::size_t likeness(const member_tree& one, const member_tree& other) {
+    std::size_t size = std::min(one.parts.size(), other.parts.size());
+    std::size_t out = 0;
+    for (std::size_t at = 0; at < size; ++at)
+        out += is_same_content(one.parts[at], other.parts[at]) ? size - at : 0;
+    return out;
+}
+
+// Pairs the edited elements of a replaced range, the most alike first.
+void match_edited(const std::vector<member_tree>& before, const std::vector<member_tree>& after,
+                  const replacement& range, std::vector<bool>& taken,
+                  std::vector<std::optional<element_origin>>& out) {
+    constexpr std::size_t shift_max = 50;
+    struct candidate {
+        std::size_t alike, shift, from, to;
+    };
+    std::vector<candidate> all;
+    for (std::size_t to = range.new_first; to < range.new_end; ++to) {
+        if (out[to] || std::ranges::any_of(after[to].parts, &member_tree::is_key)) continue;
+        std::size_t same = range.first + to - range.new_first;
+        for (std::size_t from = same - std::min(shift_max, same - range.first);
+             from < std::min(range.end, same + shift_max); ++from) {
+            std::size_t alike = likeness(before[from], after[to]);
+            if (alike > 0 || (from == same && after[to].parts.size() == 1))
+                all.push_back({alike, std::max(from, same) - std::min(from, same), from, to});
+        }
+    }
+    std::ranges::sort(all, [](const candidate& x, const candidate& y) {
+        return std::tie(y.alike, x.shift, x.from, x.to) < std::tie(x.alike, y.shift, y.from, y.to);
+    });
+    for (const candidate& one : all) {
+        if (taken[one.from] || out[one.to]) continue;
+        taken[one.from] = true;
+        out[one.to] = element_origin{one.from};
+    }
+}
+
+} // namespace
+
+bool is_same_content(const member_tree& one, const member_tree& other) {
+    if (one.is_absent != other.is_absent || one.content != other.content ||
+        one.parts.size() != other.parts.size())
+        return false;
+    if (one.what == member_tree::form::set || one.what == member_tree::form::dictionary)
+        return fingerprint(one) == fingerprint(other);
+    return std::ranges::equal(one.parts, other.parts, is_same_content);
+}
+
+std::vector<std::optional<element_origin>> match_elements(const std::vector<member_tree>& before,
+                                                          const std::vector<member_tree>& after) {
+    std::vector<value> was = identities_of(before);
+    std::vector<value> is = identities_of(after);
+    std::vector<replacement> ranges = element_difference(was, is);
+    ranges.push_back({was.size(), was.size(), is.size(), is.size()});
+    std::vector<std::optional<element_origin>> out(after.size());
+    std::multimap<value, std::size_t> left;
+    std::size_t from = 0;
+    for (const replacement& range : ranges) {
+        for (; from < range.first; ++from)
+            out[range.new_first - (range.first - from)] = element_origin{from};
+        for (; from < range.end; ++from) left.emplace(was[from], from);
+    }
+    std::vector<bool> taken(before.size());
+    for (std::size_t to = 0; to < out.size(); ++to) {
+        auto same = left.lower_bound(is[to]);
+        if (out[to] || same == left.end() || same->first != is[to]) continue;
+        out[to] = element_origin{same->second, true};
+        taken[same->second] = true;
+        left.erase(same);
+    }
+    for (const replacement& range : ranges) match_edited(before, after, range, taken, out);
+    std::size_t reached = 0;
+    for (auto& one : out) {
+        if (!one || one->moved) continue;
+        one->moved = one->at < reached;
+        reached = std::max(reached, one->at);
+    }
+    return out;
+}
+
+std::string merge_texts(std::string_view base, std::string_view ours, std::string_view theirs) {
+    std::vector<bool> erased(base.size());
+    std::map<std::size_t, std::string> inserted;
+    for (std::string_view side : {theirs, ours}) {
+        for (const replacement& one : text_difference(base, side)) {
+            for (std::size_t at = one.first; at < one.end; ++at) erased[at] = true;
+            std::string_view fresh = side.substr(one.new_first, one.new_end - one.new_first);
+            if (inserted[one.first] != fresh) inserted[one.first] += fresh;
+        }
+    }
+    std::string out;
+    auto next = inserted.begin();
+    for (std::size_t at = 0; at <= base.size(); ++at) {
+        if (next != inserted.end() && next->first == at) out += (next++)->second;
+        if (at < base.size() && !erased[at]) out += base[at];
+    }
+    return out;
+}
+
+} // namespace weft

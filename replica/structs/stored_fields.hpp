@@ -1,0 +1,76 @@
+#pragma once
+#include "replica/api/fields.hpp"
+#include "replica/state/conflicts.hpp"
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// An object that cannot be read as a struct.
+struct unreadable_object {
+    std::string key;
+    std::string field; // nested ones as "lines/2/quantity"
+    std::string holds; // such as "a value of kind text"
+
+    // The same as a wrong_type error.
+    [[nodiscard]] error why() const;
+    bool operator==(const unreadable_object&) const = default;
+};
+
+// The former fields of a member, newest first.
+using former_fields = std::span<const former_field* const>;
+
+// A stored map, while a struct is read from it. It borrows the state, and the map above it. Reads that meet
+// another type give nothing, and the first of them is remembered.
+class stored_fields {
+public:
+    // The map at `path`. Both `map` and `rules` may be null.
+    stored_fields(const object* map, std::span<const std::string_view> path,
+                  const conflict_index* rules, std::optional<unreadable_object>& failure);
+
+    // A field's name and type, and its object.
+    using entry = map_store::children_type::entry;
+    // The field of that name; of several types, preferably that one. Null if there is none.
+    [[nodiscard]] const entry* find(std::string_view name, type_id preferred = {}) const;
+    // The first of these names that has a field, or else the oldest.
+    [[nodiscard]] std::string_view name_in_use(std::string_view name, former_fields former) const;
+    // The names of all fields, in order.
+    [[nodiscard]] std::vector<std::string_view> names() const;
+
+    // What a register, counter, flag or text holds, converted if a former field is newer. It lies in the
+    // state or in `made`. Null if there is none.
+    [[nodiscard]] const value* value_of(std::string_view name, former_fields former,
+                                        value& made) const;
+    // The elements of a set.
+    [[nodiscard]] std::vector<value> set(std::string_view name, element_kind preferred) const;
+    // A map below this one.
+    [[nodiscard]] std::optional<stored_fields> map(std::string_view name) const;
+    // The maps that stand in a list.
+    [[nodiscard]] std::vector<stored_fields> list(std::string_view name) const;
+    // The name that this map has in the one above.
+    [[nodiscard]] std::string_view name() const { return name_; }
+
+    // Notes that a field holds something that its member cannot take.
+    void refuse(std::string_view name, const value& content) const;
+    void refuse_as(std::string_view name, std::string holds) const; // the same, in words
+
+private:
+    [[nodiscard]] stored_fields below(std::string_view name, const object* map) const;
+    [[nodiscard]] const object* of_kind(std::string_view name, type_kind kind) const;
+    [[nodiscard]] const value* content_of(const entry& field, value& made) const;
+    [[nodiscard]] std::vector<std::string> path(bool for_people) const;
+
+    const map_store::children_type* fields_;
+    const conflict_index* rules_;
+    std::optional<unreadable_object>* failure_;
+    std::span<const std::string_view> top_; // the path of the topmost map
+    const stored_fields* above_ = nullptr;
+    std::string_view name_;
+    std::string_view list_; // in which this map stands, if any
+    std::size_t position_ = 0;
+};
+
+} // namespace weft
