@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 namespace weft {
@@ -12,6 +13,10 @@ namespace {
 // The largest odd group in which each region is a minority; empty if there is none. Earlier members are
 // preferred.
 std::vector<std::string> balanced_group(const std::vector<eligible_member>& all) {
+    std::set<std::string> named;
+    for (const eligible_member& one : all) named.insert(one.region);
+    named.erase(""); // such a member may be anywhere
+    if (named.size() < 3) return {};
     for (std::size_t size = limits::voters_max; size >= 3; size -= 2) {
         std::map<std::string, std::size_t> seats;
         std::vector<std::string> out;

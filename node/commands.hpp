@@ -13,6 +13,7 @@
 namespace weft {
 
 class client;
+struct runbook;
 
 enum exit_status : std::uint8_t { done = 0, wrong_usage = 1, data_problem = 2, no_node = 3 };
 
@@ -125,6 +126,8 @@ void warn_of_exposed(const store_options& store);
 [[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what,
                                                      const std::string& area = {});
 
+// Whether the runbook's `weft` commands parse. If one does not, the error is printed here.
+[[nodiscard]] bool understands(const runbook& book, const std::string& dir);
 // Whether the node has a primary. Waits until a primary that was just lost is missed, and a little for the
 // next one.
 [[nodiscard]] result<bool> has_lasting_primary(const std::string& dir);

@@ -24,6 +24,7 @@ struct dr_settings {
     bool primary_moves = false;                     // the role may move to another region by itself
     std::map<std::string, std::string> places = {}; // the region of each address
     std::vector<archive_options> stores = {};       // where the node archives, and makes backups
+    bool archive_is_inside = false;                 // of the node's directory
 };
 
 struct serve_command {

@@ -44,13 +44,19 @@ void print_regions(const json::object& now) {
     print_table(table, 5);
     for (const json::value& one : now.at("regions").as_array()) {
         const json::value* left = one.as_object().if_contains("majority_left");
-        if (left == nullptr || *left != false) continue;
+        if (left == nullptr) continue;
         std::string region = plain(one.at("region"));
+        if (one.at("primary_has_no_successor") == true)
+            print_line(
+                "WARNING: the primary must stay in region '" + region +
+                "', where no other member votes. If it "
+                "fails, you choose the next one; see --stay-in-region of 'weft primary set'");
+        if (*left != false) continue;
         print_line(
             "WARNING: without " +
             (region.empty() ? "the members that have no region" : "region '" + region + "'") +
-            " no majority of the voters is left. That takes voters in three regions; else "
-            "the runbook is lose-majority");
+            " no majority of the voters is left, and you would need the runbook lose-majority. "
+            "Linked voters in three regions avoid that");
     }
 }
 
@@ -130,6 +136,8 @@ int run_by_primary(const dr_command& args, const runbook_progress& asked) {
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     auto begun = node->ask("POST", target_of({"dr"}), encode_runbook(asked));
+    if (!begun && begun.error().code == errc::timed_out)
+        begun.error().detail += ". If it is lost, run this with --here";
     if (!begun) return complain(begun.error());
     progress_line line = progress_line::for_terminal();
     constexpr std::chrono::minutes away_max(5);
@@ -160,7 +168,28 @@ int run_by_primary(const dr_command& args, const runbook_progress& asked) {
     }
 }
 
-// Whether the runbook's `weft` commands parse. If one does not, the error is printed here.
+int run_runbook(const dr_command& args, const runbook& book, runbook_progress asked) {
+    auto led = has_lasting_primary(args.dir);
+    // The files that store options name are those of this machine.
+    if (args.here || args.store != store_options{}) return run_here(args, book, asked);
+    if (!led)
+        return complain(
+            {led.error().code, led.error().detail + ". With --here a runbook needs no node"});
+    // A member that does not vote may not have noticed that the voters are gone.
+    bool begins_anew = std::ranges::any_of(book.steps, [](const runbook_step& one) {
+        return one.action.what == runbook_action::kind::weft &&
+               std::ranges::count(one.action.argv, "--again") > 0;
+    });
+    if (begins_anew) return run_here(args, book, asked);
+    if (*led) return run_by_primary(args, asked);
+    auto now = ask_at_once(args.dir, "dr");
+    if (now && now->at("runbook_runs").as_bool()) return complain(no_primary_goes_on());
+    print_error("weft: nobody is the primary, so this command works through the runbook");
+    return run_here(args, book, asked);
+}
+
+} // namespace
+
 bool understands(const runbook& book, const std::string& dir) {
     if (!dir.empty()) ::setenv("WEFT_DIR", dir.c_str(), 1);
     for (const runbook_step& step : book.steps) {
@@ -177,22 +206,6 @@ bool understands(const runbook& book, const std::string& dir) {
     return true;
 }
 
-int run_runbook(const dr_command& args, const runbook& book, runbook_progress asked) {
-    auto led = has_lasting_primary(args.dir);
-    // The files that store options name are those of this machine.
-    if (args.here || args.store != store_options{}) return run_here(args, book, asked);
-    if (!led)
-        return complain(
-            {led.error().code, led.error().detail + ". With --here a runbook needs no node"});
-    if (*led) return run_by_primary(args, asked);
-    auto now = ask_at_once(args.dir, "dr");
-    if (now && now->at("runbook_runs").as_bool()) return complain(no_primary_goes_on());
-    print_error("weft: nobody is the primary, so this command works through the runbook");
-    return run_here(args, book, asked);
-}
-
-} // namespace
-
 result<bool> has_lasting_primary(const std::string& dir) {
     auto began = std::chrono::steady_clock::now();
     for (;;) {
@@ -207,7 +220,8 @@ result<bool> has_lasting_primary(const std::string& dir) {
             if (one.at("self").as_bool())
                 has = has && (now->at("here") == true || now->at("heard") == true);
         }
-        if (std::chrono::steady_clock::now() - began > silence * (has ? 1.5 : 3)) return has;
+        // A lease outlasts its majority by two silences.
+        if (std::chrono::steady_clock::now() - began > silence * (has ? 2.5 : 4)) return has;
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
 }

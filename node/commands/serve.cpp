@@ -1,6 +1,7 @@
 #include "base/limits.hpp"
 #include "base/offer_line.hpp"
 #include "node/commands.hpp"
+#include "node/drill/fence.hpp"
 #include "node/http/api.hpp"
 #include "node/http/server.hpp"
 #include "node/listen_places.hpp"
@@ -164,6 +165,7 @@ int run(const serve_command& args) {
     routes.set_health(how);
     dr_settings dr = args.dr;
     dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
+    dr.archive_is_inside = whole_url(options.archive.url).starts_with(whole_url(args.dir));
     routes.expects(std::move(dr));
     for (const configured_check& one : args.checks) how.add(check_of(one));
     runbook_worker runbooks(node, args.dir);

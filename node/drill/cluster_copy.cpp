@@ -173,8 +173,14 @@ played_member* cluster_copy::survivor() {
 }
 
 bool cluster_copy::has_primary() const {
-    return std::ranges::any_of(
-        members, [](const played_member& one) { return one.runs() && one.at().primary().here; });
+    return std::ranges::any_of(members, [this](const played_member& one) {
+        primary_status now = one.runs() ? one.at().primary() : primary_status();
+        auto left = std::ranges::count_if(members, [&](const played_member& other) {
+            return other.runs() &&
+                   std::ranges::count(now.voters, other.real.name, &voter_status::name) > 0;
+        });
+        return now.here && 2 * left > std::ssize(now.voters);
+    });
 }
 
 bool cluster_copy::is_equal() const {

@@ -25,10 +25,6 @@ namespace json = boost::json;
 namespace fs = std::filesystem;
 namespace {
 
-std::string whole_url(const std::string& url) {
-    return url.find("://") == url.npos ? (fs::absolute(url) / "").lexically_normal().string() : url;
-}
-
 class drill {
 public:
     drill(const dr_command& args, std::string text, client& node, real_cluster real)
@@ -77,9 +73,15 @@ private:
         if (areas != nullptr && areas->at("partial").as_bool())
             return fail(errc::invalid_argument,
                         "a partial member lacks data: run the drill at a full member");
+        bool loses_region = args_.lose != "all" && args_.lose != "none";
+        if (loses_region && real_.dr.at("regions").as_array().empty() &&
+            !real_.status.at("peers").as_array().empty())
+            return fail(errc::invalid_argument,
+                        "this cluster has no list of members, so their regions are not known. "
+                        "'weft topology set mesh' begins one");
         std::set<std::string> regions;
         for (const real_member& one : real_.members) regions.insert(one.region);
-        if (args_.lose == "all" || args_.lose == "none" || regions.contains(args_.lose)) return {};
+        if (!loses_region || regions.contains(args_.lose)) return {};
         regions.erase("");
         std::string all = comma_list(std::vector(regions.begin(), regions.end()));
         return fail(
@@ -97,7 +99,7 @@ private:
         fs::create_directories(folder, failure);
         if (failure) return fail(errc::io_failed, folder.string() + ": " + failure.message());
         fence_ = {fs::canonical(folder), plain(real_.status.at("cluster"))};
-        std::string named = text_;
+        std::string named = text_ + plain(real_.status.at("name"));
         for (const auto& [name, content] : args_.variables) named += " " + content;
         copy_.cast(real_, fence_.folder, named);
         for (const played_member& one : copy_.members)
@@ -193,7 +195,12 @@ private:
         offer("archive", archive_.url);
         offer("cluster", cluster_ + "-restored");
         if (uses("into")) out["into"] = fence_.folder + "/restored"; // never where the user said
-        offer("to", copy_.survivor() == nullptr ? "nobody" : copy_.survivor()->real.name);
+        for (const real_member& one : real_.members) {
+            if (args_.lose == "none" && one.votes && !one.away &&
+                real_.primary.at("primary") != one.name.c_str())
+                offer("to", one.name);
+        }
+        offer("to", copy_.survivor() == nullptr ? "a survivor" : copy_.survivor()->real.name);
         for (const real_member& one : real_.members) {
             if (is_hit(one.region) && out.contains("to") && out["to"] == one.name)
                 wrong_.emplace_back("'" + one.name + "' is in the region that is lost");
@@ -214,8 +221,13 @@ private:
         progress_ = {args_.book, text_, with, {}, "the drill"};
         progress_.steps.resize(book_.steps.size());
         if (uses("archive")) use_archive();
+        if (!understands(book_, fence_.folder))
+            wrong_.emplace_back("a weft command of the runbook is not valid");
         if (!wrong_.empty()) return {};
         played_member* left = copy_.survivor();
+        for (played_member& one : copy_.members) {
+            if (one.runs() && real_.status.at("name") == one.real.name.c_str()) left = &one;
+        }
         if (left != nullptr) (void)has_lasting_primary(left->dir); // as the real run begins
         steps_.fence = fence_.encode();
         auto show = [this](const runbook_progress& now) -> result<void> {
@@ -344,7 +356,16 @@ private:
         if (wanted.rpo_s == 0 || missing_.is_null() || missing_.at("missing").at("operations") == 0)
             return;
         const json::value& age_ms = missing_.as_object()["age_ms"];
-        if (age_ms.is_null()) {
+        const json::value* unknown = missing_.as_object().if_contains("unknown");
+        auto is_unseen = [&](const real_member& one) {
+            return is_gone(one) ||
+                   std::ranges::count(unknown->as_array(), json::value(one.name)) > 0;
+        };
+        if (unknown != nullptr && real_vectors_.empty() &&
+            std::ranges::all_of(real_.members, is_unseen)) {
+            wrong_.emplace_back("what would be missing is not known here: drill at a member that "
+                                "has a link with another region");
+        } else if (age_ms.is_null()) {
             miss("changes of unknown age would be missing", wanted.rpo_s);
         } else if (age_ms.to_number<std::uint64_t>() > wanted.rpo_s * 1'000) {
             miss("changes of the last " + plain(age_ms) + " ms would be missing", wanted.rpo_s);

@@ -52,10 +52,11 @@ struct confinement {
     }
 
     [[nodiscard]] bool is_in_copy(const std::string& dir) const {
-        std::error_code ignored;
-        return dir.find("://") == dir.npos && std::filesystem::weakly_canonical(dir, ignored)
-                                                  .string()
-                                                  .starts_with(fence.folder + '/');
+        return whole_url(dir).starts_with(fence.folder + '/');
+    }
+    [[nodiscard]] std::string restored_instead(const std::string& dir) const {
+        return fence.folder + "/restored-" +
+               to_hex(std::hash<std::string>()(whole_url(dir))).substr(0, 4);
     }
 
     [[nodiscard]] std::optional<int> check_left(const std::string& url) const {
@@ -68,8 +69,12 @@ struct confinement {
         std::string* dir = node_of(asked);
         if (dir == nullptr || !acts_only_on_its_node(asked))
             return leave_out("a drill does not run this command");
+        std::error_code unknown;
+        if (std::filesystem::exists(restored_instead(*dir), unknown)) *dir = restored_instead(*dir);
         if (is_in_copy(*dir)) return std::nullopt;
         bool is_url = dir->find("://") != dir->npos;
+        if (!is_url && !std::filesystem::exists(*dir, unknown))
+            return complain({errc::unreachable, *dir + ": this machine has no such directory"});
         auto played = fence.members.end();
         if (is_url || cluster_of(*dir) == fence.cluster)
             played = fence.members.find(is_url ? *dir : member_name_in(*dir));
@@ -87,9 +92,7 @@ struct confinement {
     }
 
     std::optional<int> operator()(restore_command& asked) const {
-        if (!is_in_copy(asked.dir))
-            asked.dir = fence.folder + "/restored-" +
-                        to_hex(std::hash<std::string>()(asked.dir)).substr(0, 4);
+        if (!is_in_copy(asked.dir)) asked.dir = restored_instead(asked.dir);
         // A replaced member would belong to the real cluster, and know its addresses. So that restore is only
         // checked, and a cluster of its own takes its place.
         if (auto lost = check_left(asked.url)) return lost;
@@ -107,9 +110,17 @@ struct confinement {
 
 } // namespace
 
+std::string whole_url(const std::string& url) {
+    if (url.empty() || url.find("://") != url.npos) return url;
+    std::error_code failure;
+    auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(url), failure);
+    return failure ? url : (path / "").string();
+}
+
 bool drill_fence::is_lost(const std::string& url) const {
-    return std::ranges::any_of(
-        lost_places, [&](const std::string& place) { return url.find(place) != url.npos; });
+    return std::ranges::any_of(lost_places, [&](const std::string& place) {
+        return url.find(place) != url.npos || whole_url(url).starts_with(place);
+    });
 }
 
 std::string drill_fence::encode() const {

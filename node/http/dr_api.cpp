@@ -19,6 +19,13 @@ json::object json_of(const region_exposure& one, const primary_status& primary,
         static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
             return std::ranges::count(one.members, v.name) > 0;
         }));
+    // Only a voter has links with all voters, and so knows who is away.
+    bool knows_links = std::ranges::any_of(primary.voters, &voter_status::self);
+    auto left = static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
+        return (v.linked || !knows_links) && std::ranges::count(one.members, v.name) == 0;
+    }));
+    bool has_no_successor = primary.settings.stays_in_region && voters == 1 &&
+                            std::ranges::count(one.members, primary.name) > 0;
     std::uint64_t since_ms = std::min(one.since_ms.value_or(now_ms), now_ms);
     json::array parts;
     for (const auto& part : one.parts)
@@ -31,8 +38,9 @@ json::object json_of(const region_exposure& one, const primary_status& primary,
             {"missing", json_of(one.missing)},
             {"age_ms", since_ms == 0 ? json::value() : json::value(now_ms - since_ms)},
             {"voters", voters},
+            {"primary_has_no_successor", has_no_successor},
             {"majority_left",
-             primary.enabled ? json::value(2 * voters < primary.voters.size()) : json::value()},
+             primary.enabled ? json::value(2 * left > primary.voters.size()) : json::value()},
             {"parts", std::move(parts)},
             {"unknown", json::array(one.unknown.begin(), one.unknown.end())}};
 }
@@ -60,6 +68,7 @@ http_response api::disaster_report(const grant& by) const {
         if (status && status->archive && status->archive->place.find(address) != std::string::npos)
             archive_region = region;
     }
+    if (status && dr_.archive_is_inside) archive_region = status->region;
     auto regions = node_.exposure(archive_region);
     if (!regions) return refusal(regions.error());
     primary_status primary = node_.primary();

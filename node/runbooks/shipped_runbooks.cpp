@@ -34,7 +34,7 @@ undo = { weft = "delete weft-runbook" }
         std::string_view("lose-majority"),
         std::string_view(
             R"(# Most members that elect the primary are gone for good, so they elect nobody any more.
-# Run it at a member that lives.
+# Run it at a full member that lives.
 name = "most voters are lost"
 
 [[step]]

@@ -40,6 +40,19 @@ result<void> check_backup(engine_port& engine, const backup_options& options,
 void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string& url,
                   const backup_options& options, std::function<void(result<backup_status>)> done,
                   bool replaces_archive) {
+    if (auto now = engine->backup();
+        now && now->under_way && now->scratch) { // a drill must not cost a backup
+        auto pause = std::make_shared<std::unique_ptr<timer>>();
+        auto again = [=, weak = std::weak_ptr(engine), kept = pause.get()] {
+            auto still = weak.lock();
+            if (!still || still->closed()) return;
+            still->let_go(kept);
+            begin_backup(still, url, options, done, replaces_archive);
+        };
+        *pause = engine->run().make_timer([&run = engine->run(), again] { run.post(again); });
+        (*pause)->set(engine->now().after_ms(200));
+        return engine->keep(pause);
+    }
     if (auto good = check_backup(*engine, options, replaces_archive); !good)
         return done(fail(good.error()));
     const archive_environment& environment = engine->archive();

@@ -135,6 +135,7 @@ public:
           repository_(std::make_shared<repository>(means_.store, from->area())),
           done_(std::move(done)), is_named_(!options_.name.empty()), end_(std::move(end)) {
         if (options_.scratch) status_before_ = from->backup();
+        status_.scratch = options_.scratch;
         status_.under_way = true;
         status_.place = repository_->store().place();
         status_.begun_ms = from->wall_ms();

@@ -495,7 +495,7 @@ public:
     // primary.
     void note_runbook(std::string text, bool runs, std::function<void(result<void>)> done);
     // For each region: what would be missing now if all its members were lost, as far as this member knows.
-    // The archive counts as lost with `archive_region`.
+    // The archive counts as lost with `archive_region`. Inside a transaction only the common area counts.
     [[nodiscard]] result<std::vector<region_exposure>>
     exposure(const std::optional<std::string>& archive_region = {}) const;
     // Who is the primary, as it is known here. Costs a lock and a copy.

@@ -249,6 +249,7 @@ struct backup_status {
     std::string note;            // where the backup departs from the request
     std::string error;           // why it failed, or what it waits for
     std::uint64_t areas = 0;     // backed up so far, beside the common one
+    bool scratch = false;        // as in backup_options
 };
 
 // Presence and messages, since the replica or the area was opened.

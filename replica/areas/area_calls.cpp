@@ -156,12 +156,10 @@ result<std::vector<area_status>> replica::areas() const {
 result<std::vector<region_exposure>>
 replica::exposure(const std::optional<std::string>& archive_region) const {
     std::shared_ptr<driver> common = member();
-    if (holds_an_area_lock(*common))
-        return fail(errc::nested_transaction, "ask for the exposure outside of a transaction");
+    if (holds_an_area_lock(*common)) return area_set::common_exposure(*common, archive_region);
     std::vector<region_exposure> out;
     auto names = on_loop_of<std::vector<std::string>>(*common, [&](area_set& all) {
-        out = all.regions();
-        all.add_exposure("", archive_region, out);
+        out = area_set::common_exposure(*common, archive_region);
         return all.names();
     });
     if (!names) return fail(names.error());

@@ -22,12 +22,14 @@ version_vector safe_without(driver& engine, const region_exposure& lost, bool ar
     return engine.with_core([&](core& c) {
         const auto& archived = c.data.marks.archived();
         version_vector out = archive_stays && archived ? archived->upto : version_vector();
-        auto add = [&](const std::string& member) {
-            if (!member.empty() && survives(member, lost) && !gone.contains(member))
-                out.join(c.links.holders.confirmed_by(member));
+        auto stays = [&](const std::string& member) {
+            return !member.empty() && survives(member, lost) && !gone.contains(member) &&
+                   !c.links.membership.listed().is_gone(member);
         };
-        add(c.name());
-        for (const peer_entry& one : c.links.peers) add(one.name);
+        if (stays(c.name())) out.join(c.links.holders.confirmed_by(c.name()));
+        for (const peer_entry& one : c.links.peers) {
+            if (stays(one.name)) out.join(c.links.holders.confirmed_by(one.name));
+        }
         return out;
     });
 }
@@ -45,6 +47,7 @@ region_exposure missing_beyond(driver& engine, replica& shown, const version_vec
         }
     });
     if (out.missing.changes == 0) out.missing.changes = out.missing.operations; // none is in memory
+    if (engine.inside() || !engine.run().in_loop_thread()) return out;
     for (const auto& one : out.parts) {
         if (out.since_ms == 0U) break;
         out.since_ms = std::min<std::uint64_t>(out.since_ms.value_or(UINT64_MAX),
@@ -65,12 +68,11 @@ void add_missing(region_exposure& sum, const region_exposure& more) {
 
 } // namespace
 
-std::vector<region_exposure> area_set::regions() {
-    if (in_use() && view_.is_stale()) follow_member();
-    if (member_ == nullptr) return {};
+std::vector<region_exposure>
+area_set::common_exposure(driver& member, const std::optional<std::string>& archive_region) {
     std::map<std::string, std::vector<std::string>> members;
     std::vector<std::string> unlinked;
-    member_->with_core([&](core& c) {
+    member.with_core([&](core& c) {
         for (const listed_member& one : c.links.membership.listed().members) {
             members[one.what.region].push_back(one.what.name);
             auto known = c.links.peers.named(one.what.name);
@@ -82,22 +84,22 @@ std::vector<region_exposure> area_set::regions() {
     out.reserve(members.size());
     for (auto& [region, names] : members)
         out.push_back({region, std::move(names), {}, {}, unlinked});
+    auto shown = replica::view_of(member.shared_from_this());
+    for (region_exposure& lost : out)
+        add_missing(lost,
+                    missing_beyond(member, *shown,
+                                   safe_without(member, lost, archive_region != lost.region, {})));
     return out;
 }
 
 void area_set::add_exposure(const std::string& name,
                             const std::optional<std::string>& archive_region,
                             std::vector<region_exposure>& regions) {
+    if (member_ != nullptr && view_.is_stale()) follow_member();
     for (region_exposure& lost : regions) {
-        if (member_ == nullptr) return;
-        bool archive_stays = archive_region != lost.region;
-        if (name.empty()) {
-            add_missing(lost,
-                        missing_beyond(*member_, *replica::view_of(engine_of(name)),
-                                       safe_without(*member_, lost, archive_stays, circle_->gone)));
-        } else if (held_area* area = find(name); area != nullptr && !survives(member_name_, lost)) {
-            add_missing(lost, exposure_of(*area, lost, archive_stays));
-        }
+        held_area* area = member_ == nullptr ? nullptr : find(name);
+        if (area != nullptr && !survives(member_name_, lost))
+            add_missing(lost, exposure_of(*area, lost, archive_region != lost.region));
     }
 }
 

@@ -86,9 +86,10 @@ public:
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
 
-    // The regions of the members, with nothing missing yet.
-    [[nodiscard]] std::vector<region_exposure> regions();
-    // Adds what an area would lose with each region. The empty name is the common area.
+    // What the common area would lose with each region. From any thread; only the loop finds the ages.
+    [[nodiscard]] static std::vector<region_exposure>
+    common_exposure(driver& member, const std::optional<std::string>& archive_region);
+    // Adds what an area would lose with each region.
     void add_exposure(const std::string& name, const std::optional<std::string>& archive_region,
                       std::vector<region_exposure>& regions);
 

@@ -145,4 +145,11 @@ BOOST_AUTO_TEST_CASE(no_voter_gives_way_while_another_is_away) {
     BOOST_TEST((c.now == some("abdef")));
 }
 
+BOOST_AUTO_TEST_CASE(a_member_without_a_region_is_no_third_region) {
+    growing_cluster c;
+    for (const char* region : {"x", "x", "x", "x", "y", ""}) c.add(region);
+    c.settle();
+    BOOST_TEST(c.now.size() == 5U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

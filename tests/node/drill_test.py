@@ -145,7 +145,7 @@ class Truth(Drilled):
         before = real()
         harmful = [["backups", "delete", archive, "one"], ["backup", archive], ["stop", "--dir", b.dir],
                    ["bundle", made], ["topology", "--svg", made], ["primary", "run", "--", "touch", made],
-                   ["member", "set", "a", "--url", a.url], ["set", "k", 1, "--dir", made]]
+                   ["member", "set", "a", "--url", a.url], ["set", "k", 1, "--dir", archive]]
         book = self.book(
             {"does": ["--dir", b.dir, "set", "k", 1, *SHOP], "after": ["get", "k", *SHOP],
              "undo": ["delete", "limit", "--dir", b.dir]},
@@ -177,12 +177,27 @@ class Truth(Drilled):
         a.stop()
         self.assertIn("shop:1", [part["area"] for part in self.regions(a.start())["north"]["parts"]])
 
+    def test_a_primary_that_outlives_its_majority_does_not_pass(self):
+        c, a, b = self.cluster(c="south", a="north", b="north")
+        self.elect(c, a, b)
+        report = self.drill(c, DATA, self.book({"before": ["get", "limit"]}, {"before": ["primary", "is"]}),
+                            "--lose", "north")
+        self.assertEqual(report["needed"], ["2 of the 3 members that elect the primary"])
+
+    def test_a_typo_and_a_backup_inside_the_directory_do_not_pass(self):
+        (a,) = self.cluster(a="north")
+        for step in ({"does": ["get", "limit"], "undo": ["delet", "k"]}, {"does": ["keys", "--dir", "/typo"]}):
+            self.drill(a, DATA, self.book(step), "--lose", "none")
+        (self.place / "link").symlink_to(a.dir)
+        a.do("backup", self.place / "link" / "inside")
+        self.drill(a, DATA, "restore", "--lose", "all")
+
     def test_a_third_region_gets_a_voter(self):
         a, b, c = self.cluster(a="north", b="north", c="south")
         self.elect(a, b, c)
         d = Node(self, "d", "--region", "west", "--join", a.url)
         eventually("all know", lambda: {self.voters(one) for one in (a, b, c, d)} in ({"acd"}, {"bcd"}))
-        self.assertTrue(all(one["majority_left"] for one in self.regions(b).values()))
+        self.assertTrue(all(one["majority_left"] for one in self.regions(a).values()))
 
 
 if __name__ == "__main__":

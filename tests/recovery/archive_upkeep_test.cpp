@@ -99,6 +99,13 @@ BOOST_AUTO_TEST_CASE(an_archive_that_grows_between_listings_has_no_holes) {
                    one.area << ' ' << one.name << ": " << one.problem.value_or(error{}).detail);
 }
 
+BOOST_AUTO_TEST_CASE(a_backup_waits_for_a_scratch_one) {
+    archiving_office s;
+    s.store.slow_ms = 100;
+    back_up(*s.hub, "sim", {.name = "drill", .scratch = true}, [](const auto&) {});
+    BOOST_TEST(must_be(s.backup(s.hub, {.name = "real"})).name == "real");
+}
+
 BOOST_AUTO_TEST_CASE(the_archive_is_two_intervals_behind_at_most) {
     archiving_office s;
     must_be(s.hub.stop());
