@@ -14,6 +14,7 @@ namespace weft {
 
 // Whether crc32c uses this processor's instructions. Otherwise it calls crc32c_portable.
 [[nodiscard]] bool crc32c_uses_instructions();
+// As crc32c, without special instructions.
 [[nodiscard]] std::uint32_t crc32c_portable(byte_view data, std::uint32_t before = 0);
 
 // A frame on a link: u32 body length, u32 CRC-32C of length and body, body; little-endian. The body
@@ -26,6 +27,7 @@ void append_frame_header(bytes& out, std::span<const shared_bytes> body); // in 
 // no body. Until then the bytes are borrowed. An error is final: the stream cannot be trusted any more.
 class frame_decoder {
 public:
+    // Lends the next bytes of the stream.
     void add(byte_view arrived);
     // The next whole body; nullopt if more bytes are needed; bad_frame for a wrong checksum and
     // over_limit for a body above limits::frame_bytes_max.

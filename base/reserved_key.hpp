@@ -33,6 +33,9 @@ inline constexpr std::string_view forks_key{"\0weft-forks", 11};
 // Where each replica id went on after a start: replica/state/start_marks.hpp.
 inline constexpr std::string_view starts_key{"\0weft-starts", 12};
 
+// What a Hello would tell, for bundles: replica/links/bundle_facts.hpp.
+inline constexpr std::string_view bundle_facts_key{"\0weft-hello", 11};
+
 // The area was removed: replica/areas/area_removal.hpp.
 inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};
 

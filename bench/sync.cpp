@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <fstream>
 #include <memory>
+#include <sys/socket.h>
+#include <unistd.h>
 #include <unordered_map>
 
 using namespace weft;
@@ -87,8 +89,15 @@ void two_replicas(benchmark::State& state, std::size_t most,
     if (archives) archive = {.url = place.path / "archive", .interval_ms = 1'000};
     std::string secret = place.path / "secret";
     std::ofstream(secret) << new_tls_secret();
+    std::array pair{-1, -1}; // for "own", which goes through the adapter
+    if (scheme == "own") ::socketpair(AF_UNIX, SOCK_STREAM, 0, pair.data());
+    auto over_end = [](int end) {
+        return over_streams({[end](const std::string&) { return own_stream(::dup(end)); }});
+    };
     bench::process b([&](bench::channel a) {
-        auto options = bench::plain({scheme + "://127.0.0.1:0"});
+        auto options = bench::plain({scheme == "unix" ? "unix:" + (place.path / "socket").string()
+                                                      : scheme + "://127.0.0.1:0"});
+        options.transports["own"] = over_end(pair[0]);
         options.tls.secret = secret;
         options.sync = policy;
         options.archive = archive;
@@ -100,6 +109,7 @@ void two_replicas(benchmark::State& state, std::size_t most,
         a.wait_for_end();
     });
     auto options = bench::plain({}, {b.line().hear()});
+    options.transports["own"] = over_end(pair[1]);
     options.tls.secret = secret;
     options.sync = policy;
     options.archive = archive;
@@ -134,6 +144,8 @@ void as_links(benchmark::internal::Benchmark* of) {
     of->Iterations(1)->UseManualTime()->Unit(benchmark::kMillisecond);
 }
 BENCHMARK_CAPTURE(over, tcp, "tcp")->Apply(as_links);
+BENCHMARK_CAPTURE(over, unix_socket, "unix")->Apply(as_links);
+BENCHMARK_CAPTURE(over, own_stream, "own")->Apply(as_links);
 BENCHMARK_CAPTURE(over, tls, "tls")->Apply(as_links);
 BENCHMARK_CAPTURE(over, wss, "wss")->Apply(as_links);
 BENCHMARK_CAPTURE(over, ws, "ws")->Apply(as_links);

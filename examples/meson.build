@@ -1,6 +1,6 @@
 # One idea each, whole programs; tests/examples/examples_test.py runs them and reads what they print.
 example_programs = []
-foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'places', 'simulated']
+foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line', 'places', 'simulated']
   example_programs += executable('example_' + name, name + '.cpp', dependencies: weft, override_options: without_work)
 endforeach
 

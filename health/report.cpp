@@ -193,6 +193,9 @@ health_finding areas_of(const area_totals& areas) {
     if (areas.not_here_yet > 0)
         out.text += ", " + std::to_string(areas.not_here_yet) + " not here yet";
     out.text += ": 'weft areas' names them";
+    if (areas.not_here_yet > 0 && areas.reaches_only_partial)
+        out.text += ". This member is linked only with partial members, and only a full member can "
+                    "give it an area: let it reach one";
     return out;
 }
 

@@ -159,6 +159,9 @@ void add_line_options(CLI::App& serve, replica_options& into) {
         ->type_name("AREA")
         ->take_all()
         ->check(wrong_with_area_or_common);
+    serve
+        .add_option("--proxy", into.proxy, "dial members through this HTTP proxy: http://HOST:PORT")
+        ->type_name("URL");
     auto read_rate = [](std::string& text) -> std::string {
         auto rate = read_rate_bytes_per_s(text);
         if (!rate) return "'" + text + "' is not " + std::string(expected_rate);

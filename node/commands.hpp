@@ -64,6 +64,7 @@ int run(const health_command& args);
 int run(const stop_command& args);
 int run(const dr_command& args);
 int run(const reload_command& args);
+int run(const stdio_command& args);
 int run(const bundle_command& args);
 int run(const apply_command& args);
 int run(const secret_command& args);

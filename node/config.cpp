@@ -241,7 +241,7 @@ void command_line::describe_serve() {
     serve.add_flag("--rejoin", o.rejoin,
                    "with --join: rejoin as a new member after a removal, and replay the changes "
                    "that only this directory has");
-    serve.add_option("--peer", o.peers, "the URL of another member; may be repeated")
+    serve.add_option("--peer", o.peers, "a member's URL, or exec:PROGRAM; may be repeated")
         ->type_name("URL")
         ->expected(1)
         ->take_all();
@@ -588,7 +588,7 @@ void command_line::group_commands() {
         for (const char* one : commands) app_.get_subcommand(one)->group(name);
     };
     group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "reload", "stop",
-                   "repair", "completion"});
+                   "repair", "stdio", "completion"});
     group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});

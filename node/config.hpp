@@ -61,6 +61,12 @@ struct snapshot_command {
     std::optional<std::string> area; // nothing: all that the node holds
 };
 
+struct stdio_command {
+    std::string dir;
+    bool opens = false; // the directory, if no node runs there
+    std::string cluster;
+};
+
 struct reload_command {
     std::string dir;
 };
@@ -479,7 +485,7 @@ using command = std::variant<
     stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
     areas_command, area_move_command, area_remove_command, presence_command, publish_command,
-    listen_command, sql_command, index_command, reset_command, void_command>;
+    listen_command, sql_command, index_command, reset_command, void_command, stdio_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

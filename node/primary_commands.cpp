@@ -133,6 +133,16 @@ void describe_reload(CLI::App& app, const chosen_command& chosen) {
                   "Peers and logging change at once; options that need a restart are listed. "
                   "SIGHUP does the same.");
     node_options(reload, args.dir);
+
+    auto [stdio, link] = new_command<stdio_command>(
+        app, chosen, "stdio", "be the other end of an exec: link, on standard input and output");
+    stdio.footer("Example:\n  weft serve --dir here --peer 'exec:ssh gw weft stdio --dir /data'");
+    dir_option(stdio, link.dir);
+    auto* opens = stdio.add_flag("--open", link.opens,
+                                 "if no node runs there, open or make the replica for this link");
+    stdio.add_option("--cluster", link.cluster, "the cluster of a new replica")
+        ->type_name("NAME")
+        ->needs(opens);
 }
 
 void describe_primary(CLI::App& app, const chosen_command& chosen) {

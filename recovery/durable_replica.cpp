@@ -13,7 +13,9 @@
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "transport/adapter/adapter.hpp"
 #include "transport/asio_loop.hpp"
+#include "transport/http_proxy.hpp"
 #include "transport/inproc.hpp"
 #include "transport/tcp.hpp"
 #include "transport/tls.hpp"
@@ -71,37 +73,50 @@ private:
     std::uint64_t usual_overhead_ = 0; // the same after some was given back
 };
 
-// Keeps the member's memory budget within what the system has left.
-class memory_left {
-public:
-    // On the loop, like all that follows.
-    memory_left(loop& run, time_source& time, std::shared_ptr<memory_budget> budget)
-        : time_(time), budget_(std::move(budget)), next_(run.make_timer([this] { poll(); })) {
-        poll();
+// Fills the registry, and takes what is for it out of the options.
+result<void> add_transports(transport_registry& all, const transport_context& with,
+                            replica_options& options) {
+    std::shared_ptr<tls_keys> keys;
+    if (options.tls.given()) {
+        auto loaded = tls_keys::load(options.tls,
+                                     [to = with.events](const log_event& event) { to->on(event); });
+        if (!loaded) return fail(loaded.error());
+        keys = std::move(*loaded);
     }
-
-private:
-    // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
-    // allocator keeps what a state gave back, so the states may grow to their peak again.
-    void poll() {
-        constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
-        std::uint64_t used = budget_->used_bytes();
-        peak_bytes_ = std::max(peak_bytes_, used);
-        if (auto spare = spare_memory_bytes()) {
-            auto held =
-                static_cast<std::int64_t>(std::max(used, std::min(peak_bytes_, resident_bytes())));
-            budget_->fit(
-                static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, least_bytes)));
+    std::optional<http_proxy> proxy;
+    if (!options.proxy.empty()) {
+        auto parsed = http_proxy::parse(std::exchange(options.proxy, {}));
+        if (!parsed) return fail(parsed.error());
+        proxy = std::move(*parsed);
+    }
+    auto add = [&](const char* scheme, std::unique_ptr<transport> how) {
+        if (proxy) dial_through(*how, *proxy);
+        all.add(scheme, std::move(how));
+    };
+    add("tcp", make_tcp_transport(with.run, with.arriving, with.events));
+    add("unix", make_unix_transport(with.run, with.arriving, with.events));
+    add("ws", make_ws_transport(with.run, with.arriving, with.events));
+    add("tls", make_tls_transport(with.run, with.arriving, keys, with.events));
+    add("wss", make_wss_transport(with.run, with.arriving, keys, with.events));
+    add("tls+ws", make_tls_ws_transport(with.run, with.arriving, keys, with.events));
+    add("tls+wss", make_tls_wss_transport(with.run, with.arriving, keys, with.events));
+    add("inproc", make_inproc_transport(with.run, process_hub()));
+    for (const auto& [scheme, make] : std::exchange(options.transports, {})) {
+        auto refuse = [&name = scheme](const std::string& why) {
+            return fail(errc::invalid_argument, "the transport '" + name + "': " + why);
+        };
+        if (scheme.empty() || scheme.find(':') != scheme.npos)
+            return refuse("name its scheme without the colon, such as \"serial\"");
+        try {
+            auto made = make ? make(with) : nullptr;
+            if (!made) return refuse("it is null");
+            all.add(scheme, std::move(made));
+        } catch (const std::exception& why) {
+            return refuse(why.what());
         }
-        next_->set(time_.now().after_ms(used == std::exchange(last_bytes_, used) ? 2'000 : 500));
     }
-
-    time_source& time_;
-    std::shared_ptr<memory_budget> budget_;
-    std::unique_ptr<timer> next_;
-    std::uint64_t peak_bytes_ = 0;
-    std::uint64_t last_bytes_ = 0;
-};
+    return {};
+}
 
 } // namespace
 
@@ -153,7 +168,6 @@ struct durable_replica::parts {
     std::unique_ptr<disk> files;
     std::unique_ptr<replica> opened;
     std::optional<freed_memory> freed;
-    std::optional<memory_left> left;
 
     // Timers and links belong to the loop, so they go there.
     template <class Task>
@@ -176,7 +190,6 @@ struct durable_replica::parts {
         if (opened) (void)opened->close();
         on_loop([&] {
             freed.reset();
-            left.reset();
             opened.reset();
             transports.reset();
             return true;
@@ -205,6 +218,20 @@ durable_replica::durable_replica(durable_replica&&) noexcept = default;
 durable_replica& durable_replica::operator=(durable_replica&&) noexcept = default;
 durable_replica::~durable_replica() = default;
 
+void durable_replica::accept(own_stream stream, std::string peer) const {
+    parts& p = *parts_;
+    if (p.home.left()) return;
+    p.run.post([&p, kept = std::make_shared<own_stream>(std::move(stream)),
+                peer = std::move(peer)] {
+        if (!p.opened || engine_port::of(*p.opened).closed()) return;
+        auto made =
+            link_over_stream({p.run, p.transports->arriving(), &p.events}, std::move(*kept), peer);
+        if (!made)
+            return p.events.on({severity::warning, "connections.refused", made.error().detail});
+        engine_port::of(*p.opened).adopt(std::move(*made));
+    });
+}
+
 replica& durable_replica::get() const {
     WEFT_CHECK(parts_ && parts_->opened);
     return *parts_->opened;
@@ -222,28 +249,15 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     durable_replica::parts& p = *made;
     p.events.on_event = std::move(on_event);
     p.transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
-    p.transports->add("tcp", make_tcp_transport(p.run, p.transports->arriving(), &p.events));
-    p.transports->add("unix", make_unix_transport(p.run, p.transports->arriving(), &p.events));
-    std::shared_ptr<tls_keys> keys;
-    if (options.tls.given()) {
-        auto loaded =
-            tls_keys::load(options.tls, [&p](const log_event& event) { p.events.on(event); });
-        if (!loaded) {
-            p.run.start(); // the end of `parts` runs there
-            return fail(loaded.error());
-        }
-        keys = std::move(*loaded);
-    }
+    auto added =
+        add_transports(*p.transports, {p.run, p.transports->arriving(), &p.events}, options);
     for (const store_options* store : {&options.archive.store, &options.backups.store}) {
         for (const std::string* file : {&store->key_file, &store->credentials_file}) {
             if (auto warning = exposed_secret(*file)) p.events.on(*warning);
         }
     }
-    p.transports->add("tls", make_tls_transport(p.run, p.transports->arriving(), keys, &p.events));
-    p.transports->add("wss", make_wss_transport(p.run, p.transports->arriving(), keys, &p.events));
-    p.transports->add("ws", make_ws_transport(p.run, p.transports->arriving(), &p.events));
-    p.transports->add("inproc", make_inproc_transport(p.run, process_hub()));
-    p.run.start();
+    p.run.start(); // the end of `parts` runs there
+    if (!added) return fail(added.error());
     auto files = open_posix_disk(std::move(directory), p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
@@ -265,7 +279,6 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.opened = std::move(*opened);
     p.on_loop([&p] {
         p.freed.emplace(p.run, p.time, *p.opened);
-        p.left.emplace(p.run, p.time, engine_port::of(*p.opened).options().memory);
         return true;
     });
     return durable_replica(std::move(made));

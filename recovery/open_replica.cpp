@@ -12,6 +12,7 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/transfer.hpp"
 #include "recovery/disk/vote_file.hpp"
+#include "recovery/memory_left.hpp"
 #include "recovery/open_area.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
@@ -468,6 +469,14 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     env& environment = home.doors;
     if (auto good = check_options(requested); !good) return fail(good.error());
     replica_options options = requested;
+    if (!options.transports.empty() || !options.proxy.empty())
+        return fail(
+            errc::invalid_argument,
+            "`transports` and `proxy` do not apply to a replica_home: fill its registry instead");
+    options.private_schemes = home.transports.private_schemes();
+    for (const std::string& url : options.join) { // the list of members will have no better address
+        if (!options.check_public(url)) options.peers.push_back(url);
+    }
     options.memory = std::make_shared<memory_budget>(options.memory_bytes_max);
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
@@ -484,6 +493,9 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     }
     write_again_later(engine->environment(), engine->options(), engine);
     std::shared_ptr<engine_port> port = engine->port().shared();
+    if (home.guards_memory)
+        port->keep(
+            std::make_shared<memory_left>(environment.run, environment.time, options.memory));
     watch_contacts(port);
     resume_revert(port);
     if (!options.archive.url.empty()) {

@@ -4,6 +4,7 @@
 #include "recovery/repair.hpp"
 #include "replica/api/replica.hpp"
 #include "transport/registry.hpp"
+#include "transport/streams.hpp" // IWYU pragma: export
 
 #include <functional>
 #include <memory>
@@ -17,6 +18,8 @@ struct replica_home {
     transport_registry& transports;
     std::function<void(const error&)> on_fatal; // see driver_parts
     archive_environment archive = archive_environment::real();
+    // Writes are refused before the process runs out of memory. A simulation turns that off.
+    bool guards_memory = true;
 };
 
 // Opens the replica in a directory, or makes a new one if the directory is empty. It locks the directory,
@@ -52,6 +55,10 @@ public:
     [[nodiscard]] replica& operator*() const WEFT_BORROWED { return get(); }
     // The replica, for calls.
     [[nodiscard]] replica* operator->() const WEFT_BORROWED { return &get(); }
+
+    // Links with a peer that has dialed, over a stream that you have accepted. `peer` names it in messages.
+    // From any thread.
+    void accept(own_stream stream, std::string peer = "stream:") const;
 
 private:
     friend result<durable_replica> open_replica(std::string, replica_options,

@@ -1,6 +1,7 @@
 #include "replica/core.hpp"
 
 #include "base/check.hpp"
+#include "replica/links/bundle_facts.hpp"
 #include "replica/status_report.hpp"
 
 #include <algorithm>
@@ -62,7 +63,10 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, link_down>) links.session_teardown.forget(what.session, what.why);
     if constexpr (same_as<What, peer_command>) common->neighbours.on_peer_command(what);
     if constexpr (same_as<What, peer_change>) common->neighbours.on_peer_change(what);
-    if constexpr (same_as<What, brought_runs>) links.receiver.on_brought(what);
+    if constexpr (same_as<What, brought_runs>) {
+links.receiver.on_brought(what);
+if (!what.answer_box->refused) read_bundle_facts(*this, what.what.member);
+}
     if constexpr (same_as<What, log_read>) on_log_read(what);
     if constexpr (same_as<What, disk_state>) on_disk_state(what.full);
     if constexpr (same_as<What, snapshot_verified>) data.snapshots.on_verified(what);

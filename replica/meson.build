@@ -95,6 +95,7 @@ replica_sources = files(
   'history/undo_plan.cpp',
   'links/acks.cpp',
   'links/addresses.cpp',
+  'links/bundle_facts.cpp',
   'links/checks.cpp',
   'links/digests.cpp',
   'links/duplicate_id_detection.cpp',

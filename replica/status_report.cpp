@@ -149,6 +149,13 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         [&](const version_vector& floor) { return links.holders.behind(floor); });
     out.floor = data.history.floor();
     out.only_here = links.holders.only_here();
+    auto reaches = [&](bool full) {
+        return std::ranges::any_of(links.sessions, [&](const auto& e) {
+            return e.second.open && e.second.is_full() == full;
+        });
+    };
+    out.areas.reaches_only_partial =
+        basics.options.is_partial() && reaches(false) && !reaches(true);
     if (data.marks.archived()) {
         out.archive = data.marks.archived()->status;
         out.archive->waiting = data.history.lacked_by(data.marks.archived()->upto);

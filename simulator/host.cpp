@@ -80,7 +80,8 @@ result<void> host::start() {
     replica_home home{{fresh->time, fresh->random, fresh->files, fresh->run, fresh->events},
                       fresh->transports,
                       [this](const error&) { failed_ = true; },
-                      archive_};
+                      archive_,
+                      false};
     auto opened = open_replica(std::move(home), options_);
     if (!opened) {
         directory_->kill();

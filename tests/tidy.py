@@ -19,7 +19,7 @@ SCRIPT_COLUMNS_MAX = 120
 FILE_LINES_MAX = 700
 
 LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp", "transport/limits.hpp",
-         "transport/pieces/paced_line.hpp"]
+         "transport/pieces/paced_line.hpp", "transport/maker.hpp", "transport/streams.hpp"]
 
 # Who may include whom, by folder; an entry also allows what its own entries allow. A path names
 # single headers. docs/internals/architecture.md draws the same.
@@ -85,6 +85,7 @@ FOREIGN = [
     (r"boost/version", ["node/http/reader.hpp"]),
     (r"boost/url", ["transport/*.cpp", "node/*.cpp", "recovery/stores/s3_settings.cpp"]),
     (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "node/*"]),
+    (r"boost/archive", ["transport/http_proxy.cpp"]),
     (r"boost/crc", ["base/frame.cpp"]),
     (r"capnp/|kj/|.*\.capnp\.", ["transport/wire.cpp", "transport/wire_writer.cpp", "transport/run_parts.cpp",
                                  "transport/kj_clang.hpp"]),
@@ -103,6 +104,7 @@ FOREIGN = [
     (r"[a-z]mmintrin|sys/auxv", ["base/frame.cpp"]),
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
+                 "transport/adapter/*.cpp", "transport/conformance/check.cpp",
                  "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "node/*.cpp"]),
 ]
 STANDARD = r"[a-z_0-9]+$"

@@ -40,6 +40,12 @@ public:
     // Tells the other side that nothing more comes.
     [[nodiscard]] virtual boost::asio::awaitable<void> end_writing() = 0;
 
+    // Ends both directions, and all waits.
+    virtual void close() {
+        error_code ignored;
+        socket().close(ignored);
+    }
+
     // What a failure of this stream means, for people.
     [[nodiscard]] virtual std::string explain(const error_code& failure) const {
         return failure.message();

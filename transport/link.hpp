@@ -68,8 +68,7 @@ public:
     [[nodiscard]] virtual std::string url() const = 0; // with the port really bound
 };
 
-// Makes links for the URLs of one scheme. transport/README.md tells how to add one. Loop thread
-// only.
+// Makes links for the URLs of one scheme. docs/transports.md tells how to add one. Loop thread only.
 class transport {
 public:
     virtual ~transport() = default;
@@ -85,6 +84,10 @@ public:
     // answers within `timeout_ms`. Destroying the transport cancels: then `done` is not called.
     virtual void dial(std::string_view url, std::uint32_t timeout_ms,
                       std::function<void(result<std::unique_ptr<link>>)> done) = 0;
+
+    // Whether its URLs name things of this machine, like programs or devices. A member dials these only from
+    // its own options or add_peer, and never advertises them.
+    [[nodiscard]] virtual bool is_private() const { return false; }
 };
 
 } // namespace weft

@@ -8,9 +8,16 @@ wire_schema = custom_target('wire_schema',
 transport_sources = [
   wire_schema[1], # wire.cpp includes the other
   files(
+    'adapter/adapter.cpp',
+    'adapter/byte_pipe.cpp',
+    'adapter/descriptor_stream.cpp',
+    'adapter/programs.cpp',
     'arrivals.cpp',
     'asio_loop.cpp',
     'beast_stream.cpp',
+    'conformance/check.cpp',
+    'conformance/claims.cpp',
+    'http_proxy.cpp',
     'inproc.cpp',
     'link.cpp',
     'loop_threads.cpp',

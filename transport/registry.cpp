@@ -59,6 +59,14 @@ void transport_registry::dial(std::string_view url, std::uint32_t timeout_ms,
     });
 }
 
+std::vector<std::string> transport_registry::private_schemes() const {
+    std::vector<std::string> out;
+    for (const auto& [scheme, how] : transports_) {
+        if (how->is_private()) out.push_back(scheme);
+    }
+    return out;
+}
+
 result<void> transport_registry::check(std::string_view url) const {
     auto how = find(url);
     if (!how) return fail(how.error());

@@ -29,6 +29,8 @@ public:
 
     // Whether the URL's scheme is known; the error names the remedy.
     [[nodiscard]] result<void> check(std::string_view url) const;
+    // The schemes whose transports are private.
+    [[nodiscard]] std::vector<std::string> private_schemes() const;
 
 private:
     [[nodiscard]] result<transport*> find(std::string_view url) const;

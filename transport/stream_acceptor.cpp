@@ -154,7 +154,7 @@ void stream_acceptor::give(std::unique_ptr<byte_stream> over, std::string peer,
 // Tells a peer that says nothing which protocol is spoken here, with an alert of TLS (RFC 8446, 6). The peer
 // may speak plain frames, and wait for ours.
 void stream_acceptor::refuse_silent(byte_stream& raw) const {
-    if (url_scheme(url_) == "ws") return;
+    if (url_scheme(url_).ends_with("ws")) return;
     static constexpr std::array<unsigned char, 7> protocol_version = {21, 3, 3, 0, 2, 2, 70};
     error_code ignored;
     (void)raw.write({net::buffer(protocol_version)}, ignored);

@@ -269,10 +269,9 @@ private:
     }
 
     void shut() {
-        error_code ignored;
         frames_ = {};
         shared_->arriving->forget(part_);
-        socket_.close(ignored);
+        stream_->close();
         linger_.cancel();
         queue_.clear();
         slot_.reset();

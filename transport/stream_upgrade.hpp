@@ -17,6 +17,11 @@ namespace weft {
 using stream_upgrade = std::function<boost::asio::awaitable<result<std::unique_ptr<byte_stream>>>(
     std::unique_ptr<byte_stream> raw, std::string dialed)>;
 
+// Asks the HTTP proxy at the other end for a tunnel to `dialed`, and goes on with `inside`, if that is set.
+[[nodiscard]] boost::asio::awaitable<result<std::unique_ptr<byte_stream>>>
+begin_tunnel(std::unique_ptr<byte_stream> raw, std::string dialed, std::string credentials,
+             stream_upgrade inside);
+
 // Links over TCP with such a beginning, for the URLs scheme://host:port.
 [[nodiscard]] std::unique_ptr<transport>
 make_upgraded_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving,

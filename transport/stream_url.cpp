@@ -16,7 +16,7 @@ std::string url_of(std::string_view scheme, const std::string& host, std::uint16
 
 result<host_and_port> parse_host_and_port(std::string_view url) {
     std::string_view scheme = url_scheme(url);
-    bool web = scheme == "ws" || scheme == "wss";
+    bool web = scheme.ends_with("ws") || scheme.ends_with("wss");
     auto refuse = [&](std::string_view why) {
         return fail(errc::invalid_argument,
                     "\"" + std::string(url) + "\": " + std::string(why) + "; say " +
@@ -41,7 +41,7 @@ result<host_and_port> parse_host_and_port(std::string_view url) {
     if (host.empty() || host.find('/') != std::string_view::npos) return refuse("no host");
     out.host = host;
     if (colon == rest.npos) {
-        out.port = scheme == "ws" ? 80 : 443;
+        out.port = scheme.ends_with("ws") ? 80 : 443;
         return out;
     }
     std::string_view digits = rest.substr(colon + 1);

@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "base/limits.hpp"
+#include "transport/http_proxy.hpp"
 #include "transport/name_lookup.hpp"
 #include "transport/own_listener.hpp"
 #include "transport/sockets.hpp"
@@ -190,6 +191,15 @@ public:
           upgrade_(std::move(upgrade)), socket_(context), deadline_(context),
           address_deadline_(context) {}
 
+    // The address that `start` gets is that of this proxy.
+    void go_through(const http_proxy& proxy) {
+        advice_ = "; check the proxy " + url_of("http", proxy.at.host, proxy.at.port);
+        upgrade_ = [credentials = proxy.credentials,
+                    inside = upgrade_](std::unique_ptr<byte_stream> raw, std::string dialed) {
+            return begin_tunnel(std::move(raw), std::move(dialed), credentials, inside);
+        };
+    }
+
     // Either `refuse` or one `start` is called, once.
     void refuse(error why) {
         net::post(socket_.get_executor(),
@@ -293,8 +303,7 @@ private:
     }
 
     void unreachable(const std::string& why) {
-        finish(fail(errc::unreachable,
-                    url_ + ": " + why + "; check the address and that the peer listens there"));
+        finish(fail(errc::unreachable, url_ + ": " + why + advice_));
     }
 
     void finish(result<std::unique_ptr<link>> outcome) {
@@ -305,6 +314,7 @@ private:
     }
 
     std::string url_;
+    std::string advice_ = "; check the address and that the peer listens there";
     std::uint32_t timeout_ms_;
     dial_handler done_;
     stream_upgrade upgrade_;
@@ -366,6 +376,11 @@ public:
     result<std::unique_ptr<listener>> listen(std::string_view url, link_handler on_link) override {
         auto where = parse_host_and_port(url);
         if (!where) return fail(where.error());
+        if (scheme_ == "tls+wss") {
+            return fail(errc::invalid_argument,
+                        std::string(url) + ": this is the address of a web proxy. Advertise it, "
+                                           "and listen behind it at tls+ws:");
+        }
         auto address = literal(*where);
         if (address) {
             if (auto good = check_listen_address(address->address()); !good)
@@ -403,9 +418,15 @@ public:
         auto one = begin(url, timeout_ms, std::move(done));
         auto where = parse_host_and_port(url);
         if (!where) return one->refuse(where.error());
+        if (proxy) {
+            one->go_through(*proxy);
+            where = proxy->at;
+        }
         if (auto address = literal(*where)) return one->start({*address}, shared_);
         one->start(*where, names_, shared_);
     }
+
+    std::optional<http_proxy> proxy;
 
 private:
     std::string scheme_;
@@ -463,6 +484,10 @@ private:
 std::unique_ptr<transport>
 make_tcp_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events) {
     return std::make_unique<tcp_transport>(event_loop, std::move(arriving), events);
+}
+
+void dial_through(transport& how, const http_proxy& proxy) {
+    if (auto* over_tcp = dynamic_cast<tcp_transport*>(&how)) over_tcp->proxy = proxy;
 }
 
 std::unique_ptr<transport> make_upgraded_transport(asio_loop& event_loop,

@@ -29,7 +29,29 @@ net::awaitable<upgraded> begin_wss(std::unique_ptr<byte_stream> raw, std::string
     co_return co_await begin_web_socket(std::move(*secured), std::move(dialed));
 }
 
-// Stands in for tls: and wss: on a member without keys, and refuses every URL.
+net::awaitable<upgraded> begin_tls_in_ws(std::unique_ptr<byte_stream> raw, std::string dialed,
+                                         std::shared_ptr<tls_keys> keys) {
+    auto outer = co_await begin_web_socket(std::move(raw), dialed);
+    if (!outer) co_return fail(outer.error());
+    co_return co_await begin_tls(std::move(*outer), std::move(dialed), std::move(keys));
+}
+
+net::awaitable<upgraded> begin_tls_in_wss(std::unique_ptr<byte_stream> raw, std::string dialed,
+                                          std::shared_ptr<tls_keys> keys,
+                                          tls_keys::context authorities) {
+    auto https = std::make_unique<tls_stream>(std::move(raw), std::move(authorities), true);
+    https->expect(parse_host_and_port(dialed)->host, "");
+    https->allow_tls_1_2();
+    auto greeted = co_await https->greet(false);
+    if (!greeted) {
+        co_return fail(errc::unreachable, "the web proxy: " + greeted.error().detail +
+                                              ". Its certificate must be for that host, by an "
+                                              "authority of the system or of SSL_CERT_FILE");
+    }
+    co_return co_await begin_tls_in_ws(std::move(https), std::move(dialed), std::move(keys));
+}
+
+// Stands in for the schemes with TLS on a member without keys, and refuses every URL.
 class refusing_transport final : public transport {
 public:
     explicit refusing_transport(loop& event_loop) : loop_(event_loop) {}
@@ -84,6 +106,27 @@ std::unique_ptr<transport> make_wss_transport(asio_loop& event_loop,
                                               std::shared_ptr<arrivals> arriving,
                                               std::shared_ptr<tls_keys> keys, event_sink* events) {
     return with_keys(event_loop, std::move(arriving), std::move(keys), events, "wss", begin_wss);
+}
+
+std::unique_ptr<transport> make_tls_ws_transport(asio_loop& event_loop,
+                                                 std::shared_ptr<arrivals> arriving,
+                                                 std::shared_ptr<tls_keys> keys,
+                                                 event_sink* events) {
+    return with_keys(event_loop, std::move(arriving), std::move(keys), events, "tls+ws",
+                     begin_tls_in_ws);
+}
+
+std::unique_ptr<transport> make_tls_wss_transport(asio_loop& event_loop,
+                                                  std::shared_ptr<arrivals> arriving,
+                                                  std::shared_ptr<tls_keys> keys,
+                                                  event_sink* events) {
+    // The system's authorities take long to read, so that waits for the first dial.
+    auto begin = [authorities = std::make_shared<tls_keys::context>()](auto raw, std::string dialed,
+                                                                       auto own) {
+        if (!*authorities) *authorities = client_context("").value();
+        return begin_tls_in_wss(std::move(raw), std::move(dialed), std::move(own), *authorities);
+    };
+    return with_keys(event_loop, std::move(arriving), std::move(keys), events, "tls+wss", begin);
 }
 
 std::unique_ptr<transport>

@@ -21,6 +21,16 @@ namespace weft {
                                                             std::shared_ptr<arrivals> arriving,
                                                             std::shared_ptr<tls_keys> keys,
                                                             event_sink* events = nullptr);
+// The same for tls+ws://, which is TLS inside a WebSocket. A web proxy on the way cannot read it.
+[[nodiscard]] std::unique_ptr<transport> make_tls_ws_transport(asio_loop& event_loop,
+                                                               std::shared_ptr<arrivals> arriving,
+                                                               std::shared_ptr<tls_keys> keys,
+                                                               event_sink* events = nullptr);
+// The same for tls+wss://, which dials a tls+ws:// listener through a web proxy that ends HTTPS.
+[[nodiscard]] std::unique_ptr<transport> make_tls_wss_transport(asio_loop& event_loop,
+                                                                std::shared_ptr<arrivals> arriving,
+                                                                std::shared_ptr<tls_keys> keys,
+                                                                event_sink* events = nullptr);
 // The same for ws://, which needs no keys.
 [[nodiscard]] std::unique_ptr<transport> make_ws_transport(asio_loop& event_loop,
                                                            std::shared_ptr<arrivals> arriving,

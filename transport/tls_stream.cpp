@@ -126,6 +126,8 @@ void tls_stream::expect(const std::string& host, const std::string& pin) {
     }
 }
 
+void tls_stream::allow_tls_1_2() { SSL_set_min_proto_version(session_.get(), TLS1_2_VERSION); }
+
 tls_stream::step tls_stream::shake_hands() {
     ERR_clear_error();
     int returned = SSL_do_handshake(session_.get());
@@ -158,8 +160,7 @@ net::awaitable<result<void>> tls_stream::greet(bool is_link) {
         error_code failure;
         while (outgoing_sent_ < outgoing_.size()) {
             send_out(failure);
-            if (would_block(failure))
-                std::tie(failure) = co_await socket().async_wait(socket_type::wait_write, no_throw);
+            if (failure) failure = co_await wait_to_send(failure);
             if (failure) break;
         }
         if (next == step::done && (greeted || !dials_ || !is_link)) co_return result<void>();
@@ -238,6 +239,21 @@ void tls_stream::send_out(error_code& failure) {
     outgoing_ = {};
 }
 
+// Goes on after `send_out` has failed, if that can help. A WebSocket takes only writes that wait.
+net::awaitable<error_code> tls_stream::wait_to_send(error_code why) {
+    if (would_block(why))
+        std::tie(why) = co_await socket().async_wait(socket_type::wait_write, no_throw);
+    if (why != net::error::operation_not_supported) co_return why;
+    std::vector<std::byte> all = std::exchange(outgoing_, {}); // a read may add more meanwhile
+    for (std::size_t at = 0; at < all.size();) {
+        buffers rest{net::buffer(all) + at};
+        auto [failure, size] = co_await below_->write_some(rest);
+        if (failure) co_return failure;
+        at += size;
+    }
+    co_return error_code();
+}
+
 std::size_t tls_stream::write(const buffers& parts, error_code& failure) {
     if (plain_bytes_ == 0) {
         outgoing_.reserve(2 * write_bytes);
@@ -271,8 +287,8 @@ net::awaitable<std::tuple<error_code, std::size_t>> tls_stream::write_some(const
     for (;;) {
         error_code failure;
         std::size_t size = write(parts, failure);
-        if (!would_block(failure)) co_return std::tuple(failure, size);
-        std::tie(failure) = co_await socket().async_wait(socket_type::wait_write, no_throw);
+        if (!failure) co_return std::tuple(failure, size);
+        failure = co_await wait_to_send(failure);
         if (failure) co_return std::tuple(failure, std::size_t{0});
     }
 }

@@ -32,6 +32,9 @@ public:
     // is empty, it must have a certificate for `host` that the context trusts. Names the host, too.
     void expect(const std::string& host, const std::string& pin);
 
+    // Before the greeting, for a server that is not weft.
+    void allow_tls_1_2();
+
     // Agrees on keys with the other side, and checks who that is. If `is_link`, the side that dialed also
     // waits until the other side has let it in. The error says what was refused, by whom and why.
     [[nodiscard]] boost::asio::awaitable<result<void>> greet(bool is_link);
@@ -57,6 +60,7 @@ private:
     [[nodiscard]] error_code fail_with(int returned);
     [[nodiscard]] std::string refusal() const;
     void send_out(error_code& failure);
+    [[nodiscard]] boost::asio::awaitable<error_code> wait_to_send(error_code why);
 
     std::unique_ptr<byte_stream> below_;
     std::unique_ptr<ssl_st, void (*)(ssl_st*)> session_;

@@ -1,6 +1,7 @@
 #include "transport/web_socket.hpp"
 
 #include "transport/beast_stream.hpp"
+#include "transport/registry.hpp"
 #include "transport/stream_url.hpp"
 
 #include <boost/beast/core/flat_buffer.hpp>
@@ -139,7 +140,8 @@ public:
         };
         ws_.set_option(websocket::stream_base::decorator(asks));
         host_and_port to = *parse_host_and_port(dialed);
-        std::string host = host_header(to.host, to.port, dialed.starts_with("ws:") ? 80 : 443);
+        std::string host =
+            host_header(to.host, to.port, url_scheme(dialed).ends_with("ws") ? 80 : 443);
         auto [failure] = co_await ws_.async_handshake(host, to.path, no_throw);
         co_return failure;
     }

@@ -157,6 +157,7 @@ int run(const serve_command& args) {
                 print_event({severity::warning, "repair.done", line});
         }
     }
+    options.transports["exec"] = over_programs();
     auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());
     replica& node = **opened;
@@ -179,6 +180,7 @@ int run(const serve_command& args) {
             out[name] = boost::json::array(all->begin(), all->end());
         return ok(out);
     };
+    routes.on_link = [&opened](int socket) { opened->accept(own_stream(socket), "stdio:"); };
     std::mutex stop_mutex;
     stop_request asked;
     routes.on_stop = [&](const stop_request& what) {

@@ -77,6 +77,8 @@ public:
     void set_health(health& how) { health_ = &how; }
     // Sets what the section [dr] of the configuration says.
     void expects(dr_settings what) { dr_ = std::move(what); }
+    // Takes a connection of `weft stdio` over from the control socket.
+    std::function<void(int socket)> on_link;
     // Called by POST /v1/stop.
     std::function<void(const stop_request&)> on_stop;
     // Called by POST /v1/reload.

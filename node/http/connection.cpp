@@ -68,6 +68,18 @@ net::awaitable<bool> http_connection::greet() {
 }
 
 net::awaitable<void> http_connection::talk() {
+    if (!entrance_.over_tcp() && routes_.on_link) {
+        stream_->expires_after(silence);
+        byte_stream& plain = stream_->below();
+        auto [failure] = co_await plain.readable();
+        if (char first = 0;
+            !failure && next_byte(plain.socket().native_handle()) == http_server::link_first_byte) {
+            (void)plain.read(net::buffer(&first, 1), failure);
+            routes_.on_link(plain.socket().release(failure));
+            co_return;
+        }
+        if (failure) co_return;
+    }
     bool greeted = co_await greet();
     bool unread = false; // the client was answered before it had sent the whole request
     for (bool more = greeted; more;) {

@@ -23,6 +23,9 @@ namespace weft {
 //   closing   destroy it after the replica was closed: then nothing waits for it any more
 class http_server {
 public:
+    // A client of the control socket that begins with this byte is a member, and speaks no HTTP.
+    static constexpr char link_first_byte = 1;
+
     struct places {
         std::string control_path; // an existing file is replaced: the caller holds the directory
         std::string tcp = {};     // "127.0.0.1:7480", "[::]:0"; empty for none

@@ -89,7 +89,7 @@ result<void> begin_new_cluster(state_image& image, replica_id by, const std::str
     version_vector seen = image.header.vector();
     hybrid_clock clock(image.header.newest);
     run.begin_change(clock.stamp(now_ms), seen.entries());
-    for (std::string_view key : {reserved_prefix, primary_key, holders_key}) {
+    for (std::string_view key : {reserved_prefix, primary_key, holders_key, bundle_facts_key}) {
         std::array<std::string_view, 1> path{key};
         if (image.objects.root().find({key, {type_kind::map}}) == nullptr) continue;
         operation removal;

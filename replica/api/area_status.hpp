@@ -68,7 +68,8 @@ struct area_totals {
     std::uint64_t unclaimed_counters = 0;
     std::string largest = {}; // the area that is nearest to replica_options::state_bytes_max
     std::uint64_t largest_state_bytes = 0;
-    std::uint64_t void_changes = 0; // those of the common area, too
+    std::uint64_t void_changes = 0;    // those of the common area, too
+    bool reaches_only_partial = false; // this partial member has links, but none with a full member
 };
 
 // The state of an area has changed.

@@ -5,6 +5,7 @@
 #include "base/limits.hpp"
 #include "replica/afresh/log_search.hpp"
 #include "replica/core.hpp"
+#include "replica/links/bundle_facts.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -209,6 +210,9 @@ private:
 
 void make_bundle(const std::shared_ptr<driver>& here, version_vector since, std::size_t bytes_max,
                  std::function<void(result<bundle_content>)> done) {
+    if (here->with_core([&](core& c) { return write_bundle_facts(c, here->wall_ms()); }))
+        here->happened(woken{});
+    if (here->closed()) return done(fail(here->why_closed()));
     auto maker = std::make_shared<bundle_maker>(here, std::move(since), bytes_max, std::move(done));
     maker->begin(*here);
 }

@@ -36,6 +36,13 @@ result<commit> replica::set_topology(const plan_shape& shape) {
     });
 }
 
+result<void> replica_options::check_public(std::string_view url) const {
+    if (std::ranges::count(private_schemes, url_scheme(url)) == 0) return {};
+    return fail(errc::invalid_argument,
+                std::string(url) +
+                    ": a member takes such an address only from its own options, as a peer");
+}
+
 result<commit> replica::set_member(const std::string& name, const member_settings& what) {
     return change_members([&](const core& c) -> result<std::vector<catalogue_write>> {
         if (auto known = check_name(c.common->member_registration.members_to_be(), name); !known)
@@ -53,6 +60,8 @@ result<commit> replica::set_member(const std::string& name, const member_setting
         if (what.cost && *what.cost == 0)
             return fail(errc::invalid_argument, "the cost must be at least 1");
         if (what.url && !what.url->empty()) {
+            if (auto good = driver_->options().check_public(*what.url); !good)
+                return fail(good.error());
             if (auto good = driver_->check_url(*what.url); !good) return fail(good.error());
         }
         return writes_of(name, what, false);

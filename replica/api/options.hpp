@@ -9,9 +9,11 @@
 #include "clock/version_vector.hpp"
 #include "replica/memory_budget.hpp"
 #include "resolve/rules.hpp"
+#include "transport/maker.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -107,11 +109,19 @@ struct replica_options {
     std::vector<std::string> first = {};
     // Caps each link of this member, in each direction. At least 1,024, or 0 for no cap.
     std::uint64_t rate_bytes_per_s = 0;
+    // Transports of your own, by the scheme of their URLs: docs/transports.md.
+    std::map<std::string, transport_maker> transports = {};
+    // An HTTP proxy for all links that this member dials over TCP: http://[USER:PASSWORD@]HOST:PORT.
+    std::string proxy = {};
+    // Set by weft: see transport::is_private.
+    std::vector<std::string> private_schemes = {};
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
     // Whether these are the options of the common area, which has the member's links and clock.
     [[nodiscard]] bool is_common() const { return area.empty(); }
+    // invalid_argument for a URL of a private scheme.
+    [[nodiscard]] result<void> check_public(std::string_view url) const;
     // Whether it neither votes nor becomes the primary.
     [[nodiscard]] bool observes() const { return observer || read_only || is_partial(); }
 };

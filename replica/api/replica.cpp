@@ -627,7 +627,7 @@ result<replica_status> replica::status() const {
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
         out->writers_waiting = driver_->writers_waiting();
         if (driver_->is_common() && driver::entered_area() == nullptr) {
-            out->areas = driver_->ties().all->totals();
+            out->areas = driver_->ties().all->totals(out->areas.reaches_only_partial);
             out->links = progress_of_links(*driver_);
         }
         out->areas.void_changes += driver_

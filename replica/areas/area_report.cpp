@@ -91,8 +91,9 @@ std::vector<std::shared_ptr<driver>> area_set::open_engines() {
     return out;
 }
 
-area_totals area_set::totals() {
+area_totals area_set::totals(bool reaches_only_partial) {
     area_totals out;
+    out.reaches_only_partial = reaches_only_partial;
     out.partial = partial_;
     if (!in_use()) return out;
     for (const area_status& one : status(false)) {

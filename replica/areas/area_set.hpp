@@ -65,7 +65,7 @@ public:
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
-    [[nodiscard]] area_totals totals();
+    [[nodiscard]] area_totals totals(bool reaches_only_partial = false);
     [[nodiscard]] std::vector<std::shared_ptr<driver>> open_engines();
     [[nodiscard]] subscription_id subscribe(area_callback callback) {
         return subscribers_.add(std::move(callback));

@@ -321,8 +321,12 @@ void neighbours::leave_links() {
         // A member that has become a full one needs a link that lasts, to tell the list.
         bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
                            (!options_.is_partial() && is_listed_partial(options_.name));
-        if (is_promoted) p.plan.leave_at = step_.now.after_ms(needless_link_ms);
-        if (s.dialed && !is_promoted) needless.push_back(*p.session);
+        // Without any other link, an address to join by would be dialed again at once.
+        bool is_last = p.joins && std::ranges::none_of(sessions_, [&](const auto& e) {
+                           return e.second.open && e.first != s.id;
+                       });
+        if (is_promoted || is_last) p.plan.leave_at = step_.now.after_ms(needless_link_ms);
+        if (s.dialed && !is_promoted && !is_last) needless.push_back(*p.session);
     }
     for (session_id id : needless)
         teardown_.drop(id, {errc::closed, "the plan has no such link"}, false);

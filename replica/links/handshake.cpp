@@ -67,9 +67,10 @@ void handshake::on_link_up(const link_up& up) {
     session& kept = sessions_.add(std::move(s));
     // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
-    // leads to another member.
+    // leads to another member. But the other end of a cable learns only from our Hello that we are there.
     const peer_entry* dialed = sessions_.entry_of(kept);
-    if (dialed == nullptr || !(dialed->name.empty() || dialed->dialing.misleads || tries))
+    if (dialed == nullptr || !options_.check_public(up.url) ||
+        !(dialed->name.empty() || dialed->dialing.misleads || tries))
         greet(kept);
 }
 
@@ -291,8 +292,8 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.rules_version = hello.rules_version;
     s.greeting.features = hello.features;
     s.greeting.joins = hello.joins;
-    s.greeting.states = {hello.url.empty() && sessions_.is_named_peer(s) ? entry.url : hello.url,
-                         hello.region};
+    bool knows_url = sessions_.is_named_peer(s) && options_.check_public(entry.url);
+    s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};
     if (hello.observer) s.greeting.states.observer = true;
     if (s.is_partial()) s.greeting.states.partial = true;
     s.greeting.rights = hello.rights;

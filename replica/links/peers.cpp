@@ -38,6 +38,7 @@ void peers::start(std::span<const std::string> met) {
 
 result<void> peers::give(const std::string& url, bool joins, instant now,
                          const used_by_link& uses) {
+    if (!options_.check_public(url)) private_urls_.insert(url);
     auto known = std::find_if(begin(), end(), [&](const peer_entry& p) { return p.url == url; });
     if (known != end() && (joins || known->given)) return {};
     if (known == end()) {

@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -66,6 +67,10 @@ public:
     [[nodiscard]] std::string unmet() const;
     // Whether the entry belongs to a member other than `name`, which is listed or was removed.
     [[nodiscard]] bool is_of_other_member(const peer_entry& p, const std::string& name) const;
+    // Whether the options or add_peer named this private URL.
+    [[nodiscard]] bool was_given(const std::string& url) const {
+        return private_urls_.contains(url);
+    }
 
 private:
     const replica_options& options_;
@@ -75,6 +80,7 @@ private:
     const history& history_;
     initial_sync& initial_sync_;
     membership& membership_;
+    std::set<std::string> private_urls_;
 };
 
 } // namespace weft

@@ -86,6 +86,7 @@ result<void> driver::start() {
         }
     }
     if (!options_.advertise.empty()) {
+        if (auto good = options_.check_public(options_.advertise); !good) return good;
         if (auto good = check_url(options_.advertise); !good) return fail(good.error());
     }
     for (const std::string& url : options_.listen) {
@@ -97,7 +98,9 @@ result<void> driver::start() {
         listening_.push_back((*made)->url());
         listeners_.push_back(std::move(*made));
     }
-    on_loop([&] { core_->links.addresses.is_reached_at({options_.advertise, listening_}); });
+    std::vector<std::string> reached = listening_;
+    std::erase_if(reached, [this](const std::string& url) { return !options_.check_public(url); });
+    on_loop([&] { core_->links.addresses.is_reached_at({options_.advertise, reached}); });
     if (parts_.disk_full) writes_.start_full(core_->identity());
     if (common_) common_->election().start();
     happened(woken{});
@@ -276,6 +279,9 @@ void driver::perform(release_state& what) {
 }
 
 void driver::perform(dial& what) {
+    auto allowed = options_.check_public(what.url);
+    if (!allowed && !on_loop([&] { return core_->links.peers.was_given(what.url); }))
+        return post(dial_failed{what.peer, allowed.error()});
     parts_.transports.dial(
         what.url, dial_timeout_ms,
         [weak = weak_from_this(), peer = what.peer](result<std::unique_ptr<link>> made) {

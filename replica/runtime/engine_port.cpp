@@ -232,6 +232,10 @@ std::optional<archived_part> engine_port::archived() {
     return driver_.with_core([](core& c) { return c.data.marks.archived(); });
 }
 
+void engine_port::adopt(std::unique_ptr<link> accepted) {
+    driver_.adopt(std::move(accepted), std::nullopt);
+}
+
 void engine_port::set_backup(std::optional<backup_status> status) {
     mutex_lock hold(mutex_);
     backup_ = std::move(status);

@@ -25,6 +25,7 @@ namespace weft {
 struct archive_environment; // recovery/archive/archiver.hpp
 class core;
 class driver;
+class link;
 class replica;
 enum class log_hold : std::uint64_t; // replica/history/retention.hpp
 
@@ -137,6 +138,7 @@ public:
 
     // Keeps `job` alive until the area stops.
     void keep(std::shared_ptr<void> job);
+    void adopt(std::unique_ptr<link> accepted);
     // Releases a job that `keep` holds, in a later task of the loop. From any thread.
     void let_go(const void* job);
     // Adds work that a clean close begins and waits for. The work calls `over` when it is done.

@@ -158,6 +158,9 @@ class Examples(unittest.TestCase):
         self.assertNotIn("*", "".join(floor))
         self.assertRegex(counts, r"^6 tasks: [0-6] done, [0-6] expired$")
 
+    def test_a_line_of_the_applications_own(self):
+        self.assertEqual(self.output("own_line"), ["the shore counts 7 waves"])
+
     def test_readme(self):
         self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
 

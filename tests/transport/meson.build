@@ -4,6 +4,7 @@ transport_tests = files(
   'inproc_test.cpp',
   'pieces_test.cpp',
   'registry_test.cpp',
+  'streams_test.cpp',
   'tcp_test.cpp',
   'tls_test.cpp',
   'wire_test.cpp',

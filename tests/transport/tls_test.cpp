@@ -66,6 +66,8 @@ const bool tls_registered = register_link_suite(
     "tls", [] { return std::make_unique<secured_rig>("tls", make_tls_transport); });
 const bool wss_registered = register_link_suite(
     "wss", [] { return std::make_unique<secured_rig>("wss", make_wss_transport); });
+const bool tls_ws_registered = register_link_suite(
+    "tls_in_ws", [] { return std::make_unique<secured_rig>("tls+ws", make_tls_ws_transport); });
 const bool ws_registered =
     register_link_suite("ws", [] { return std::make_unique<secured_rig>("ws", ws_without_keys); });
 

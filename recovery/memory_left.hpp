@@ -1,0 +1,44 @@
+#pragma once
+#include "base/env.hpp"
+#include "recovery/working_memory.hpp"
+#include "replica/memory_budget.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace weft {
+
+// Keeps the member's memory budget within what the system has left.
+class memory_left {
+public:
+    // On the loop, like all that follows.
+    memory_left(loop& run, time_source& time, std::shared_ptr<memory_budget> budget)
+        : time_(time), budget_(std::move(budget)), next_(run.make_timer([this] { poll(); })) {
+        poll();
+    }
+
+private:
+    // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
+    // allocator keeps what a state gave back, so the states may grow to their peak again.
+    void poll() {
+        constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
+        std::uint64_t used = budget_->used_bytes();
+        peak_bytes_ = std::max(peak_bytes_, used);
+        if (auto spare = spare_memory_bytes()) {
+            auto held =
+                static_cast<std::int64_t>(std::max(used, std::min(peak_bytes_, resident_bytes())));
+            budget_->fit(
+                static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, least_bytes)));
+        }
+        next_->set(time_.now().after_ms(used == std::exchange(last_bytes_, used) ? 2'000 : 500));
+    }
+
+    time_source& time_;
+    std::shared_ptr<memory_budget> budget_;
+    std::unique_ptr<timer> next_;
+    std::uint64_t peak_bytes_ = 0;
+    std::uint64_t last_bytes_ = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""Links through programs and proxies, and members that only exchange bundles.
+
+usage: tests/node/transports_test.py PATH_TO_WEFT [unittest arguments]"""
+import base64
+import contextlib
+import os
+import select
+import socket
+import ssl
+import subprocess
+import threading
+
+from program import DONE, NO_NODE, USAGE, WEFT, Case, Node, eventually, main, run
+
+
+class Linked(Case):
+    def arrives(self, source, target, *area):
+        text = os.urandom(50_000).hex()
+        source.do("set", "k", text, "--string", *area)
+        eventually("it arrives", lambda: target.weft("get", "k", *area).out.strip() == text)
+
+    @staticmethod
+    def fails_with(node, words):
+        eventually(words, lambda: words in str(node.status()["peers"]))
+        node.kill()
+
+
+class Programs(Linked):
+    def test_a_member_joins_through_a_program_whose_address_stays_its_own(self):
+        far = Node(self, "far $x", listen=None)
+        command = f"exec:{WEFT} stdio --dir '{far.dir}'"
+        near = Node(self, "near", "--join", command, listen=None)
+        self.arrives(near, far, "--area", "site:1")
+        far.kill()
+        self.refused(far.weft("stdio", stdin=b""), NO_NODE, "weft serve", "--open")
+        self.arrives(far.start(), near)
+        eventually("both are listed", lambda: len(near.http("GET", "/v1/members")[1]["members"]) == 2)
+        self.assertNotIn("exec:", far.do("members", "--json"))
+        self.assertIn("own options", near.weft("member set", "near", "--advertise", command).err)
+        for option in ("--advertise", "--listen"):
+            self.refused(run("serve", "--dir", self.place / "other", option, command), USAGE, "exec:")
+
+    def test_a_directory_without_a_node_is_opened_for_the_link(self):
+        near = Node(self, "near", "--peer", f"exec:{WEFT} stdio --open --dir {self.place}/far", "--new-cluster")
+        near.do("set", "k", "v", "--ack", "replicated=2")
+        near.stop()
+        eventually("it is closed", lambda: run("repair", "--dry-run", "--dir", self.place / "far").returncode == DONE)
+        self.assertEqual(Node(self, "far").value("k"), "v")
+        self.fails_with(Node(self, "typo", "--peer", "exec:no-such-program"), "cannot be run")
+
+
+class Proxies(Linked):
+    def secret(self, name):
+        run("secret", "new", self.place / name)
+        return "--secret", self.place / name
+
+    def proxy(self, node, begin):
+        """Passes each connection on to the node, after `begin` has greeted it. Gives its port."""
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        port = int(node.url.rsplit(":", 1)[1])
+
+        def carry(plain):
+            with contextlib.suppress(OSError), plain, begin(plain) as near:
+                with socket.create_connection(("127.0.0.1", port)) as far:
+                    while data := (one := select.select([near, far], [], [])[0][0]).recv(1 << 16):
+                        (far if one is near else near).sendall(data)
+
+        def accept():
+            with contextlib.suppress(OSError):
+                while True:
+                    threading.Thread(target=carry, args=(server.accept()[0],), daemon=True).start()
+        threading.Thread(target=accept, daemon=True).start()
+        return server.getsockname()[1]
+
+    def test_the_secret_is_proved_through_a_proxy_that_ends_tls(self):
+        certificate, key = self.place / "web.pem", self.place / "web.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                        "-nodes", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost",
+                        "-keyout", key, "-out", certificate], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        tls.load_cert_chain(certificate, key)
+        secret, trusts = self.secret("secret"), ("env", f"SSL_CERT_FILE={certificate}")
+        office = Node(self, "office", *secret, listen="tls+ws://127.0.0.1:0")
+        port = self.proxy(office, lambda one: tls.wrap_socket(one, server_side=True))
+        url = f"tls+wss://localhost:{port}/weft"
+        gateway = Node(self, "gateway", "--peer", url, *secret, under=trusts)
+        self.arrives(office, gateway)
+        self.arrives(gateway, office)
+
+        self.fails_with(Node(self, "wrong", "--peer", url, *self.secret("other"), under=trusts), "secret")
+        self.refused(run("serve", "--dir", self.place / "none", "--peer", url), USAGE, "no secret")
+        self.fails_with(Node(self, "untrusting", "--peer", url, *secret), "SSL_CERT_FILE")
+        by_address = url.replace("localhost", "127.0.0.1")
+        self.fails_with(Node(self, "misnamed", "--peer", by_address, *secret, under=trusts), "web proxy")
+        Node(self, "plain", "--peer", office.url.removeprefix("tls+"))
+        eventually("a plain WebSocket is refused", lambda: "speaks no TLS" in office.events())
+        self.assertEqual([one["name"] for one in office.status()["peers"]], ["gateway"])
+
+    def test_an_http_proxy_gets_the_name_and_the_password(self):
+        def connect(near):
+            request = near.recv(4096)
+            good = request.startswith(b"CONNECT office.invalid:7411 ") and base64.b64encode(b"me:p@ss") in request
+            near.sendall(b"HTTP/1.1 200 OK\r\n\r\n" if good else b"HTTP/1.1 407 Who\r\n\r\n")
+            if not good:
+                raise OSError
+            return near
+        secret = self.secret("secret")
+        office = Node(self, "office", *secret, listen="tls://127.0.0.1:0")
+        at, dials = f"127.0.0.1:{self.proxy(office, connect)}", ("--peer", "tls://office.invalid:7411", *secret)
+        self.arrives(office, Node(self, "gateway", *dials, "--proxy", f"http://me:p%40ss@{at}"))
+        self.fails_with(Node(self, "stranger", *dials, "--proxy", f"http://{at}"), "status 407")
+        self.refused(run("serve", "--dir", self.place / "none", "--proxy", at), USAGE, "http://HOST:PORT")
+
+
+class WithoutALink(Linked):
+    def test_a_bundle_tells_the_release_of_all_who_wrote(self):
+        office, ship, file = Node(self, "office"), Node(self, "ship"), self.place / "out.bundle"
+        self.arrives(Node(self, "branch", "--peer", office.url), office)
+        office.do("bundle", file)
+        written = office.status()["version_vector"]
+        office.do("bundle", self.place / "again.bundle")
+        self.assertEqual(office.status()["version_vector"], written)
+        ship.do("apply", file)
+        ship.stop()
+        self.assertEqual(ship.start().status()["older_members"], [])
+        ship.do("insert", "todo", "refuel")
+        ship.do("set", "pass", "1", "--expire", "1h")
+        self.assertEqual(ship.do("keys").split(), ["k", "pass", "todo"])
+
+    def test_a_member_that_reaches_only_a_partial_one_keeps_that_link(self):
+        office = Node(self, "office", listen=f"unix:{self.place}/office.sock")
+        gateway = Node(self, "gateway", "--join", office.url, "--hold", "site:1")
+        self.arrives(office, gateway, "--area", "site:1")
+        os.remove(self.place / "office.sock")
+        sensor = Node(self, "sensor", "--join", gateway.url, "--hold", "site:1", listen=None)
+        eventually("it tries the office", lambda: (sensor.peer("office") or {}).get("error"))
+        self.assertIn("only with partial members", sensor.weft("health").out)
+        self.assertNotIn("the plan has no such link", sensor.events())
+
+
+if __name__ == "__main__":
+    main()

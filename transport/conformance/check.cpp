@@ -1,0 +1,52 @@
+#include "base/limits.hpp"
+#include "transport/arrivals.hpp"
+#include "transport/asio_loop.hpp"
+#include "transport/conformance.hpp"
+#include "transport/conformance/link_rig.hpp"
+
+#include <boost/asio/io_context.hpp>
+
+#include <sys/resource.h>
+
+namespace weft {
+namespace {
+
+class rig_of_maker final : public conformance::link_rig {
+public:
+    rig_of_maker(const transport_maker& make, const transport_urls& urls)
+        : make_(make), urls_(urls) {}
+    std::unique_ptr<transport> make_transport() override {
+        return make_({run_, std::make_shared<arrivals>()});
+    }
+    std::string free_url() override { return urls_.free(); }
+    std::string deaf_url() override { return urls_.deaf; }
+    std::vector<std::string> malformed_urls() override { return urls_.malformed; }
+    bool turn() override { return context_of(run_).run_one_for(std::chrono::seconds(20)) > 0; }
+
+private:
+    const transport_maker& make_;
+    const transport_urls& urls_;
+    asio_loop run_;
+};
+
+} // namespace
+
+std::vector<broken_claim> check_transport(const transport_maker& make, const transport_urls& urls,
+                                          const std::vector<std::string>& only) {
+    if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+        files.rlim_cur = std::clamp<rlim_t>(8 * limits::peers_max, files.rlim_cur, files.rlim_max);
+        ::setrlimit(RLIMIT_NOFILE, &files);
+    }
+    std::vector<broken_claim> out;
+    for (const std::string& claim : only.empty() ? transport_claims() : only) {
+        try {
+            rig_of_maker rig(make, urls);
+            conformance::check_claim(claim, rig);
+        } catch (const std::exception& why) {
+            out.push_back({claim, why.what()});
+        }
+    }
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,71 @@
+#include "transport/http_proxy.hpp"
+
+#include "transport/stream_upgrade.hpp"
+
+#include <boost/archive/iterators/base64_from_binary.hpp>
+#include <boost/archive/iterators/transform_width.hpp>
+#include <boost/url/parse.hpp>
+
+namespace weft {
+namespace net = boost::asio;
+
+result<http_proxy> http_proxy::parse(std::string_view url) {
+    auto parts = boost::urls::parse_uri(url);
+    if (!parts || parts->scheme() != "http" || parts->host().empty() ||
+        (parts->has_port() && parts->port_number() == 0)) {
+        return fail(errc::invalid_argument,
+                    "the proxy must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, "
+                    "with special characters written as %40");
+    }
+    http_proxy out{
+        {parts->host_address(), parts->has_port() ? parts->port_number() : std::uint16_t{80}}, {}};
+    if (!parts->has_userinfo()) return out;
+    namespace iterators = boost::archive::iterators;
+    using base64 = iterators::base64_from_binary<iterators::transform_width<const char*, 6, 8>>;
+    const std::string plain = parts->user() + ':' + parts->password();
+    out.credentials.assign(base64(plain.data()), base64(plain.data() + plain.size()));
+    out.credentials.append((3 - plain.size() % 3) % 3, '=');
+    return out;
+}
+
+net::awaitable<result<std::unique_ptr<byte_stream>>> begin_tunnel(std::unique_ptr<byte_stream> raw,
+                                                                  std::string dialed,
+                                                                  std::string credentials,
+                                                                  stream_upgrade inside) {
+    constexpr std::size_t answer_bytes_max = 16U << 10U;
+    host_and_port to = *parse_host_and_port(dialed);
+    if (std::ranges::any_of(to.host, [](unsigned char one) { return one <= ' '; }))
+        co_return fail(errc::unreachable, "the host's name has white space");
+    std::string target = host_header(to.host, to.port, 0);
+    std::string text = "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
+    if (!credentials.empty()) text += "Proxy-Authorization: Basic " + credentials + "\r\n";
+    for (text += "\r\n"; !text.empty();) {
+        byte_stream::buffers rest{net::buffer(text)};
+        auto [failure, size] = co_await raw->write_some(rest);
+        if (failure) co_return fail(errc::unreachable, "the proxy: " + failure.message());
+        text.erase(0, size);
+    }
+    // Byte by byte, because what follows the header is the peer's.
+    while (!text.ends_with("\n\r\n") && !text.ends_with("\n\n")) {
+        char next = 0;
+        byte_stream::error_code failure;
+        if (raw->read(net::buffer(&next, 1), failure) == 1) text += next;
+        if (would_block(failure)) std::tie(failure) = co_await raw->readable();
+        if (failure || text.size() > answer_bytes_max)
+            co_return fail(errc::unreachable,
+                           "the proxy did not answer CONNECT as an HTTP proxy does");
+    }
+    std::string status = text.starts_with("HTTP/1.") && text.size() > 12 ? text.substr(9, 3) : "?";
+    if (!status.starts_with('2')) {
+        co_return fail(
+            errc::unreachable,
+            "the proxy answers CONNECT with status " + status +
+                (status == "407"
+                     ? ": give it a user and a password, as http://USER:PASSWORD@HOST:PORT"
+                     : ": it must allow that host and port, and reach them"));
+    }
+    if (!inside) co_return std::move(raw);
+    co_return co_await inside(std::move(raw), std::move(dialed));
+}
+
+} // namespace weft
