@@ -42,18 +42,20 @@ template <has_fields Struct, keepable T>
     struct_member out;
     static_assert(is_one_value<T>(), "where and order_by need a member that is one value");
     former_fields former;
-    members::each_field<Struct>([&](const auto& line, former_fields its) {
+    Struct defaults{};
+    struct_codec::each_field<Struct>([&](const auto& line, former_fields its) {
         if constexpr (std::same_as<decltype(line.member), T Struct::*>) {
             if (line.member != member) return;
             out.field = line.name;
             former = its;
+            struct_codec::clear_if_merged(line.kind, defaults.*member);
         }
     });
     for (const former_field* one : former) out.former.emplace_back(one->name);
     if (out.field.empty())
         throw std::invalid_argument(
             "where and order_by need a struct member that weft::fields lists");
-    out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(Struct{}.*member));
+    out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(defaults.*member));
     out.is_exact = is_exact_member<T> && former.empty();
     out.read = [name = out.field, absent = out.absent, former](const frozen_object& of) {
         value found = absent;

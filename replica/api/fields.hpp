@@ -3,6 +3,7 @@
 #include "crdt/value_types.hpp"
 
 #include <optional>
+#include <stdexcept>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -106,6 +107,7 @@ struct retyped_field : former_field {
     From from;
     Back back;
 
+    // `to_former` may be nullptr.
     constexpr retyped_field(std::string_view former_name, From from_former, Back to_former)
         : former_field{former_name, &read_former, nullptr, &is_former_default, &is_current},
           from(from_former), back(to_former) {
@@ -167,13 +169,23 @@ struct field_of {
                                           Back back = nullptr) const {
         static_assert(value_member<T> && value_member<Former>,
                       "only single values are converted; give a struct or a container a new field");
+        if (std::is_arithmetic_v<T> && std::is_arithmetic_v<Former> &&
+            std::is_null_pointer_v<Back> && former_name == name)
+            throw std::invalid_argument(
+                "old and new numbers cannot be told apart: give the field a new name");
         return with(retyped_field<T, Former, From, Back>(former_name, from, back));
+    }
+
+    // For `auto [name, member] = line`.
+    template <std::size_t I>
+    [[nodiscard]] constexpr auto get() const {
+        return std::get<I>(std::pair(name, member));
     }
 
 private:
     template <class One>
     [[nodiscard]] constexpr field_of<Struct, T, Formers..., One> with(One more) const {
-        return {name, member, kind, is_key, std::tuple_cat(former, std::tuple(more))};
+        return {name, member, kind, is_key, std::tuple_cat(former, std::tuple<One>(more))};
     }
 };
 // One line of weft::fields: `member` is stored in the field `name`. The name is borrowed: give a literal.
@@ -205,3 +217,12 @@ void fill_members(Struct& into, Read read) {
 }
 
 } // namespace weft
+
+// A field_of unpacks into its name and its member.
+template <class Struct, class T, class... Formers>
+struct std::tuple_size<weft::field_of<Struct, T, Formers...>>
+    : std::integral_constant<std::size_t, 2> {};
+// The types of these two.
+template <std::size_t I, class Struct, class T, class... Formers>
+struct std::tuple_element<I, weft::field_of<Struct, T, Formers...>>
+    : std::tuple_element<I, std::pair<std::string_view, T Struct::*>> {};

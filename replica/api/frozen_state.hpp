@@ -47,7 +47,7 @@ public:
     // Fills a struct from a map. Gives the field that cannot be read, if there is one.
     template <has_fields Struct>
     [[nodiscard]] std::optional<unreadable_object> read_into(Struct& out) const {
-        return with_fields([&](const stored_fields& all) { members::read_map(all, out); });
+        return with_fields([&](const stored_fields& all) { struct_codec::read_map(all, out); });
     }
     // Calls `visit` with the fields of a map, and gives what it could not read.
     template <class Visit>
@@ -68,7 +68,7 @@ public:
                 if (const value* there = all.value_of(name, {}, made))
                     out = value_traits<T>::unwrap(*there);
             } else {
-                members::read_field(all, name, {}, out);
+                struct_codec::read_field(all, name, {}, out);
             }
         });
         if (failure) out.reset();

@@ -575,7 +575,7 @@ public:
             }
             member_tree tree;
             tree.what = member_tree::form::record;
-            members::describe_field(content, tree.parts.emplace_back());
+            struct_codec::describe_field(content, tree.parts.emplace_back());
             tree.parts.back().name = name;
             return put_members(tree);
         }
@@ -604,7 +604,7 @@ public:
         } else if constexpr (value_member<T>) {
             return lww_register<T>(name).get();
         } else {
-            return members::read_one<T>(*access_, path_, name);
+            return struct_codec::read_one<T>(*access_, path_, name);
         }
     }
     // The names of the fields that exist, in order.
@@ -613,40 +613,42 @@ public:
     // All members of a struct at once; only those whose value differs are written.
     template <has_fields Struct>
     result<void> put(const Struct& content) {
-        return put_members(members::tree_of(content));
+        return put_members(struct_codec::tree_of(content));
     }
     // Reads the struct, lets `change` edit it, and writes the members that changed, in one transaction.
     // `change` must not write to the replica. If it returns an error, nothing is written. not_found if the
     // map is absent; wrong_type as for `get`.
     template <has_fields Struct, std::invocable<Struct&> Change>
     result<void> update(Change change) {
-        return members::with_struct<Struct>(
+        return struct_codec::with_struct<Struct>(
             *access_, path_, [&](store_access& all, Struct& content) {
-                member_tree before = members::tree_of(content);
+                member_tree before = struct_codec::tree_of(content);
                 if constexpr (std::is_void_v<std::invoke_result_t<Change, Struct&>>) {
                     change(content);
                 } else if (result<void> changed = change(content); !changed) {
                     return changed;
                 }
-                return write_members(all, path_, &before, members::tree_of(content));
+                return write_members(all, path_, &before, struct_codec::tree_of(content));
             });
     }
     // Saves a form: writes what differs between the struct as it was read and as it was edited. What others
     // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone.
     template <has_fields Struct>
     result<void> update(const Struct& as_read, const Struct& edited) {
-        return members::with_struct<Struct>(*access_, path_, [&](store_access& all, const Struct&) {
-            member_tree before = members::tree_of(as_read);
-            return write_members(all, path_, &before, members::tree_of(edited));
-        });
+        return struct_codec::with_struct<Struct>(
+            *access_, path_, [&](store_access& all, const Struct&) {
+                member_tree before = struct_codec::tree_of(as_read);
+                return write_members(all, path_, &before, struct_codec::tree_of(edited));
+            });
     }
     // All members from one state. Nothing if the map is absent; members without a field keep their default;
     // wrong_type if a field holds another kind of value.
     template <has_fields Struct>
     [[nodiscard]] result<std::optional<Struct>> get() const {
         result<std::optional<Struct>> out;
-        auto done = access_->read_at(
-            path_, [&](const state_view& now) { out = members::read_struct<Struct>(now, path_); });
+        auto done = access_->read_at(path_, [&](const state_view& now) {
+            out = struct_codec::read_struct<Struct>(now, path_);
+        });
         if (!done) return fail(done.error());
         return out;
     }

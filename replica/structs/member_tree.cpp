@@ -11,6 +11,19 @@
 namespace weft {
 namespace {
 
+member_tree absent_member() {
+    member_tree out;
+    out.is_absent = true;
+    return out;
+}
+
+// A member of the same form with nothing in it.
+member_tree emptied(const member_tree& of) {
+    member_tree out;
+    if (of.what == member_tree::form::record) out.parts.assign(of.parts.size(), absent_member());
+    return out;
+}
+
 // Writes the fields of one map. After the first error it does nothing more.
 class field_writer {
     using form = member_tree::form;
@@ -22,9 +35,11 @@ public:
     void write_map(const member_tree* before, const member_tree& after) {
         if (after.what == form::choice && before != nullptr) {
             const member_tree& which = after.parts.front();
-            if (which.content != before->parts.front().content ||
-                look_at(which).content != which.content)
+            if (which.content != before->parts.front().content) {
                 before = nullptr;
+            } else if (look_at(which).content.value_or(which.content) != which.content) {
+                return refuse(errc::outdated, which.name, "has changed meanwhile; read it again");
+            }
         }
         if (after.what == form::record) {
             for (std::size_t at = 0; at < after.parts.size(); ++at)
@@ -39,9 +54,10 @@ public:
         } else {
             for (const member_tree& one : before->parts) old.emplace(one.name, &one);
         }
+        const member_tree none = absent_member();
         for (const member_tree& one : after.parts) {
             auto was = old.extract(one.name);
-            write_field(was ? was.mapped() : nullptr, one);
+            write_field(was ? was.mapped() : before == nullptr ? nullptr : &none, one);
         }
         for (const auto& [name, was] : old) remove(name);
     }
@@ -119,8 +135,12 @@ private:
             for (const former_field* one : after.former) remove(one->name);
             return;
         }
-        if (before != nullptr && before->is_absent) before = nullptr;
         stored_member now = look_at(after);
+        std::optional<member_tree> empty;
+        if (before != nullptr && before->is_absent) { // somebody else may have made it meanwhile
+            bool merges = now.type && after.what != form::choice;
+            before = merges ? &empty.emplace(emptied(after)) : nullptr;
+        }
         if (after.what == form::value) return write_value(before, after, now);
         if (now.content == value()) { // an imported null
             remove(now.name);
@@ -136,9 +156,12 @@ private:
         if (!now.type && before != nullptr && after.what != form::dictionary) {
             if (awaits_state_) return refuse_unknown(now.name);
             before = nullptr;
-            if (after.read_map != nullptr && !after.is_optional) {
-                std::optional<unreadable_object> none;
-                defaults = after.read_map({nullptr, object_path::parts(path_), nullptr, none});
+            if (after.defaults != nullptr && !after.is_optional) {
+                defaults = after.defaults();
+                for (member_tree& part : defaults.parts) {
+                    if (part.what != form::value || part.is_optional || part.type != type_id{})
+                        part = absent_member();
+                }
                 if (!is_same_content(defaults, after)) before = &defaults;
             }
         }
@@ -163,7 +186,7 @@ private:
         if (!now.type && before != nullptr && awaits_state_ && is_register(type.kind))
             return refuse_unknown(now.name);
         value stored = now.content.value_or(value());
-        const value& base = before != nullptr && now.type ? before->content : stored;
+        const value& base = before != nullptr ? before->content : stored;
         bool counts = is_plain_counter(type.kind) || (after.type.kind == type_kind::counter &&
                                                       type == type_id{} && whole_number(stored));
         if (auto wanted = whole_number(after.content); wanted && counts) {
@@ -230,7 +253,7 @@ private:
         std::vector<member_tree> stored;
         auto failure = read([&](const stored_fields& now) {
             for (const stored_fields& one : now.list(name))
-                stored.emplace_back(after.read_map(one)).name = one.name();
+                stored.emplace_back(after.read_element(one)).name = one.name();
         });
         if (failure) return keep(fail(failure->why()));
         const std::vector<member_tree>& base = before == nullptr ? stored : before->parts;

@@ -27,7 +27,8 @@ struct member_tree {
     value content;
     std::vector<member_tree> parts;
     former_fields former;
-    member_tree (*read_map)(const stored_fields&) = nullptr; // a record, or an element of a list
+    member_tree (*read_element)(const stored_fields&) = nullptr; // of a list
+    member_tree (*defaults)() = nullptr;                         // of a record
 };
 
 // Writes what differs between two versions of a struct into the map at `path`, inside a transaction. Without

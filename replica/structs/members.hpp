@@ -8,7 +8,7 @@
 #include <variant>
 
 // Turns stored fields into the members of a struct, and members into a member_tree. Handles use this.
-namespace weft::members {
+namespace weft::struct_codec {
 
 // The field of a variant's map that holds the number of its alternative.
 inline constexpr std::string_view which_field = "which";
@@ -24,7 +24,7 @@ void describe_map(const T& content, member_tree& out);
 template <class T>
 [[nodiscard]] member_tree tree_of(const T& content) {
     member_tree out;
-    members::describe_map(content, out);
+    struct_codec::describe_map(content, out);
     return out;
 }
 
@@ -32,8 +32,8 @@ template <class T>
 template <class T>
 [[nodiscard]] member_tree read_tree(const stored_fields& from) {
     T content{};
-    members::read_map(from, content);
-    return members::tree_of(content);
+    struct_codec::read_map(from, content);
+    return struct_codec::tree_of(content);
 }
 
 // The former fields of line I of a struct's list.
@@ -64,6 +64,14 @@ void each_field(Visit visit) {
     }(std::make_index_sequence<field_count<Struct>>());
 }
 
+// A counter or text begins with nothing. Each member that made it would add its default once more.
+template <class T>
+void clear_if_merged(type_kind kind, T& member) {
+    if constexpr (std::is_integral_v<T> || std::same_as<T, std::string>) {
+        if (kind != type_kind::lww_register) member = T{};
+    }
+}
+
 // Reads one field, and says whether it is there. If not, optionals and containers become empty, and other
 // members stay as they are.
 template <class T>
@@ -81,12 +89,12 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         return content.has_value();
     } else if constexpr (is_optional<T>) {
         into = typename T::value_type{};
-        if (!members::read_field(from, name, {}, *into)) into.reset();
+        if (!struct_codec::read_field(from, name, {}, *into)) into.reset();
         return into.has_value();
     } else if constexpr (map_member<T>) {
         auto there = from.map(name);
         if (there || dictionary_member<T>) into = T{};
-        if (there) members::read_map(*there, into);
+        if (there) struct_codec::read_map(*there, into);
         return there.has_value();
     } else if constexpr (set_member<T>) {
         using element = typename T::key_type;
@@ -100,7 +108,7 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
     } else if constexpr (list_member<T>) {
         into.clear();
         for (const stored_fields& one : from.list(name))
-            members::read_map(one, into.emplace_back());
+            struct_codec::read_map(one, into.emplace_back());
         return from.find(name) != nullptr;
     } else {
         return false;
@@ -130,7 +138,7 @@ template <class Key>
         std::conditional_t<std::is_unsigned_v<Key>, std::uint64_t, std::int64_t> number = 0;
         std::from_chars(name.data(), name.data() + name.size(), number);
         auto key = static_cast<Key>(number);
-        return members::name_of_key(key) == name ? std::optional(key) : std::nullopt;
+        return struct_codec::name_of_key(key) == name ? std::optional(key) : std::nullopt;
     }
 }
 
@@ -140,27 +148,33 @@ void read_alternative(const stored_fields& from, std::size_t which, Variant& int
     if constexpr (I == std::variant_size_v<Variant>) {
         from.refuse_as(which_field, "the unknown alternative " + std::to_string(which));
     } else if (which == I) {
-        members::read_field(from, std::to_string(I), {}, into.template emplace<I>());
+        struct_codec::read_field(from, std::to_string(I), {}, into.template emplace<I>());
     } else {
-        members::read_alternative<I + 1>(from, which, into);
+        struct_codec::read_alternative<I + 1>(from, which, into);
     }
 }
 
 template <class T>
 void read_map(const stored_fields& from, T& into) {
     if constexpr (has_fields<T>) {
-        members::each_field<T>([&](const auto& line, former_fields former) {
-            members::read_field(from, line.name, former, into.*line.member);
+        struct_codec::each_field<T>([&](const auto& line, former_fields former) {
+            bool is_there = struct_codec::read_field(from, line.name, former, into.*line.member);
+            if (!is_there) struct_codec::clear_if_merged(line.kind, into.*line.member);
         });
     } else if constexpr (is_variant<T>) {
         std::size_t which = 0;
-        if (!members::read_field(from, which_field, {}, which))
-            from.refuse_as(which_field, "nothing");
-        members::read_alternative<0>(from, which, into);
+        if (!struct_codec::read_field(from, which_field, {}, which)) {
+            // It was removed, and a concurrent edit brought a part of it back.
+            std::vector<std::string_view> names = from.names();
+            auto left = names.empty() ? std::nullopt : key_of_name<std::size_t>(names.front());
+            if (!left) from.refuse_as(which_field, "nothing");
+            which = left.value_or(0);
+        }
+        struct_codec::read_alternative<0>(from, which, into);
     } else {
         for (std::string_view name : from.names()) {
-            auto key = members::key_of_name<typename T::key_type>(name);
-            if (key) members::read_field(from, name, {}, into[*key]);
+            auto key = struct_codec::key_of_name<typename T::key_type>(name);
+            if (key) struct_codec::read_field(from, name, {}, into[*key]);
             if (!key) from.refuse_as(name, "an entry whose name is no number");
         }
     }
@@ -176,20 +190,20 @@ void describe_field(const T& content, member_tree& out) {
         if constexpr (value_member<T>) {
             if (content) out.content = value_traits<T>::wrap(content);
         } else if (content) {
-            members::describe_field(*content, out);
+            struct_codec::describe_field(*content, out);
         }
     } else if constexpr (value_member<T>) {
         out.content = value_traits<T>::wrap(content);
     } else if constexpr (map_member<T>) {
-        members::describe_map(content, out);
+        struct_codec::describe_map(content, out);
     } else if constexpr (set_member<T>) {
         out.what = member_tree::form::set;
         out.type = {type_kind::add_wins_set, element_kind_of<typename T::key_type>()};
-        for (const auto& one : content) members::describe_field(one, out.parts.emplace_back());
+        for (const auto& one : content) struct_codec::describe_field(one, out.parts.emplace_back());
     } else if constexpr (list_member<T>) {
         out.what = member_tree::form::list;
-        for (const auto& one : content) out.parts.push_back(members::tree_of(one));
-        out.read_map = &read_tree<typename T::value_type>;
+        for (const auto& one : content) out.parts.push_back(struct_codec::tree_of(one));
+        out.read_element = &read_tree<typename T::value_type>;
     } else {
         out.is_absent = true; // std::monostate
     }
@@ -201,15 +215,14 @@ void describe_map(const T& content, member_tree& out) {
         member_tree& added = out.parts.emplace_back();
         added.name = name;
         added.type = {kind};
-        members::describe_field(part, added);
+        struct_codec::describe_field(part, added);
         return added;
     };
     if constexpr (has_fields<T>) {
         out.what = member_tree::form::record;
-        if constexpr (std::default_initializable<T> && std::is_move_assignable_v<T>)
-            out.read_map = &read_tree<T>;
+        if constexpr (requires { T{}; }) out.defaults = [] { return struct_codec::tree_of(T{}); };
         out.parts.reserve(field_count<T>);
-        members::each_field<T>([&](const auto& line, former_fields former) {
+        struct_codec::each_field<T>([&](const auto& line, former_fields former) {
             member_tree& added = add(line.name, content.*line.member, line.kind);
             added.former = former;
             added.is_key = line.is_key;
@@ -225,7 +238,7 @@ void describe_map(const T& content, member_tree& out) {
     } else {
         out.what = member_tree::form::dictionary;
         for (const auto& [key, one] : content)
-            add(members::name_of_key(key), one, out.type.kind).is_optional = true;
+            add(struct_codec::name_of_key(key), one, out.type.kind).is_optional = true;
     }
 }
 
@@ -238,7 +251,7 @@ template <class Struct>
     if (there == nullptr) return std::optional<Struct>();
     std::optional<unreadable_object> failure;
     Struct out{};
-    members::read_map({there, parts, &now.conflicts, failure}, out);
+    struct_codec::read_map({there, parts, &now.conflicts, failure}, out);
     if (failure) return fail(failure->why());
     return std::optional(std::move(out));
 }
@@ -251,7 +264,7 @@ template <class T>
     std::optional<unreadable_object> failure;
     std::optional<T> out;
     auto done = from.read_at(path.child(name), [&](const state_view& now) {
-        members::read_field(
+        struct_codec::read_field(
             {now.objects.find(parts, {type_kind::map}), parts, &now.conflicts, failure}, name, {},
             out);
     });
@@ -265,7 +278,7 @@ template <class Struct, class Write>
     return in.together([&](store_access& all) -> result<void> {
         result<std::optional<Struct>> found;
         auto done = all.read(
-            [&](const state_view& now) { found = members::read_struct<Struct>(now, path); });
+            [&](const state_view& now) { found = struct_codec::read_struct<Struct>(now, path); });
         if (!done || !found) return fail(done ? found.error() : done.error());
         if (*found) return write(all, **found);
         if (auto known = all.check_known(path); !known) return known;
@@ -274,4 +287,4 @@ template <class Struct, class Write>
     });
 }
 
-} // namespace weft::members
+} // namespace weft::struct_codec

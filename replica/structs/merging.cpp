@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace weft {
 namespace {
@@ -20,14 +21,21 @@ std::string fingerprint(const member_tree& of) {
     return std::string(as_text(out.view()));
 }
 
-std::vector<value> identities_of(const std::vector<member_tree>& elements) {
+// Empty if the element has no key.
+std::string element_key(const member_tree& element) {
+    std::string out;
+    for (const member_tree& part : element.parts) {
+        if (part.is_key) out += fingerprint(part);
+    }
+    return out;
+}
+
+std::vector<value> identities_of(const std::vector<member_tree>& elements,
+                                 const std::set<std::string>& ambiguous) {
     std::vector<value> out;
     for (const member_tree& one : elements) {
-        std::string key;
-        for (const member_tree& part : one.parts) {
-            if (part.is_key) key += fingerprint(part);
-        }
-        if (key.empty()) key = fingerprint(one);
+        std::string key = element_key(one);
+        if (ambiguous.contains(key)) key = fingerprint(one);
         out.push_back(value::of_bytes(as_bytes(key)));
     }
     return out;
@@ -52,10 +60,12 @@ void match_edited(const std::vector<member_tree>& before, const std::vector<memb
     };
     std::vector<candidate> all;
     for (std::size_t to = range.new_first; to < range.new_end; ++to) {
-        if (out[to] || std::ranges::any_of(after[to].parts, &member_tree::is_key)) continue;
+        if (out[to]) continue;
+        const std::string key = element_key(after[to]);
         std::size_t same = range.first + to - range.new_first;
         for (std::size_t from = same - std::min(shift_max, same - range.first);
              from < std::min(range.end, same + shift_max); ++from) {
+            if (element_key(before[from]) != key) continue;
             std::size_t alike = likeness(before[from], after[to]);
             if (alike > 0 || (from == same && after[to].parts.size() == 1))
                 all.push_back({alike, std::max(from, same) - std::min(from, same), from, to});
@@ -84,8 +94,15 @@ bool is_same_content(const member_tree& one, const member_tree& other) {
 
 std::vector<std::optional<element_origin>> match_elements(const std::vector<member_tree>& before,
                                                           const std::vector<member_tree>& after) {
-    std::vector<value> was = identities_of(before);
-    std::vector<value> is = identities_of(after);
+    std::set<std::string> ambiguous{""};
+    for (const auto* elements : {&before, &after}) {
+        std::set<std::string> keys;
+        for (const member_tree& one : *elements) {
+            if (auto [key, is_new] = keys.insert(element_key(one)); !is_new) ambiguous.insert(*key);
+        }
+    }
+    std::vector<value> was = identities_of(before, ambiguous);
+    std::vector<value> is = identities_of(after, ambiguous);
     std::vector<replacement> ranges = element_difference(was, is);
     ranges.push_back({was.size(), was.size(), is.size(), is.size()});
     std::vector<std::optional<element_origin>> out(after.size());

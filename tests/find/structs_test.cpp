@@ -40,6 +40,11 @@ struct new_basket {
 struct retyped_in_place {
     std::int64_t price = 0;
 };
+struct tally {
+    std::map<std::string, int> sold = {};
+    std::map<std::string, std::variant<int, item>> pays = {};
+    int credit = 10;
+};
 inline std::int64_t to_cents(double euros) { return std::llround(euros * 100); }
 
 } // namespace weft::struct_tests
@@ -78,8 +83,18 @@ struct fields<struct_tests::new_basket> {
 };
 template <>
 struct fields<struct_tests::retyped_in_place> {
-    static constexpr auto list = std::tuple(field("price", &struct_tests::retyped_in_place::price)
-                                                .formerly<double>("price", struct_tests::to_cents));
+    static constexpr auto list =
+        std::tuple(field("price", &struct_tests::retyped_in_place::price)
+                       .formerly<std::string>("price", [](const std::string& text) {
+                           return std::stoll(text) * 100;
+                       }));
+};
+template <>
+struct fields<struct_tests::tally> {
+    using of = struct_tests::tally;
+    static constexpr auto list =
+        std::tuple(field("sold", &of::sold).as_counter(), field("pays", &of::pays),
+                   field("credit", &of::credit).as_counter());
 };
 } // namespace weft
 
@@ -253,9 +268,43 @@ BOOST_AUTO_TEST_CASE(two_versions_see_and_keep_each_others_writes) {
 }
 
 BOOST_AUTO_TEST_CASE(a_field_that_keeps_its_name_is_converted_once) {
+    ok(a->map("b:1").put("price", "2"));
     auto newer = a->collection<retyped_in_place>("b:");
     ok(newer.update("b:1", [](retyped_in_place& one) { ++one.price; }));
     BOOST_TEST(newer.get("b:1").value().value().price == 201);
+}
+
+BOOST_AUTO_TEST_CASE(counters_add_up_whoever_makes_or_removes_them) {
+    auto counts = a->documents<tally>("b:");
+    BOOST_TEST(counts.find(where(&tally::credit) == 0).value().at(0).content.credit == 0);
+    ok(counts.put("b:1", {{{"tea", 30}}}));
+    ok(counts.update("b:1", {{{"jam", 100}}}, {{{"jam", 101}, {"tea", 1}}}));
+    BOOST_TEST((counts.get("b:1").value().value().sold ==
+                std::map<std::string, int>{{"jam", 1}, {"tea", 31}}));
+    auto [name, member] = std::get<2>(fields<tally>::list);
+    BOOST_TEST((name == "credit" && member == &tally::credit));
+}
+
+BOOST_AUTO_TEST_CASE(an_edit_of_a_variant_neither_undoes_a_choice_nor_breaks_a_removal) {
+    const tally shown{.pays = {{"x", item{"card", 1}}}};
+    const tally edited{.pays = {{"x", item{"card", 2}}}};
+    ok(a->map("b:1").put(shown));
+    sync();
+    ok(a->map("b:1").put(tally{.pays = {{"x", 5}}}));
+    BOOST_TEST(fails(a->map("b:1").update(shown, edited), errc::outdated));
+    ok(a->map("b:1").put(tally{}));
+    ok(b->map("b:1").update(shown, edited));
+    sync();
+    BOOST_TEST(std::get<item>(a->map("b:1").get<tally>().value().value().pays.at("x")).count == 2);
+}
+
+BOOST_AUTO_TEST_CASE(of_two_elements_with_one_key_the_right_one_goes) {
+    ok(here.update("b:1", [](basket& one) { one.items = {{"tea", 2}, {"tea", 5}}; }));
+    auto newer = a->documents<new_basket>("b:");
+    ok(newer.update("b:1", [](new_basket& one) { one.lines.back().colour = "green"; }));
+    ok(newer.update("b:1", [](new_basket& one) { one.lines.erase(one.lines.begin()); }));
+    sync();
+    BOOST_TEST((now().items == std::vector<item>{{"tea", 5}}));
 }
 
 BOOST_AUTO_TEST_CASE(an_unreadable_object_is_left_out_and_named) {
