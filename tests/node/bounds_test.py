@@ -17,6 +17,7 @@ SILENT = 1_000
 KIB_EACH_MAX = 16
 SILENCE_S = 5
 FIRST_BYTE_S = 3
+PIECE_MARK = 0xFD
 
 
 def sanitized():
@@ -84,7 +85,9 @@ class Proxy:
                     said += data if ready is dialer else b""
                 while len(said) >= 8 and len(said) >= 8 + int.from_bytes(said[:4], "little"):
                     size = 8 + int.from_bytes(said[:4], "little")
-                    last, said = said[:size], said[size:]
+                    frame, said = said[:size], said[size:]
+                    if frame[8] != PIECE_MARK:  # a repeated receipt would end the link at once
+                        last = frame
             dialer.close()
             while self.deaf.is_set():
                 dialed.sendall(last)
