@@ -64,9 +64,9 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, peer_command>) common->neighbours.on_peer_command(what);
     if constexpr (same_as<What, peer_change>) common->neighbours.on_peer_change(what);
     if constexpr (same_as<What, brought_runs>) {
-links.receiver.on_brought(what);
-if (!what.answer_box->refused) read_bundle_facts(*this, what.what.member);
-}
+        links.receiver.on_brought(what);
+        if (!what.answer_box->refused) learn_from_bundle(*this, what.what);
+    }
     if constexpr (same_as<What, log_read>) on_log_read(what);
     if constexpr (same_as<What, disk_state>) on_disk_state(what.full);
     if constexpr (same_as<What, snapshot_verified>) data.snapshots.on_verified(what);

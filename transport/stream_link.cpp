@@ -51,6 +51,10 @@ std::string other_protocol(byte_view first) {
     if (starts("GET ") || starts("POST") || starts("HTTP"))
         return "the other side speaks HTTP, as a ws: listener or the port of --http does: give the "
                "URL of its --listen";
+    auto is_text = [](char one) { return one >= ' ' && one <= '~'; };
+    if (first.size() == protocol_prefix_bytes && std::ranges::all_of(as_text(first), is_text))
+        return "the other side sends text that begins with '" + std::string(as_text(first)) +
+               "', and no frames of weft";
     return {};
 }
 

@@ -4,6 +4,7 @@
 #include "recovery/open_replica.hpp"
 
 #include <array>
+#include <csignal>
 #include <cstring>
 #include <future>
 #include <poll.h>
@@ -38,6 +39,7 @@ int link_directory(const stdio_command& args) {
     replica_options options{.name = member_name_in(args.dir),
                             .cluster = cluster_name_or_default(args.cluster, args.dir)};
     if (options.name.empty()) options.name = default_member_name(args.dir);
+    std::signal(SIGHUP, SIG_IGN); // the end of the input closes the replica cleanly
     std::promise<void> ended;
     auto opened = open_replica(args.dir, options);
     if (!opened) return complain(opened.error());

@@ -251,6 +251,7 @@ result<void> check_known_runs(driver& here, const bundle_content& brought) {
 } // namespace
 
 void bundle_shelf::start() {
+    driver_.with_core([](core& c) { read_bundle_facts(c); });
     disk& files = driver_.environment().files;
     auto names = files.list();
     for (const std::string& name : names ? *names : std::vector<std::string>()) {
@@ -267,7 +268,7 @@ result<bundle_outcome> bundle_shelf::take(const shared_bytes& data) {
     if (!done->outcome.waits_for.empty()) {
         if (auto kept = keep(data, done->missing); !kept) return fail(kept.error());
     }
-    if (done->outcome.changes > 0) take_those_kept();
+    take_those_kept();
     return done->outcome;
 }
 

@@ -12,6 +12,12 @@ namespace {
 
 constexpr std::size_t exposed_parts_max = 1'000;
 
+// The caller may hold the lock already, in a transaction.
+template <class Use>
+auto read_core(driver& engine, Use use) {
+    return engine.inside() ? use(engine.unlocked_core()) : engine.with_core(use);
+}
+
 bool survives(const std::string& member, const region_exposure& lost) {
     return std::ranges::count(lost.members, member) == 0;
 }
@@ -19,7 +25,7 @@ bool survives(const std::string& member, const region_exposure& lost) {
 // What the members outside that region have confirmed, and the archive.
 version_vector safe_without(driver& engine, const region_exposure& lost, bool archive_stays,
                             const std::set<std::string>& gone) {
-    return engine.with_core([&](core& c) {
+    return read_core(engine, [&](core& c) {
         const auto& archived = c.data.marks.archived();
         version_vector out = archive_stays && archived ? archived->upto : version_vector();
         auto stays = [&](const std::string& member) {
@@ -36,7 +42,7 @@ version_vector safe_without(driver& engine, const region_exposure& lost, bool ar
 
 region_exposure missing_beyond(driver& engine, replica& shown, const version_vector& safe) {
     region_exposure out;
-    engine.with_core([&](core& c) {
+    read_core(engine, [&](core& c) {
         out.missing = c.data.history.lacked_by(safe);
         for (const auto& e : c.applied().above(safe)) {
             std::uint64_t there = safe.at(e.replica);
@@ -72,7 +78,7 @@ std::vector<region_exposure>
 area_set::common_exposure(driver& member, const std::optional<std::string>& archive_region) {
     std::map<std::string, std::vector<std::string>> members;
     std::vector<std::string> unlinked;
-    member.with_core([&](core& c) {
+    read_core(member, [&](core& c) {
         for (const listed_member& one : c.links.membership.listed().members) {
             members[one.what.region].push_back(one.what.name);
             auto known = c.links.peers.named(one.what.name);

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/core.hpp"
+#include "replica/state/change_codec.hpp"
 
 #include <array>
 
@@ -56,7 +57,13 @@ bool write_bundle_facts(core& c, std::uint64_t wall_ms) {
            c.data.changes.make(wall_ms, write); // on a full disk the next bundle has them
 }
 
-void read_bundle_facts(core& c, const std::string& sender) {
+bool is_run_of_facts(byte_view run) {
+    auto decoded = decode_run(run);
+    return decoded && !(*decoded)->operations.empty() &&
+           (*decoded)->operations.back().path.front() == bundle_facts_key;
+}
+
+void read_bundle_facts(core& c) {
     const object* all =
         c.is_area() ? nullptr : c.state().root().find({bundle_facts_key, {type_kind::map}});
     if (all == nullptr) return;
@@ -67,6 +74,18 @@ void read_bundle_facts(core& c, const std::string& sender) {
             stated.push_back(std::move(one));
     }
     c.links.old_members.hear(stated);
+}
+
+void learn_from_bundle(core& c, const bundle_content& from) {
+    const std::string& sender = from.member;
+    std::array<std::string_view, 2> as_partial{holders_key, sender};
+    if (c.is_area() && c.data.initial_sync.awaits() && !from.has.empty() &&
+        c.applied().covers(from.has) &&
+        c.state().find(as_partial, {type_kind::lww_register}) == nullptr) {
+        c.data.initial_sync.end_waiting();
+        c.links.membership.mark(stale::count);
+    }
+    read_bundle_facts(c);
     if (format_in(c.state(), sender).version > 0 &&
         fact_of(c.state(), sender, "rules") != c.conflicts().rules().version()) {
         c.basics.step.report_rate_limited(severity::warning, "conflict.other_rules", sender,

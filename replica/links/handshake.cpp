@@ -133,6 +133,8 @@ void handshake::on_hello(session& s, const hello_message& hello) {
                     {options_.cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
                      history_.applied(), sessions_.is_named_peer(s)});
     if (verdict.refused) return refuse(s, *verdict.refused);
+    if (verdict.is_own && !options_.check_public(s.url))
+        return refuse(s, {errc::unreachable, "the line echoes, or leads to this member itself"});
     if (verdict.is_own) return leave_out(s);
     if (leads_elsewhere(s, hello)) return;
     if (removals_.keeps_out(hello.name, hello.id, hello.rights)) {

@@ -1,6 +1,7 @@
 #include "replica/links/receiver.hpp"
 
 #include "base/limits.hpp"
+#include "replica/links/bundle_facts.hpp"
 
 namespace weft {
 
@@ -148,11 +149,13 @@ void receiver::on_brought(const brought_runs& brought) {
                                      [&] { taken = history_.take(*header, run); });
         if (!taken) return refuse(taken.error().code, taken.error().detail);
         if (taken->ahead) notify_clock_ahead(header->origin);
+        std::uint64_t changes =
+            header->changes == 1 && is_run_of_facts(run.view) ? 0 : header->changes;
         if (taken->what == run_outcome::applied) {
-            out.changes += header->changes;
+            out.changes += changes;
             history_.retry_soon();
         } else if (taken->what == run_outcome::duplicate) {
-            if (!from.since.covers({header->origin, header->end - 1})) out.known += header->changes;
+            if (!from.since.covers({header->origin, header->end - 1})) out.known += changes;
         } else {
             std::string whose = history_.member_of(taken->missing.replica);
             out.missing = taken->missing;

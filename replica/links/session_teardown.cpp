@@ -86,6 +86,10 @@ void session_teardown::forget(session_id id, const error& why) {
                                                            limits::silence_ms_max);
         }
     }
+    if (!gone.open && gone.url.starts_with("exec:")) // for other schemes the dial would have failed
+        step_.report_rate_limited(severity::warning, "peer.unreachable", gone.url,
+                                  "the program ended, or did not answer as 'weft stdio' does: " +
+                                      why.detail);
     if (gone.open) {
         membership_.note_news();
         clocks_.forget(gone.name);

@@ -6,6 +6,7 @@ import base64
 import contextlib
 import os
 import select
+import shutil
 import socket
 import ssl
 import subprocess
@@ -48,6 +49,15 @@ class Programs(Linked):
         eventually("it is closed", lambda: run("repair", "--dry-run", "--dir", self.place / "far").returncode == DONE)
         self.assertEqual(Node(self, "far").value("k"), "v")
         self.fails_with(Node(self, "typo", "--peer", "exec:no-such-program"), "cannot be run")
+
+    def test_a_program_that_is_no_member_is_reported_and_ended(self):
+        self.fails_with(Node(self, "echo", "--peer", "exec:cat"), "the line echoes")
+        hung_up = self.place / "hung-up"
+        script = f"trap 'touch {hung_up}' HUP; echo Welcome home; sleep 100 & wait"
+        node = Node(self, "banner", "--peer", f'exec:sh -c "{script}"')
+        eventually("the log has the reason", lambda: "begins with 'Welcom'" in node.events())
+        eventually("the program is ended", hung_up.exists)
+        node.stop()
 
 
 class Proxies(Linked):
@@ -128,6 +138,20 @@ class WithoutALink(Linked):
         ship.do("insert", "todo", "refuel")
         ship.do("set", "pass", "1", "--expire", "1h")
         self.assertEqual(ship.do("keys").split(), ["k", "pass", "todo"])
+        ship.do("backup", self.place / "backup")
+        ship.stop()
+        shutil.rmtree(ship.dir)
+        ship.do("restore", self.place / "backup", "--replace", "ship")
+        ship.start().do("insert", "todo", "paint")
+        self.assertEqual(ship.status()["older_members"], [])
+
+    def test_a_bundle_gives_a_partial_member_its_area(self):
+        office, ship = Node(self, "office"), Node(self, "ship", "--hold", "site:1")
+        office.do("set", "k", "v", "--area", "site:1")
+        office.do("bundle", self.place / "out.bundle", "--area", "site:1")
+        ship.do("apply", self.place / "out.bundle", "--area", "site:1")
+        eventually("it is here", lambda: ship.status()["areas"]["not_here_yet"] == 0)
+        self.assertEqual(ship.do("keys", "--area", "site:1"), "k")
 
     def test_a_member_that_reaches_only_a_partial_one_keeps_that_link(self):
         office = Node(self, "office", listen=f"unix:{self.place}/office.sock")

@@ -101,6 +101,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_grows_between_listings_has_no_holes) {
 
 BOOST_AUTO_TEST_CASE(a_backup_waits_for_a_scratch_one) {
     archiving_office s;
+    archiving_office::add_in(s.hub, "");
     s.store.slow_ms = 100;
     back_up(*s.hub, "sim", {.name = "drill", .scratch = true}, [](const auto&) {});
     BOOST_TEST(must_be(s.backup(s.hub, {.name = "real"})).name == "real");

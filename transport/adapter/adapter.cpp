@@ -193,7 +193,11 @@ public:
                                                    std::move(on_link));
         auto made = std::make_unique<accepting_listener>(run_, std::string(url), shared_,
                                                          std::move(on_link));
-        if (auto started = made->start(how_); !started) return fail(started.error());
+        try {
+            if (auto started = made->start(how_); !started) return fail(started.error());
+        } catch (const std::exception& why) {
+            return fail(errc::io_failed, "listen at " + std::string(url) + ": " + why.what());
+        }
         return made;
     }
 

@@ -85,6 +85,7 @@ result<std::unique_ptr<byte_stream>> descriptor_stream::of(net::io_context& cont
         if (termios mode{}; ::tcgetattr(*descriptor, &mode) == 0) {
             ::cfmakeraw(&mode);
             ::tcsetattr(*descriptor, TCSANOW, &mode);
+            ::tcflush(*descriptor, TCIFLUSH); // what is left of the link before
         }
         error_code failure = hand_over(*into, {AF_UNIX, 0}, std::exchange(*descriptor, -1));
         if (!failure) into->non_blocking(true, failure);

@@ -34,15 +34,16 @@ result<std::vector<std::string>> words_of_command(const std::string& command) {
     return out;
 }
 
-// The program has seen the end of its input. It gets some seconds to end by itself.
+// Hangs up on the program and on all that it started. They get some seconds to end.
 void end_program(pid_t id) {
     if (::waitpid(id, nullptr, WNOHANG) != 0) return;
+    ::kill(-id, SIGHUP);
     std::thread([id] {
         for (int polls = 0; polls < 100; ++polls) {
             std::this_thread::sleep_for(std::chrono::milliseconds(50));
             if (::waitpid(id, nullptr, WNOHANG) != 0) return;
         }
-        ::kill(id, SIGKILL);
+        ::kill(-id, SIGKILL);
         ::waitpid(id, nullptr, 0);
     }).detach();
 }
@@ -69,8 +70,10 @@ result<own_stream> run_program(const std::string& command) {
     sigemptyset(&signals);
     posix_spawnattr_setsigmask(&how, &signals);
     sigaddset(&signals, SIGPIPE);
+    sigaddset(&signals, SIGHUP);
     posix_spawnattr_setsigdefault(&how, &signals);
-    posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
+                                       POSIX_SPAWN_SETPGROUP);
     posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
     posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
     pid_t id = 0;
