@@ -43,7 +43,7 @@ struct instant {
 class time_source {
 public:
     virtual ~time_source() = default;
-    [[nodiscard]] virtual instant now() = 0;           // monotonic
+    [[nodiscard]] virtual instant now() = 0;           // monotonic; it counts the machine's sleep
     [[nodiscard]] virtual std::uint64_t wall_ms() = 0; // Unix milliseconds; may jump
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 
+#include <algorithm>
 #include <ctime>
 #include <unistd.h>
 
@@ -16,7 +17,14 @@ std::int64_t read_ns(clockid_t which) {
 
 } // namespace
 
-instant system_time::now() { return {read_ns(CLOCK_MONOTONIC)}; }
+// Until the machine sleeps, this is the time of std::chrono::steady_clock.
+instant system_time::now() {
+    static const std::int64_t slept_before_ns = [] {
+        std::int64_t with_sleep_ns = read_ns(CLOCK_BOOTTIME);
+        return std::max<std::int64_t>(with_sleep_ns - read_ns(CLOCK_MONOTONIC), 0);
+    }();
+    return {read_ns(CLOCK_BOOTTIME) - slept_before_ns};
+}
 
 std::uint64_t system_time::wall_ms() {
     return static_cast<std::uint64_t>(read_ns(CLOCK_REALTIME) / 1'000'000);

@@ -88,6 +88,13 @@ result<void> health::alive() const {
     if (engine_port::of(of_).closed()) return fail(engine_port::of(of_).why_closed());
     std::int64_t still_ms = (engine_port::of(of_).now().ns - notes_->polled_ns) / 1'000'000;
     if (still_ms < stuck_ms) return {};
+    if (!notes_->asked) { // the machine may have slept
+        std::unique_lock hold(notes_->lock);
+        instant asked = engine_port::of(of_).now();
+        poll_again();
+        if (notes_->fresh.wait_for(hold, status_patience, [&] { return notes_->noted >= asked; }))
+            return {};
+    }
     return fail(errc::timed_out,
                 "the loop has not turned for " + std::to_string(still_ms / 1'000) + " s");
 }

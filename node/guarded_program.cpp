@@ -23,7 +23,6 @@
 namespace weft {
 namespace {
 
-using steady = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr int no_program = 127;
@@ -108,7 +107,7 @@ private:
                 end_within(time);
                 continue;
             }
-            until_ = steady::time_point(std::chrono::nanoseconds(received.until_ns));
+            until_ = boot_clock::time_point(std::chrono::nanoseconds(received.until_ns));
             stop_time_ = time;
             if (received.what == order::kind::start && program_ == 0)
                 start(received.fencing_token, received.again);
@@ -153,16 +152,16 @@ private:
     }
     void end_within(milliseconds time) {
         if (program_ == 0 || kill_at_) return;
-        kill_at_ = steady::now() + time * 3 / 4;
+        kill_at_ = boot_clock::now() + time * 3 / 4;
         signal_all(SIGTERM);
     }
     void enforce_deadlines() {
         if (program_ == 0) return;
         bool nothing_left = status_ && descendants().empty();
         if (!nothing_left) {
-            if (parent_gone_ || status_ || steady::now() >= until_) end_within(stop_time_);
+            if (parent_gone_ || status_ || boot_clock::now() >= until_) end_within(stop_time_);
             // A longer time to end counts only as long as the primary is confirmed.
-            if (kill_at_ && steady::now() >= std::min(*kill_at_, until_ + stop_time_ * 3 / 4))
+            if (kill_at_ && boot_clock::now() >= std::min(*kill_at_, until_ + stop_time_ * 3 / 4))
                 signal_all(SIGKILL);
             return;
         }
@@ -174,8 +173,9 @@ private:
         constexpr int moment_ms = 20;
         if (program_ == 0) return parent_gone_ ? 0 : -1;
         if (kill_at_ || status_ || parent_gone_) return moment_ms;
-        auto left = std::chrono::duration_cast<milliseconds>(until_ - steady::now()).count();
-        return static_cast<int>(std::clamp<std::int64_t>(left + 1, 0, 60'000));
+        auto left = std::chrono::duration_cast<milliseconds>(until_ - boot_clock::now()).count();
+        constexpr std::int64_t after_sleep_ms = 100; // poll does not count the machine's sleep
+        return static_cast<int>(std::clamp<std::int64_t>(left + 1, 0, after_sleep_ms));
     }
 
     int link_;
@@ -184,9 +184,9 @@ private:
     bool parent_gone_ = false; // the process that forked this one has ended
     pid_t program_ = 0;
     std::optional<int> status_;
-    steady::time_point until_;
+    boot_clock::time_point until_;
     milliseconds stop_time_{0};
-    std::optional<steady::time_point> kill_at_;
+    std::optional<boot_clock::time_point> kill_at_;
 };
 
 } // namespace

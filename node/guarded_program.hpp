@@ -1,4 +1,6 @@
 #pragma once
+#include "clock/boot_clock.hpp"
+
 #include <chrono>
 #include <csignal>
 #include <cstdint>
@@ -13,7 +15,7 @@ namespace weft {
 // so they end in time even if the caller is killed or stopped.
 class guarded_program {
 public:
-    using time = std::chrono::steady_clock::time_point;
+    using time = boot_clock::time_point;
 
     // Forks the watching process, so it must be called before any thread exists. `before` is the signal mask
     // that the program gets.

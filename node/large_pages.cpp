@@ -1,10 +1,14 @@
 // For programs that allocate with mimalloc.
 #include <algorithm>
+#include <atomic>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <fcntl.h>
 #include <memory>
 #include <mimalloc.h>
+#include <pthread.h>
+#include <string_view>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
@@ -86,8 +90,28 @@ void give_back_what_is_freed() {
 #endif
 }
 
+// Limits count whole stacks, used or not. This is the C library's size where stacks have no limit.
+void use_small_stacks() {
+    pthread_attr_t defaults;
+    if (pthread_getattr_default_np(&defaults) != 0) return;
+    (void)pthread_attr_setstacksize(&defaults, std::size_t{2} << 20U);
+    (void)pthread_setattr_default_np(&defaults);
+    (void)pthread_attr_destroy(&defaults);
+}
+
+// mimalloc's operator new may end the process without calling the new handler.
+void report_refusal(int code, void* /*unused*/) {
+    constexpr std::string_view text =
+        "weft: the system refuses memory. Give the process more, or lower --memory-bytes-max\n";
+    static std::atomic<bool> is_reported = false;
+    if (code == ENOMEM && !is_reported.exchange(true))
+        (void)!write(STDERR_FILENO, text.data(), text.size());
+}
+
 // Before the program's static objects are made: mimalloc 3 goes on with the memory from which it gave first.
 [[gnu::constructor(101)]] void prepare_allocator() {
+    mi_register_error(report_refusal, nullptr);
+    if (memory_may_be_refused()) use_small_stacks();
     ask_for_large_pages();
     give_back_what_is_freed();
 }

@@ -9,7 +9,19 @@
 
 namespace weft {
 
-// Keeps the member's memory budget within what the system has left.
+// A memory_budget::gauge. The states get half of what is spare at each look, because buffers and snapshots
+// grow with them. The allocator keeps what a state gave back, so the states may grow to their peak again.
+[[nodiscard]] inline std::uint64_t system_limit_bytes(std::uint64_t used_bytes,
+                                                      std::uint64_t peak_bytes) {
+    constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
+    auto spare = spare_memory_bytes(used_bytes);
+    if (!spare) return UINT64_MAX;
+    auto held =
+        static_cast<std::int64_t>(std::max(used_bytes, std::min(peak_bytes, resident_bytes())));
+    return static_cast<std::uint64_t>(std::max(held + (*spare / 2), least_bytes));
+}
+
+// Has the budget look at the system now and then, because others take and free memory, too.
 class memory_left {
 public:
     // On the loop, like all that follows.
@@ -19,25 +31,15 @@ public:
     }
 
 private:
-    // The states get half of what is spare at each look, because buffers and snapshots grow with them. The
-    // allocator keeps what a state gave back, so the states may grow to their peak again.
     void poll() {
-        constexpr std::int64_t least_bytes = 8 << 20; // refusing less would save nothing
         std::uint64_t used = budget_->used_bytes();
-        peak_bytes_ = std::max(peak_bytes_, used);
-        if (auto spare = spare_memory_bytes()) {
-            auto held =
-                static_cast<std::int64_t>(std::max(used, std::min(peak_bytes_, resident_bytes())));
-            budget_->fit(
-                static_cast<std::uint64_t>(std::max<std::int64_t>(held + *spare / 2, least_bytes)));
-        }
+        budget_->fit();
         next_->set(time_.now().after_ms(used == std::exchange(last_bytes_, used) ? 2'000 : 500));
     }
 
     time_source& time_;
     std::shared_ptr<memory_budget> budget_;
     std::unique_ptr<timer> next_;
-    std::uint64_t peak_bytes_ = 0;
     std::uint64_t last_bytes_ = 0;
 };
 

@@ -477,7 +477,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     for (const std::string& url : options.join) { // the list of members will have no better address
         if (!options.check_public(url)) options.peers.push_back(url);
     }
-    options.memory = std::make_shared<memory_budget>(options.memory_bytes_max);
+    options.memory = std::make_shared<memory_budget>(
+        options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);

@@ -14,6 +14,7 @@ namespace weft {
 namespace {
 
 std::atomic<bool> left_to_application = false;
+std::atomic<std::int64_t> reserved_address_bytes = 0;
 
 // The number behind the word `name` in a file; without a name the first word. Nothing if that is no number.
 std::optional<std::int64_t> number_in_file(const std::string& path, std::string_view name = {}) {
@@ -27,22 +28,28 @@ std::optional<std::int64_t> number_in_file(const std::string& path, std::string_
 // The least of what several bounds leave. Each keeps a reserve for what is not state.
 class spare_memory {
 public:
+    explicit spare_memory(std::uint64_t state_bytes)
+        : state_bytes_(static_cast<std::int64_t>(state_bytes)) {}
+
     void bound(std::int64_t limit_bytes, std::int64_t used_bytes) {
         constexpr std::int64_t mebibyte = 1 << 20;
         std::int64_t reserve =
-            std::min(std::clamp(limit_bytes / 5, 32 * mebibyte, 512 * mebibyte), limit_bytes / 3);
+            std::min(std::clamp(state_bytes_ / 3, 32 * mebibyte, 512 * mebibyte), limit_bytes / 3);
         least = std::min(least.value_or(INT64_MAX), limit_bytes - reserve - used_bytes);
     }
-    // A cgroup and those above it. The kernel takes cached files back before it ends a process.
+    // A cgroup and those above it. The kernel takes cached files and their names back before it ends
+    // a process. Above memory.high a process hardly runs.
     void bound_by_cgroups(const std::string& root, std::string path, bool is_version_1) {
         for (;; path.resize(path.rfind('/'))) {
             std::string files = root + path + "/memory.";
             auto limit = number_in_file(files + (is_version_1 ? "limit_in_bytes" : "max"));
+            if (auto high = number_in_file(files + "high"))
+                limit = std::min(*high, limit.value_or(*high));
             auto used = limit
                             ? number_in_file(files + (is_version_1 ? "usage_in_bytes" : "current"))
                             : std::nullopt;
             if (limit && used && *limit < INT64_MAX / 2) {
-                for (std::string cached : {"active_file", "inactive_file"})
+                for (std::string cached : {"active_file", "inactive_file", "slab_reclaimable"})
                     *used -=
                         number_in_file(files + "stat", is_version_1 ? "total_" + cached : cached)
                             .value_or(0);
@@ -53,12 +60,17 @@ public:
     }
 
     std::optional<std::int64_t> least;
+
+private:
+    std::int64_t state_bytes_;
 };
 
 } // namespace
 
-std::optional<std::int64_t> spare_memory_bytes() {
-    spare_memory out;
+void reserve_addresses(std::int64_t bytes) { reserved_address_bytes = bytes; }
+
+std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {
+    spare_memory out(state_bytes);
     auto total = number_in_file("/proc/meminfo", "MemTotal:");
     auto available = number_in_file("/proc/meminfo", "MemAvailable:");
     if (total && available) {
@@ -70,7 +82,8 @@ std::optional<std::int64_t> spare_memory_bytes() {
         rlimit limit{};
         if (::getrlimit(which, &limit) != 0 || limit.rlim_cur > INT64_MAX / 2) continue;
         if (auto used = number_in_file("/proc/self/status", name))
-            out.bound(static_cast<std::int64_t>(limit.rlim_cur), *used * 1024);
+            out.bound(static_cast<std::int64_t>(limit.rlim_cur),
+                      (*used * 1024) + (reserved_address_bytes / (which == RLIMIT_AS ? 1 : 4)));
     }
     std::ifstream groups("/proc/self/cgroup");
     for (std::string line; std::getline(groups, line);) {

@@ -9,7 +9,11 @@ namespace weft {
 
 // How much more this process can take before it comes near the end of the machine's memory, of a cgroup's, or
 // of a limit of its own. Negative if it is nearer than that already. Nothing if the system does not say.
-[[nodiscard]] std::optional<std::int64_t> spare_memory_bytes();
+// The larger the states are, the more is kept in reserve.
+[[nodiscard]] std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes);
+// `ulimit -v` and `-d` count addresses, of which new threads and some allocators take many at once. This
+// keeps so many more in reserve; a quarter of that under `-d`, which counts only the writable ones.
+void reserve_addresses(std::int64_t bytes);
 
 // Gives back to the system what the C library keeps of freed memory, for all threads. Where another allocator
 // is in its place, or the C library cannot, nothing happens. It takes some 50 ms for 1 GiB.

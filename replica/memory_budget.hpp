@@ -11,9 +11,12 @@ namespace weft {
 // system sets counts only the open ones.
 class memory_budget {
 public:
+    // How much the states may take before the system runs out, if they take that much now and at most.
+    using gauge = std::uint64_t (*)(std::uint64_t used_bytes, std::uint64_t peak_bytes);
+
     // `chosen_bytes` is replica_options::memory_bytes_max.
-    explicit memory_budget(std::uint64_t chosen_bytes)
-        : chosen_bytes_(chosen_bytes == 0 ? UINT64_MAX : chosen_bytes) {}
+    explicit memory_budget(std::uint64_t chosen_bytes, gauge of_system = nullptr)
+        : chosen_bytes_(chosen_bytes == 0 ? UINT64_MAX : chosen_bytes), gauge_(of_system) {}
 
     // Of the open areas, like the next.
     [[nodiscard]] std::uint64_t used_bytes() const { return used_bytes_.load(relaxed); }
@@ -36,13 +39,22 @@ public:
     // Notes that the state of an open area has changed its size.
     void count(std::uint64_t before_bytes, std::uint64_t after_bytes) {
         used_bytes_.fetch_add(after_bytes - before_bytes, relaxed); // wraps around
+        if (used_bytes() > next_fit_bytes_.load(relaxed)) fit();
     }
     // The same for a closed area.
     void count_closed(std::uint64_t before_bytes, std::uint64_t after_bytes) {
         closed_bytes_.fetch_add(after_bytes - before_bytes, relaxed);
     }
-    // The states may take so much before the system runs out.
-    void fit(std::uint64_t system_bytes) { system_bytes_ = system_bytes; }
+    // Asks the gauge. That happens again well before the states reach the limit that it gives.
+    void fit() {
+        constexpr std::uint64_t step_bytes_min = 256U << 10U;
+        if (gauge_ == nullptr) return;
+        std::uint64_t used = used_bytes();
+        peak_bytes_ = std::max(peak_bytes_.load(), used);
+        std::uint64_t limit = gauge_(used, peak_bytes_);
+        system_bytes_ = limit;
+        next_fit_bytes_ = used + std::max(step_bytes_min, (limit - std::min(limit, used)) / 4);
+    }
 
     // Notes that a write was refused for lack of memory: see needs_room.
     void note_refusal() { has_refused_ = true; }
@@ -60,6 +72,9 @@ private:
     }
 
     const std::uint64_t chosen_bytes_;
+    const gauge gauge_;
+    std::atomic<std::uint64_t> next_fit_bytes_{UINT64_MAX};
+    std::atomic<std::uint64_t> peak_bytes_{0};
     std::atomic<std::uint64_t> system_bytes_{UINT64_MAX};
     std::atomic<std::uint64_t> used_bytes_{0};
     std::atomic<std::uint64_t> closed_bytes_{0};

@@ -111,7 +111,8 @@ STANDARD = r"[a-z_0-9]+$"
 
 # What only the real environment does: all below it must replay from a seed.
 REPLAYABLE = ["base", "clock", "crdt", "election", "resolve", "topology", "replica"]
-THE_ENVIRONMENT = ["clock/system_time.cpp", "crdt/value_types.hpp"]  # which only names the clock's type
+THE_ENVIRONMENT = ["clock/boot_clock.hpp",
+                   "clock/system_time.cpp", "crdt/value_types.hpp"]  # which only names the clock's type
 TIME_AND_CHANCE = re.compile(
     r"\b(system_clock|steady_clock|high_resolution_clock|random_device|mt19937(_64)?|"
     r"default_random_engine|\w+_distribution|random_shuffle|sleep_for|sleep_until|nanosleep|usleep|"

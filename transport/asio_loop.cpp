@@ -2,6 +2,8 @@
 
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
+#include "clock/boot_clock.hpp"
+#include "clock/system_time.hpp"
 #include "transport/loop_threads.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -30,6 +32,13 @@ struct asio_loop::state {
 
 namespace {
 
+// The clock of `instant`, for Asio. It is its own wait traits.
+struct instant_clock : boot_clock {
+    static time_point now() { return time_point(duration(system_time().now().ns)); }
+    static duration to_wait_duration(duration left) { return std::min<duration>(left, wait_max); }
+    static duration to_wait_duration(time_point end) { return to_wait_duration(end - now()); }
+};
+
 // A wait may outlive the timer that started it. So both share the alarm.
 class asio_timer final : public timer {
 public:
@@ -43,7 +52,7 @@ public:
             cancel();
             return;
         }
-        std::chrono::steady_clock::time_point at{std::chrono::nanoseconds(when.ns)};
+        instant_clock::time_point at{std::chrono::nanoseconds(when.ns)};
         alarm_->clock.expires_at(at);
         alarm_->clock.async_wait(
             [alarm = alarm_, round = ++alarm_->round](boost::system::error_code failure) {
@@ -62,7 +71,7 @@ private:
         alarm(net::io_context& context, std::function<void()> what)
             : clock(context), task(std::move(what)) {}
 
-        net::steady_timer clock;
+        net::basic_waitable_timer<instant_clock, instant_clock> clock;
         std::function<void()> task;
         std::uint64_t round = 0;
     };

@@ -1,3 +1,4 @@
+#include "clock/boot_clock.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -21,7 +22,6 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-using steady = std::chrono::steady_clock;
 // How long a program may run before the node has sent its first deadline.
 constexpr std::chrono::seconds first_permit(2);
 constexpr std::chrono::milliseconds retry_pause(500);
@@ -36,7 +36,7 @@ public:
 
     struct state {
         std::uint64_t fencing_token = 0; // 0: nothing may run
-        steady::time_point until;
+        boot_clock::time_point until;
         std::chrono::milliseconds stop{0};   // the time to end once `until` has passed
         std::chrono::milliseconds within{0}; // the time to end after a request to stop
     };
@@ -83,11 +83,11 @@ private:
         {
             std::lock_guard hold(lock_);
             if (const json::value* fencing_token = what->if_contains("run")) {
-                now_ = {fencing_token->to_number<std::uint64_t>(), steady::now() + first_permit,
+                now_ = {fencing_token->to_number<std::uint64_t>(), boot_clock::now() + first_permit,
                         stop_of(*what), stop_of(*what)};
             } else if (const json::value* ms = what->if_contains("for_ms")) {
                 now_.until =
-                    steady::now() + std::chrono::milliseconds(ms->to_number<std::int64_t>());
+                    boot_clock::now() + std::chrono::milliseconds(ms->to_number<std::int64_t>());
                 now_.stop = stop_of(*what);
                 if (now_.fencing_token != 0) now_.within = now_.stop;
             } else {
@@ -127,9 +127,10 @@ public:
     // Asks the node what to do. `fencing_token` is the primary's fencing token while this node is the
     // primary, and 0 otherwise.
     decision next(std::uint64_t fencing_token) {
-        if (steady::now() < next_poll_ && fencing_token == asked_fencing_token_) return {};
+        if (boot_clock::now() < next_poll_ && fencing_token == asked_fencing_token_) return {};
         asked_fencing_token_ = fencing_token;
-        next_poll_ = steady::now() + (fencing_token == 0 ? std::chrono::seconds(1) : retry_pause);
+        next_poll_ =
+            boot_clock::now() + (fencing_token == 0 ? std::chrono::seconds(1) : retry_pause);
         auto answer = ask(
             {{"name", args_.job}, {"run", id_}, {"token", fencing_token}, {"once", args_.once}});
         if (!answer) {
@@ -152,7 +153,7 @@ public:
                                 : "'" + args_.job + "' was begun at " + plain(job->at("begun")) +
                                       " by '" + plain(job->at("by")) + "'";
         if (job != nullptr && job->at("runs").as_bool()) {
-            waits_since_ = steady::now();
+            waits_since_ = boot_clock::now();
             if (waits_since_ < began_ + std::chrono::hours(24)) return {};
             print_error("weft: " + begun + ", and has not ended for a day");
             return {.ends_with_status = data_problem};
@@ -198,7 +199,7 @@ private:
         return answer;
     }
     [[nodiscard]] bool waited_too_long() const {
-        return steady::now() - waits_since_ >= std::chrono::duration<double>(args_.wait_s);
+        return boot_clock::now() - waits_since_ >= std::chrono::duration<double>(args_.wait_s);
     }
     // Cron mails a command's output, so this prints only what somebody should know.
     void report_end(const json::object& job) const {
@@ -206,7 +207,7 @@ private:
                            " by '" + plain(job.at("by")) + "', and ended with status " +
                            plain(job.at("status"));
         auto age = std::chrono::seconds(job.at("ended_s_ago").to_number<std::int64_t>());
-        if (age - (steady::now() - began_) > std::chrono::hours(1)) {
+        if (age - (boot_clock::now() - began_) > std::chrono::hours(1)) {
             print_error(when +
                         ". A name is remembered for a week: to run it again, give it another "
                         "one, as in --job nightly-$(date +%F)");
@@ -218,9 +219,9 @@ private:
     const primary_run_command& args_;
     std::string id_;
     std::optional<client> node_;
-    steady::time_point began_ = steady::now();
-    steady::time_point waits_since_ = began_; // for somebody to begin it
-    steady::time_point next_poll_;
+    boot_clock::time_point began_ = boot_clock::now();
+    boot_clock::time_point waits_since_ = began_; // for somebody to begin it
+    boot_clock::time_point next_poll_;
     std::uint64_t asked_fencing_token_ = 0;
 };
 
@@ -268,12 +269,12 @@ int run(const primary_run_command& args) {
 
     // The fencing token that the program was started with; 0 while it does not run.
     std::uint64_t running_fencing_token = 0;
-    steady::time_point permitted_until;
+    boot_clock::time_point permitted_until;
     bool stop_requested = false;
     bool leaving = false;
     for (;;) {
         permission::state now = allowed->now();
-        bool may_run = now.fencing_token != 0 && steady::now() < now.until && !leaving;
+        bool may_run = now.fencing_token != 0 && boot_clock::now() < now.until && !leaving;
         if (running_fencing_token != 0) {
             if (std::exchange(permitted_until, now.until) != now.until)
                 program.permit(now.until, now.stop);
@@ -303,7 +304,7 @@ int run(const primary_run_command& args) {
                 // The answer may have taken a while.
                 std::uint64_t asked = now.fencing_token;
                 now = allowed->now();
-                may_run = now.fencing_token == asked && steady::now() < now.until;
+                may_run = now.fencing_token == asked && boot_clock::now() < now.until;
             }
             if (decision.begins && may_run) {
                 running_fencing_token = now.fencing_token;

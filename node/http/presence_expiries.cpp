@@ -22,7 +22,7 @@ result<void> presence_expiries::put(const replica& area, const std::string& name
 void presence_expiries::remove_due(const std::stop_token& stop) {
     std::unique_lock hold(mutex_);
     while (!stop.stop_requested()) {
-        auto next = clock::now() + std::chrono::hours(1);
+        auto next = clock::now() + clock::wait_max;
         std::erase_if(entries_, [&](const auto& one) {
             bool is_due = one.second.end <= clock::now();
             if (is_due) (void)one.second.area->presence().remove(one.first.second);

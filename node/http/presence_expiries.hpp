@@ -1,4 +1,5 @@
 #pragma once
+#include "clock/boot_clock.hpp"
 #include "replica/api/replica.hpp"
 
 #include <chrono>
@@ -21,7 +22,7 @@ public:
                                    std::optional<std::chrono::milliseconds> life);
 
 private:
-    using clock = std::chrono::steady_clock;
+    using clock = boot_clock;
     struct entry {
         std::shared_ptr<replica> area;
         clock::time_point end;
