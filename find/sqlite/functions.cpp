@@ -28,13 +28,12 @@ locale_t unicode_letters() {
 
 enum class letter_case : std::uint8_t { upper, lower, folded };
 
-// Folding keeps A to Z apart from all other letters, so that a pattern still narrows a range of keys.
 char32_t in_case(char32_t letter, letter_case wanted) {
     if (unicode_letters() == nullptr) return letter;
     auto out = static_cast<wint_t>(letter);
     if (wanted != letter_case::lower) out = ::towupper_l(out, unicode_letters());
     if (wanted != letter_case::upper) out = ::towlower_l(out, unicode_letters());
-    return wanted == letter_case::folded && out < 0x80 ? letter : static_cast<char32_t>(out);
+    return static_cast<char32_t>(out);
 }
 
 void append_letter(std::string& to, char32_t letter) {
@@ -75,6 +74,14 @@ bool is_ascii(std::string_view text) {
     return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
 }
 
+// The Turkish I with a dot and i without one, the long s, and the sign for kelvin.
+bool may_fold_to_ascii(std::string_view text) {
+    constexpr std::array<std::string_view, 4> letters{"\u0130", "\u0131", "\u017F", "\u212A"};
+    return !is_ascii(text) && std::ranges::any_of(letters, [&](std::string_view one) {
+        return text.find(one) != std::string_view::npos;
+    });
+}
+
 // ---- functions that can take long
 
 // SQLite cannot interrupt a function. So a guard replaces each of these functions, and checks the arguments
@@ -107,7 +114,8 @@ public:
             return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
         auto is_text = [](sqlite3_value* one) { return sqlite3_value_type(one) == SQLITE_TEXT; };
         bool is_like = name_ == "like" && std::ranges::all_of(arguments, is_text);
-        bool folds = is_like && !is_ascii(argument_text(arguments[0]));
+        bool folds = is_like && (!is_ascii(argument_text(arguments[0])) ||
+                                 may_fold_to_ascii(argument_text(arguments[1])));
         if (is_like && !folds && arguments.size() == 2 && // the common case, without the detour
             length_of(arguments[0]) <= limits::sql_pattern_bytes_max) {
             int differs = sqlite3_strlike(argument_text(arguments[0]).data(),

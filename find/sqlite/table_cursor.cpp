@@ -74,7 +74,11 @@ void narrow_by_pattern(key_range& keys, std::string_view pattern, bool is_like,
     std::string highest = lower_case({begin.begin(), std::ranges::find_if(begin, is_beyond_ascii)});
     std::string lowest = highest;
     for (char& c : lowest) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    if (highest.starts_with(lower_case(prefix))) {
+    bool has_prefix = highest.starts_with(lower_case(prefix));
+    // These are also like some letters beyond ASCII.
+    highest.resize(
+        std::min(highest.size(), highest.find_first_of("iks", has_prefix ? prefix.size() : 0)));
+    if (has_prefix) {
         lowest.replace(0, prefix.size(), prefix);
         highest.replace(0, prefix.size(), prefix);
     }

@@ -100,6 +100,12 @@ void add(import_outcome& to, const json::value& answer, const record_source::bat
     to.skipped += count("errors_left_out");
     to.applied += count("applied");
     to.fields_replaced += count("fields_replaced");
+    const json::value* notes = answer.as_object().if_contains("notes");
+    if (notes == nullptr) return;
+    for (const json::value& one : notes->as_array()) {
+        std::string note(one.as_string());
+        if (std::ranges::count(to.notes, note) == 0) to.notes.push_back(std::move(note));
+    }
 }
 
 } // namespace
@@ -126,7 +132,7 @@ int run(const import_command& args) {
         progress.clear();
         all.keys_repeated = source->keys().keys_repeated();
         all.text_columns = source->text_columns();
-        all.notes = source->notes();
+        std::ranges::copy(source->notes(), std::back_inserter(all.notes));
         if (args.json)
             print_raw(to_text(json_of(all, true)));
         else

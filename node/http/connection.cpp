@@ -277,8 +277,8 @@ void http_connection::done_with_answer() {
 namespace {
 
 // Notices that a client has closed its connection while it waits for an answer. A client that closes only its
-// sending side has not left. TCP shows the difference only after a write, so such a client is sent one urgent
-// byte: that is no part of the stream, and a closed socket answers it with a reset.
+// sending side has not left. Over TCP the two look alike, unless the client resets the connection; the time
+// limit ends such a query.
 class leave_watch : public std::enable_shared_from_this<leave_watch> {
 public:
     leave_watch(net::io_context& context, byte_stream::socket_type& socket)
@@ -294,22 +294,15 @@ public:
 
 private:
     void poll() {
-        pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
+        pollfd asked{socket_.native_handle(), 0, 0};
         ::poll(&asked, 1, 0);
         if ((asked.revents & (POLLHUP | POLLERR)) != 0) return (void)left_.request_stop();
-        if (asked.revents != 0 && !std::exchange(is_probed_, true) && is_tcp())
-            ::send(asked.fd, "\n", 1, MSG_OOB | MSG_NOSIGNAL | MSG_DONTWAIT);
         (void)begin();
-    }
-    [[nodiscard]] bool is_tcp() const {
-        boost::system::error_code ignored;
-        return socket_.local_endpoint(ignored).protocol().family() != AF_UNIX;
     }
 
     net::steady_timer pause_;
     byte_stream::socket_type& socket_;
     std::stop_source left_;
-    bool is_probed_ = false;
 };
 
 } // namespace

@@ -10,6 +10,7 @@
 #include "json/writer.hpp"
 #include "node/import/record_key.hpp"
 #include "node/import/record_source.hpp"
+#include "node/import/type_changes.hpp"
 
 #include <algorithm>
 #include <set>
@@ -173,6 +174,17 @@ bool is_fault_of_line(errc code) {
            code == errc::incompatible;
 }
 
+std::vector<std::string> notes_on_types(replica& into, const import_batch& batch,
+                                        const std::vector<record>& records) {
+    type_changes found;
+    for (const record& one : records) {
+        if (!one.is_object && !found.has_enough())
+            found.add_imported(batch.prefix + one.key, one.fields);
+    }
+    (void)into.read([&](const keyspace& state) { found.add_stored(state, batch.prefix); });
+    return found.notes();
+}
+
 bool by_line(const import_outcome::refused_line& a, const import_outcome::refused_line& b) {
     return a.line < b.line;
 }
@@ -201,6 +213,7 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
     }
 
     out.keys_repeated = keys.keys_repeated();
+    out.notes = notes_on_types(into, batch, records);
 
     // [first, end) is tried as one transaction; `at` is where it was refused.
     std::size_t end = records.size();
@@ -277,7 +290,7 @@ result<import_outcome> import_text(replica& into, import_batch batch, const reco
     for (auto& one : all->refused) out.refuse({one.line, std::move(one.why), {}});
     std::stable_sort(out.refused.begin(), out.refused.end(), by_line);
     out.text_columns = source->text_columns();
-    out.notes = source->notes();
+    std::ranges::copy(source->notes(), std::back_inserter(out.notes));
     return out;
 }
 

@@ -153,7 +153,7 @@ redis_scan redis_scan::of(redis_call& c, std::size_t cursor_at) {
     auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
     if (!digits.empty() && (read.ec != std::errc() || read.ptr != digits.data() + digits.size()))
         refuse("invalid cursor");
-    redis_scan out{c.hub.cursor(number)};
+    redis_scan out{c.hub.use_cursor(number)};
     // For HSCAN, SSCAN and ZSCAN, Redis checks the options only if the key exists.
     if (cursor_at == 2 && c.db().find(c.key(1)) == nullptr) return out;
     if (number != 0 && !out.after) {

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "node/redis/arguments.hpp"
+#include "node/redis/call.hpp"
 #include "node/redis/key_events.hpp"
 #include "replica/api/options.hpp"
 
@@ -12,7 +13,7 @@ namespace weft {
 redis_hub::redis_hub(replica& of, redis_settings options, threads where, std::uint64_t seed)
     : node(of), settings(std::move(options)), post_to(std::move(where)),
       channels(node, post_to.own, post_to.later), random_(seed) {
-    first_cursor_ = 1 + random_.below(std::uint64_t{1} << 50U);
+    next_cursor_ = 1 + random_.below(std::uint64_t{1} << 50U);
 }
 
 // ---- areas
@@ -145,19 +146,39 @@ void redis_hub::follow(int database) {
 // In the thread of the replica's callbacks.
 void redis_hub::notify_change(int database, const change_event& change) {
     std::string letters = event_letters();
-    std::string place = "@" + std::to_string(database) + "__:";
     // Only the changed keys are known, and not what was done to them.
     if (change.first.counter == 0 && !change.expired)
         return channels.close_subscribers_soon("__key");
     for (const auto& [name, what, group] : key_events_of(change)) {
-        if (!wants_event(letters, group)) continue;
         std::string store;
-        std::string key(unescaped(name, store));
-        if (wants_event(letters, 'K'))
-            channels.deliver_soon(std::string("__keyspace").append(place).append(key),
-                                  std::string(what));
-        if (wants_event(letters, 'E'))
-            channels.deliver_soon(std::string("__keyevent").append(place).append(what), key);
+        if (wants_event(letters, group)) notify(database, letters, what, unescaped(name, store));
+    }
+}
+
+void redis_hub::notify(int database, std::string_view letters, std::string_view what,
+                       std::string_view key) {
+    std::string place = "@" + std::to_string(database) + "__:";
+    if (wants_event(letters, 'K'))
+        channels.deliver_soon(std::string("__keyspace").append(place).append(key),
+                              std::string(what));
+    if (wants_event(letters, 'E'))
+        channels.deliver_soon(std::string("__keyevent").append(place).append(what),
+                              std::string(key));
+}
+
+void redis_hub::notify_misses(redis_call& of) {
+    const redis_command& command = of.command;
+    if (!command.is(redis_command::reads) || command.is(redis_command::writes) ||
+        command.first_key == 0)
+        return;
+    std::string letters = event_letters();
+    if (!wants_event(letters, 'm')) return;
+    int last =
+        command.last_key < 0 ? static_cast<int>(of.size()) + command.last_key : command.last_key;
+    for (int at = command.first_key; at <= last; at += command.key_step) {
+        auto place = static_cast<std::size_t>(at);
+        if (of.db().find(of.key(place)) == nullptr)
+            notify(of.client.database, letters, "keymiss", of.args[place]);
     }
 }
 
@@ -192,18 +213,23 @@ void redis_hub::after_commands(bool succeeded) {
 
 std::uint64_t redis_hub::new_cursor(value behind) {
     std::lock_guard hold(mutex_);
-    if (cursors_.size() == redis_bounds::cursors_max) {
-        cursors_.pop_front();
-        ++first_cursor_;
-    }
-    cursors_.push_back(std::move(behind));
-    return first_cursor_ + cursors_.size() - 1;
+    if (cursors_.size() == redis_bounds::cursors_max) cursors_.erase(cursors_.begin());
+    cursors_.emplace(next_cursor_, std::move(behind));
+    return next_cursor_++;
 }
 
-std::optional<value> redis_hub::cursor(std::uint64_t number) const {
+std::optional<value> redis_hub::use_cursor(std::uint64_t number) {
     std::lock_guard hold(mutex_);
-    if (number < first_cursor_ || number - first_cursor_ >= cursors_.size()) return std::nullopt;
-    return cursors_[number - first_cursor_];
+    if (auto fresh = cursors_.extract(number)) {
+        if (used_order_.size() == redis_bounds::cursors_max) {
+            used_cursors_.erase(used_order_.front());
+            used_order_.pop_front();
+        }
+        used_order_.push_back(number);
+        used_cursors_.insert(std::move(fresh));
+    }
+    auto found = used_cursors_.find(number);
+    return found == used_cursors_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::uint64_t redis_hub::chance() {

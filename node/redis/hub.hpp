@@ -14,6 +14,8 @@
 
 namespace weft {
 
+struct redis_call;
+
 // What all clients of a Redis server share. It knows no sockets.
 //
 //   threads  the server's own, but for functions that say otherwise
@@ -60,6 +62,8 @@ public:
     [[nodiscard]] std::string event_letters() const;
     void set_event_letters(std::string letters);
     [[nodiscard]] bool notifies_events() const { return notifies_events_; }
+    // Sends `keymiss` for each key that a command has read, and not found.
+    void notify_misses(redis_call& of);
     // If the channel or pattern is one of keyspace events, its database is followed from now on.
     void note_subscription(std::string_view name);
     // Subscribers at other members get the message after the writes that came before it here.
@@ -74,7 +78,7 @@ public:
 
     // These three may be called from any thread. A cursor of SCAN stands for the last name that was answered.
     [[nodiscard]] std::uint64_t new_cursor(value behind);
-    [[nodiscard]] std::optional<value> cursor(std::uint64_t number) const;
+    [[nodiscard]] std::optional<value> use_cursor(std::uint64_t number);
     [[nodiscard]] std::uint64_t chance();
 
 private:
@@ -87,12 +91,16 @@ private:
         std::optional<scoped_subscription> events;
     };
     void follow(int database);
+    void notify(int database, std::string_view letters, std::string_view what,
+                std::string_view key);
     void notify_change(int database, const change_event& change);
 
-    mutable std::mutex mutex_; // guards the next four
+    mutable std::mutex mutex_; // guards the next six
     std::string event_letters_;
-    std::deque<value> cursors_;
-    std::uint64_t first_cursor_ = 0;
+    std::map<std::uint64_t, value> cursors_;      // not used yet
+    std::map<std::uint64_t, value> used_cursors_; // for clients that ask again
+    std::deque<std::uint64_t> used_order_;
+    std::uint64_t next_cursor_ = 0;
     random_generator random_;
 
     bool notifies_events_ = false;

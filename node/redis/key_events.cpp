@@ -3,6 +3,7 @@
 #include "node/redis/reply_writer.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
@@ -40,7 +41,11 @@ redis_key_event event_of(const object_change& one, const change_event& change) {
 // One command may be several operations. An operation that only clears the place for a write gives no event.
 std::vector<redis_key_event> key_events_of(const change_event& change) {
     std::vector<redis_key_event> out;
+    std::set<std::string_view> removed;
+    std::set<std::string_view> fresh; // keys whose `new` is still to be sent
     for (const object_change& one : change.objects) {
+        if (one.key_went) removed.insert(one.key);
+        if (one.key_came && !removed.contains(one.key)) fresh.insert(one.key);
         redis_key_event next = event_of(one, change);
         if (next.what.empty()) continue;
         auto last_is = [&](std::string_view what) {
@@ -51,6 +56,7 @@ std::vector<redis_key_event> key_events_of(const change_event& change) {
         if (next.what == "del" && (last_is("hdel") || last_is("zrem") || last_is("persist")))
             out.pop_back();
         if (writes && (last_is("del") || last_is("persist"))) out.pop_back();
+        if (writes && fresh.erase(one.key) > 0) out.push_back({one.key, "new", 'n'});
         bool is_one_operation =
             next.what == "incrby" || (next.what == "set" && one.what == "write");
         if (is_one_operation || !last_is(next.what)) out.push_back(next);

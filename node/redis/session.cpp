@@ -192,6 +192,7 @@ void redis_session::perform(const request& one, const redis_databases& with, boo
     if (may_move_aside) bounded->size_at_once_max = from + redis_bounds::read_bytes_at_once;
     try {
         one.command->run(call);
+        if (hub_.notifies_events()) hub_.notify_misses(call);
     } catch (const redis_error& why) {
         client.out.bytes.resize(from);
         client.out.error(why.text);

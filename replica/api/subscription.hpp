@@ -35,6 +35,10 @@ struct object_change {
     // For insert and erase: the edits as readers see them, so that a view of the text or list can follow.
     // Nothing if the change is read from the log; then `now` is the whole text or list.
     std::optional<std::vector<shown_change>> shown = {};
+    // The key held nothing before this operation, or holds nothing after it. Both are false if the change
+    // is read from the log.
+    bool key_came = false;
+    bool key_went = false;
 };
 
 struct operation;
@@ -66,6 +70,10 @@ public:
     void read_now(const state_view& state) const;
     // Sets `shown` of the entry with that index.
     void show(std::size_t which, const std::optional<std::vector<shown_change>>& what) const;
+    // Sets `key_came` or `key_went` of the entry with that index.
+    void note_key(std::size_t which, bool came) const {
+        (came ? (*all_)[which].key_came : (*all_)[which].key_went) = true;
+    }
 
 private:
     std::shared_ptr<std::vector<object_change>> all_ =

@@ -168,6 +168,7 @@ result<void> history::apply_own(const operation& op) {
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);
     contested found = own_.apply(op, state_, applied_);
+    own_.note_key(at, found);
     subscribers_.following().note(op, found.came_or_went);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
@@ -185,6 +186,7 @@ void history::apply_pending(bool at_end) {
         [this](const operation& op, dot at, hlc stamp, contested where) {
             reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
             subscribers_.following().note(op, where.came_or_went);
+            own_.note_key(at, where);
             arbiter_.note(state_, op, at, stamp, where);
         },
         [this](hlc stamp) {
@@ -362,6 +364,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             contested where = left.take(at, change.stamp, seen, nullptr);
             if (notified && (op.what == action::insert || op.what == action::erase))
                 notified->show(entry, state_.shown());
+            if (notified && where.key_came_or_went()) notified->note_key(entry, where.came);
             entry += op.moment > 0 ? 2 : 1;
             subscribers_.following().note(op, where.came_or_went);
             arbiter_.note(state_, op, at, change.stamp, where);

@@ -46,8 +46,14 @@ result<void> open_change::has_room() const {
                                       " operations and about 6 MiB; split it");
 }
 
+void open_change::list(const operation& op) {
+    if (list_.empty()) listed_at_.clear();
+    listed_at_.push_back(list_.size());
+    describe(op, list_);
+}
+
 void open_change::add_pending(operation&& op) {
-    if (lists_) describe(op, list_);
+    if (lists_) list(op);
     run_.add(op);
     takes_moment_ = op.what == action::write;
     pending_.add(std::move(op), run_);
@@ -79,7 +85,7 @@ void open_change::look_up_moment(const keyspace& state) {
 
 contested open_change::apply(const operation& op, keyspace& state, const version_vector& applied) {
     WEFT_CHECK(op.moment <= 0);
-    if (lists_) describe(op, list_);
+    if (lists_) list(op);
     run_.add(op);
     contested out = state.apply(op, {self_, next_counter_++}, stamp_, applied, &undo_);
     if (lists_ && (op.what == action::insert || op.what == action::erase))

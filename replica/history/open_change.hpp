@@ -66,6 +66,12 @@ public:
     // Whether the change may end while its operations are pending: none was applied, nobody is told of them,
     // and they are few.
     [[nodiscard]] bool may_end_pending() const;
+    // Notes in the list what an operation did to its key.
+    void note_key(dot at, const contested& where) {
+        if (list_.empty() || at.counter < first_ || !where.key_came_or_went()) return;
+        object_change& entry = list_[listed_at_[at.counter - first_]];
+        (where.came ? entry.key_came : entry.key_went) = true;
+    }
     // Ends the change, and returns its list for subscribers. Nothing may be pending, unless
     // may_end_pending().
     [[nodiscard]] std::vector<object_change> end(keyspace& state);
@@ -86,6 +92,7 @@ public:
     void check_invariants(std::uint64_t sealed) const;
 
 private:
+    void list(const operation& op);
     void look_up_moment(const keyspace& state);
 
     replica_id self_{};
@@ -105,6 +112,7 @@ private:
     bool owes_moment_ = false;
     undo_log undo_;
     bool lists_ = false;
+    std::vector<std::size_t> listed_at_; // of each operation, in the list
     std::vector<object_change> list_;
 };
 

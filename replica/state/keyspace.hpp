@@ -35,7 +35,12 @@ struct contested {
 
     bool flipped = false;      // the objects of its key were hidden, or are shown again
     bool came_or_went = false; // an object of the key came or went; that alone is no conflict
+    bool came = false;         // with either: it came, or is shown again
 
+    // Whether readers saw no object of the key before, or see none now.
+    [[nodiscard]] bool key_came_or_went() const {
+        return flipped || (came_or_went && (names & 1U) == 0);
+    }
     explicit operator bool() const { return object || names != 0 || flipped; }
 };
 

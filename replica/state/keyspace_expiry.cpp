@@ -86,6 +86,7 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
                               (!stays_covered && outlives(root_, key, moments));
     };
     where.flipped = expiries_.change(root_, weight_, key, std::ref(change));
+    if (where.flipped) where.came = !is_hidden(key);
 }
 
 void keyspace::put_moments(std::string_view key, expiry_store moments) {

@@ -5,6 +5,7 @@ usage: tests/node/answers_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import random
 import socket
+import struct
 import subprocess
 import urllib.parse
 
@@ -47,6 +48,33 @@ class RedisBounds(Case):
             found += some
         self.assertEqual(found, [b"here"])
         self.assertIn("invalid cursor", self.a("scan", 12345))
+
+    def test_used_cursors_do_not_push_out_a_live_one(self):
+        self.a("mset", "a", 1, "b", 2)
+        self.a("sadd", "s", *range(2000))
+        live, _ = self.a("scan", 0, "count", 1)
+        cursors = [0] * 500
+        for _ in range(45):
+            cursors = [one[0] for one in self.a.client().all([["sscan", "s", at, "count", 1] for at in cursors])]
+        self.assertEqual([self.a("scan", live) for _ in range(2)], [[b"0", [b"b", b"s"]]] * 2)
+
+    def test_new_and_missed_keys_are_events(self):
+        b = Door(self, "b", "--join", self.a.url)
+        ears = [one.client() for one in (self.a, b)]
+        for ear in ears:
+            eventually("the area is here", lambda ear=ear: ear("dbsize") == 0)
+            ear("config", "set", "notify-keyspace-events", "Enm")
+            ear("psubscribe", "__keyevent@0__:*")
+        for command in ("set a 1", "set a 2", "incr b", "incr b", "hset c f 1 g 2", "hset c h 1", "set c 1", "del a",
+                        "sadd a 1 2", "zadd d 1 m", "set e 1 px 1"):
+            self.a(*command.split())
+        eventually("e has expired", lambda: self.a("dbsize") == 4)
+        self.a("set", "e", 2)
+        for ear in ears:
+            self.assertEqual([ear.answer()[2:] for _ in range(7)],
+                             [[b"__keyevent@0__:new", key.encode()] for key in "abcadee"])
+        self.a("mget", "b", "none")
+        self.assertEqual(ears[0].answer()[2:], [b"__keyevent@0__:keymiss", b"none"])
 
     def test_watch_aborts_only_for_a_change(self):
         other = self.a.client()
@@ -233,8 +261,10 @@ class Words(Case):
 
         counting = b"with recursive up(v) as (select 1 union all select v + 1 from up %s) select count(*) from up"
         for _ in range(30):
-            ask(counting % b"").close()
+            with ask(counting % b"") as leaving:  # with a reset
+                leaving.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         with ask(counting % b"limit 2000000") as client, client.makefile("rb") as answer:
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_OOBINLINE, 1)  # proxies pass no urgent byte
             client.shutdown(socket.SHUT_WR)
             self.assertRegex(answer.read(), rb"(?s)^HTTP/1.1 200 .*2000000")
 
@@ -250,6 +280,24 @@ class Words(Case):
                 self.assertIn(note, told.err)
                 rows = json.loads(self.a.do("sql", "--json", f"select v from t{at}"))["rows"]
                 self.assertEqual([row[0] for row in rows], values)
+
+    def test_every_letter_is_like_its_other_case(self):
+        letters = ("with recursive up(v) as (select 128 union all select v + 1 from up where v < 12000) "
+                   "select count(*) n from (select char(v) c from up) where not "
+                   "(c like upper(c) and c like lower(c) and upper(c) like c and lower(c) like c)")
+        self.assertEqual(self.a.do("sql", "--csv", letters), "n\n0")
+        self.a.do("import", "-", "--prefix", "city:", stdin="id,n\nİzmir,1\nJena,2\n".encode())
+        for test in ("id like 'izmir'", "key like 'city:iz%'"):
+            self.assertEqual(self.a.do("sql", "--csv", f"select n from city where {test}"), "n\n1")
+
+    def test_an_import_names_a_type_that_differs_from_the_stored_one(self):
+        def notes(text, *options):
+            return self.a.weft("import", "-", "--prefix", "c:", *options, stdin=text.encode()).err
+
+        notes("id,zip,n\n1,01067,1\n2,10115,2\n3,20095,3\n")
+        self.assertEqual(notes("id,zip,n\n4,10115,1.5\n", "--types", "text", "--numbers", "id,n"), "")
+        self.assertIn("'zip' has numbers here, and text in", notes("id,zip,n\n5,10115,1\n"))
+        self.assertIn("'n' has text here, and numbers in", notes('{"id":1,"n":"7"}\n'))
 
     def test_a_column_has_one_type(self):
         table = ("id,zip,price\n1,00501,10\n2,10001,#DIV/0!\n\ufeffid,zip,price\n3,60601,30\nTotal,,40\n")
