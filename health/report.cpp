@@ -92,10 +92,13 @@ health_finding log_of(const replica_status& status) {
 
 health_finding state_of(const replica_status& status) {
     if (status.awaits_state) {
-        return {
-            "state",      health_level::fail,
-            true,         "this replica started empty, and the state of its peers is not here yet",
-            std::nullopt, ""};
+        std::string text = "this replica started empty, and the state of its peers is not here yet";
+        if (!status.areas.partial && status.join_warnings.empty() &&
+            std::ranges::all_of(status.peers,
+                                [](const peer_status& one) { return one.name.empty(); }))
+            text +=
+                ". If this is the first member of a new cluster, start it once with --new-cluster";
+        return {"state", health_level::fail, true, text, std::nullopt, ""};
     }
     return {"state",
             health_level::pass,
@@ -258,6 +261,11 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     const replica_status& status = now.status;
     std::vector<health_finding> out{disk_of(now), log_of(status), memory_of(status),
                                     state_of(status)};
+    std::string of_joining;
+    for (const std::string& one : status.join_warnings)
+        of_joining += (of_joining.empty() ? "" : "; ") + one;
+    if (!of_joining.empty())
+        out.push_back({"join", health_level::warn, false, of_joining, std::nullopt, ""});
     if (status.areas.held > 0) out.push_back(areas_of(status.areas));
     if (status.expired_objects + status.areas.expired_objects > 0) out.push_back(expiry_of(status));
     if (std::uint64_t listed = status.areas.void_changes; listed > 0) {

@@ -281,7 +281,7 @@ replica_identity core::identity() const {
                          .removed = links.membership.knows_removal()};
     for (const snapshot_info& s : kept.snapshots()) out.snapshots.push_back(s.at);
     for (const peer_entry& p : links.peers) {
-        if (p.configured && p.met) out.met.push_back(p.url);
+        if ((p.configured || p.joins) && p.met) out.met.push_back(p.url);
     }
     return out;
 }

@@ -106,6 +106,7 @@ replica_sources = files(
   'links/holders.cpp',
   'links/inbox.cpp',
   'links/interests.cpp',
+  'links/join_addresses.cpp',
   'links/lag_history.cpp',
   'links/lags.cpp',
   'links/old_members.cpp',

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/links/join_addresses.hpp"
 #include "topology/cost.hpp"
 
 #include <algorithm>
@@ -55,6 +56,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         const session& s = links.sessions.at(*p.session);
         peer.other_rules =
             s.open && s.greeting.rules_version != data.arbiter.conflicts().rules().version();
+        if (s.greeting.by_join) peer.url = s.url;
         peer.rtt_us = s.beats.rtt_us;
         peer.silent_ms = now.ms_since(s.last_heard);
         auto packed = static_cast<double>(s.flow.sent_bytes + s.flow.taken_bytes);
@@ -190,9 +192,13 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.older_members = basics.formats.unable_to_read(types_level);
     out.indexes = data.indexes.status();
     out.presence = presence_of(basics, links);
+    out.join_warnings =
+        join_warnings(links.peers, links.membership, basics.options, out.awaits_state);
     for (const peer_entry& p : links.peers) {
         // Merged into a configured entry, or an address to join by that is not needed now.
-        if (p.name.empty() && !p.configured && !(p.joins && p.dialing.dials)) continue;
+        bool is_awaited = p.joins && p.dialing.dials && !p.dialing.is_patient &&
+                          !p.dialing.led_here && (p.last_error || !p.met);
+        if (p.name.empty() && !p.configured && !is_awaited) continue;
         if (p.listed && !p.plan.should_link && !p.session) continue; // linked through others
         if (!out.area.empty() && !p.session && !p.blocked)
             continue; // a channel is there only when needed

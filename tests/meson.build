@@ -40,7 +40,7 @@ foreach part : ['node', 'identity', 'bounds', 'conflicts', 'members', 'released'
               'archive', 'primary', 'import', 'watch', 'export', 'access', 'bundle', 'service', 'page',
               'text', 'terminal', 'http', 'users', 'memory', 'commands', 'values', 'areas', 'area_archive',
               'presence', 'sql', 'redis', 'redis_answers', 'redis_clients', 'together', 'guarantees',
-              'answers', 'lines', 'drill', 'transports']
+              'answers', 'lines', 'drill', 'transports', 'machines']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: 'node')

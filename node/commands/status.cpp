@@ -289,6 +289,8 @@ std::string verdict_of(const json::object& status,
         behind += !is_unreachable(peer) && !has_all && peer.at("lag") != "normal" ? 1 : 0;
     }
     std::string out;
+    if (std::ranges::any_of(lines, [](const auto& one) { return one.first == "awaits"; }))
+        out += ", the state is not here yet";
     if (warnings > 0) out += ", " + counted(warnings, "warning");
     if (away > 0) out += ", " + counted(away, "peer") + " away or blocked";
     if (behind > 0) out += ", " + counted(behind, "peer") + " far behind";
@@ -316,6 +318,9 @@ void print_status(const json::object& status) {
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
                                     bytes_of(status.at("state_bytes_max")));
     add_memory(status, lines);
+    if (const json::value* all = status.if_contains("join_warnings")) { // an older node has none
+        for (const json::value& one : all->as_array()) lines.emplace_back("WARNING", plain(one));
+    }
     if (const json::value* indexes = status.if_contains("indexes")) { // an older node has none
         for (const json::value& one : indexes->as_array()) {
             lines.emplace_back("index",

@@ -251,6 +251,7 @@ json::object json_of(const replica_status& status) {
         {"sync", to_string(status.sync)},
         {"writers_waiting", status.writers_waiting},
         {"awaits_state", status.awaits_state},
+        {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},
         {"disk_full", status.disk_full},
         {"clock_ahead", status.clock_ahead},
         {"clocks_ahead", std::move(clocks)},

@@ -346,6 +346,9 @@ struct replica_status {
     std::uint64_t memory_bytes_max = 0;
     // By the names of the linked peers. Only in the status of the common area, and not inside a transaction.
     std::vector<link_progress> links = {};
+    // For people: an address of replica_options::join has never answered, or leads to another cluster; or
+    // this member has not joined yet.
+    std::vector<std::string> join_warnings = {};
 };
 
 } // namespace weft

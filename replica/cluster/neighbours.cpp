@@ -1,6 +1,7 @@
 #include "replica/cluster/neighbours.hpp"
 
 #include "base/limits.hpp"
+#include "replica/links/join_addresses.hpp"
 #include "topology/link_graph.hpp"
 
 #include <algorithm>
@@ -185,7 +186,7 @@ peer_entry* neighbours::entry_for(const member& listed) {
     };
     peer_entry* found = first([&](const peer_entry& p) { return p.name == listed.name; });
     peer_entry* given = first([&](const peer_entry& p) {
-        return !listed.url.empty() && p.url == listed.url &&
+        return !listed.url.empty() && p.url == listed.url && !p.joins &&
                (p.name.empty() || (p.given && !peers_.is_of_other_member(p, listed.name)));
     });
     if (found != nullptr && given != nullptr && found != given) { // it came by itself, too
@@ -222,7 +223,7 @@ void neighbours::enter_neighbours() {
 // Whether the peer is about to be a member: it joins at this replica, or this one at it.
 bool neighbours::joins(const peer_entry& p) const {
     const session* s = p.session ? sessions_.find(*p.session) : nullptr;
-    return s != nullptr && s->open && (p.joins || s->greeting.joins);
+    return s != nullptr && s->open && (s->greeting.by_join || s->greeting.joins);
 }
 
 // Members are counted by name; a peer that was given, and that the list does not have, by its URL.
@@ -277,12 +278,11 @@ void neighbours::find_links() {
     std::size_t many = std::max(unlinked, few) - few;
     std::size_t all = std::max(planned_.linked.size(), few) - few;
     for (peer_entry& p : peers_) {
+        if (p.joins) continue;
         bool was_wanted = p.plan.should_link;
         bool did_dial = p.dialing.dials;
         p.plan.should_link = p.listed && planned ? planned_.linked.contains(p.name) : p.configured;
-        // Addresses to join by are dialed only without any link: the list of members has better ones.
-        p.dialing.dials =
-            (p.plan.should_link && (p.plan.dialable || p.given)) || (p.joins && alone);
+        p.dialing.dials = p.plan.should_link && (p.plan.dialable || p.given);
         if (p.plan.calls_until != instant{})
             p.dialing.dials = p.plan.dialable && step_.now < p.plan.calls_until;
         if (!p.plan.should_link) p.plan.away = false;
@@ -295,10 +295,10 @@ void neighbours::find_links() {
         }
         if (was_wanted && !p.plan.should_link)
             p.plan.leave_at = step_.now.after_ms(needless_link_ms);
-        bool used = !p.listed || p.plan.should_link || p.given || p.joins || p.paused ||
-                    p.dialing.connecting;
+        bool used = !p.listed || p.plan.should_link || p.given || p.paused || p.dialing.connecting;
         if (!used && !p.session) p = {};
     }
+    choose_join_addresses(peers_, membership_.listed(), alone, step_.now);
 }
 
 void neighbours::trust_again() {
@@ -322,7 +322,7 @@ void neighbours::leave_links() {
         bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
                            (!options_.is_partial() && is_listed_partial(options_.name));
         // Without any other link, an address to join by would be dialed again at once.
-        bool is_last = p.joins && std::ranges::none_of(sessions_, [&](const auto& e) {
+        bool is_last = s.greeting.by_join && std::ranges::none_of(sessions_, [&](const auto& e) {
                            return e.second.open && e.first != s.id;
                        });
         if (is_promoted || is_last) p.plan.leave_at = step_.now.after_ms(needless_link_ms);

@@ -131,7 +131,7 @@ void handshake::on_hello(session& s, const hello_message& hello) {
     hello_verdict verdict =
         judge_hello(hello, s,
                     {options_.cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
-                     history_.applied(), sessions_.is_named_peer(s)});
+                     history_.applied(), sessions_.is_named_peer(s) || is_cofounder(hello)});
     if (verdict.refused) return refuse(s, *verdict.refused);
     if (verdict.is_own && !options_.check_public(s.url))
         return refuse(s, {errc::unreachable, "the line echoes, or leads to this member itself"});
@@ -146,9 +146,46 @@ void handshake::on_hello(session& s, const hello_message& hello) {
     }
     old_members_.learn(s, hello);
     if (duplicates_.found(hello, sessions_.all(), step_.now)) return refuse_duplicate_ids(s, hello);
-    if (!settle_other_links(s, hello)) return;
+    if (!leave_join_address(s, hello) || !settle_other_links(s, hello)) return;
     greet(s);
     if (enter(s, hello)) open(s, hello);
+}
+
+// Members that start together may each begin a list, before a second link between them comes up.
+bool handshake::is_cofounder(const hello_message& hello) const {
+    auto known = peers_.named(hello.name);
+    return known && peers_[*known].is_cofounder && peers_[*known].id == hello.id;
+}
+
+// Of two empty full members that join each other, the one with the lower name begins the list.
+bool handshake::begins_list_for(const hello_message& hello) const {
+    if (!hello.joins || membership_.listed().exists) return false;
+    return options_.join.empty() || !hello.applied.empty() || !history_.applied().empty() ||
+           (hello.features & feature_full) == 0 || options_.name < hello.name;
+}
+
+// Takes a link from the address to join by at which it was dialed. False if `s` was closed as needless.
+bool handshake::leave_join_address(session& s, const hello_message& hello) {
+    peer_entry* address = sessions_.entry_of(s);
+    if (address == nullptr || !address->joins) return true;
+    std::optional<peer_id> member = peers_.named(hello.name);
+    bool is_linked = std::ranges::any_of(sessions_, [&](const auto& e) {
+        return e.second.open && e.second.greeting.nonce == hello.process_nonce;
+    });
+    bool is_unplanned = address->dialing.is_patient && membership_.is_listed() &&
+                        membership_.listed().find(hello.name) != nullptr &&
+                        !(member && peers_[*member].plan.should_link);
+    bool is_needless = is_linked || is_unplanned || (member && peers_[*member].paused);
+    address->last_error.reset();
+    address->dialing.connecting = false;
+    address->dialing.led_to = hello.name;
+    address->dialing.refusals = member ? peers_[*member].dialing.refusals : 0;
+    peers_.schedule_dial(*address, is_needless);
+    membership_.mark(stale::links);
+    s.greeting.by_join = true;
+    s.peer = is_needless ? std::nullopt : member;
+    if (is_needless) teardown_.drop(s.id, {errc::closed, "the link is not needed"}, false);
+    return !is_needless;
 }
 
 // Two live processes have one replica id: neither keeps a link.
@@ -212,9 +249,12 @@ void handshake::drop_second_url(session& s, const hello_message& hello, const se
         return refuse_second(s, "it leads to '" + hello.name + "', which is linked as " +
                                     other.url + " already; remove one of the two URLs");
     }
-    // The list has a URL for that member, so this URL is needed no more.
+    // The list has a URL for that member, so this one is dialed only when a link is missing.
     peer_entry& alias = *sessions_.entry_of(s);
-    alias.given = alias.joins = false;
+    alias.given = false;
+    alias.joins = alias.name.empty();
+    alias.dialing.led_to = hello.name;
+    if (alias.joins) alias.plan = {};
     membership_.mark(stale::count);
     membership_.mark(stale::links);
     teardown_.drop(s.id, {errc::closed, "it is linked as " + other.url}, false);
@@ -261,13 +301,14 @@ bool handshake::enter(session& s, const hello_message& hello) {
 void handshake::open(session& s, const hello_message& hello) {
     peer_entry& entry = peers_[*s.peer];
     entry.session = s.id;
-    if (s.dialed) entry.dialing.connecting = false;
+    if (s.dialed && !s.greeting.by_join) entry.dialing.connecting = false;
     if (s.dialed && s.url == entry.url) entry.dialing.misleads = false;
     entry.ever_open = true;
     entry.stopped = false;
     entry.dialing.failures = 0;
     peers_.note_away(entry, false);
-    if (hello.joins && !membership_.listed().exists) membership_.begin_list();
+    if (hello.joins && !membership_.listed().exists) entry.is_cofounder = true;
+    if (begins_list_for(hello)) membership_.begin_list();
     if (membership_.follows_list()) membership_.mark(stale::links);
     if (!entry.listed) membership_.mark(stale::count);
     entry.last_error.reset();
@@ -350,8 +391,17 @@ void handshake::leave_out(session& s) {
     if (dialed == nullptr) return;
     if (peers_.is_of_other_member(*dialed, options_.name))
         return peers_.mislead(*dialed, "this replica itself");
-    step_.report(severity::info, "peer.self",
-                 dialed->url + " leads to this replica itself: it counts as no other member");
+    if (!std::exchange(dialed->dialing.led_here, true))
+        step_.report(severity::info, "peer.self",
+                     dialed->url + " leads to this replica itself: it counts as no other member");
+    if (dialed->joins && std::ranges::count(options_.listen, dialed->url) == 0) {
+        // A load balancer may lead to another member next time.
+        dialed->dialing.connecting = false;
+        dialed->last_error.reset();
+        membership_.mark(stale::links);
+        peers_.schedule_dial(*dialed, true);
+        return;
+    }
     if (dialed->configured) durability_.of_members().remove_member(dialed->counted_as);
     *dialed = {};
     membership_.note_news();

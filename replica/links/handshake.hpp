@@ -62,6 +62,9 @@ private:
     [[nodiscard]] bool enter(session& s, const hello_message& hello);
     void open(session& s, const hello_message& hello);
     void leave_out(session& s);
+    [[nodiscard]] bool is_cofounder(const hello_message& hello) const;
+    [[nodiscard]] bool begins_list_for(const hello_message& hello) const;
+    [[nodiscard]] bool leave_join_address(session& s, const hello_message& hello);
     [[nodiscard]] bool leads_elsewhere(session& s, const hello_message& hello);
 
     const replica_options& options_;

@@ -52,12 +52,13 @@ hello_verdict judge_hello(const hello_message& hello, const session& s,
                                                 "'; check --cluster and the URL");
     }
     if (is_of_other_cluster(hello, here)) {
-        return refusal(errc::wrong_cluster,
-                       "'" + hello.name + "' is a member of another cluster (" +
-                           to_string(replica_id{hello.cluster_id}) + ", here is " +
-                           to_string(replica_id{here.cluster_id}) +
-                           "): check the URL. To move a member here, start it with --join and an "
-                           "empty directory");
+        return refusal(
+            errc::wrong_cluster,
+            "'" + hello.name + "' is a member of another cluster (" +
+                to_string(replica_id{hello.cluster_id}) + ", here is " +
+                to_string(replica_id{here.cluster_id}) +
+                "): check the URL. Each side may hold data that the other lacks: compare 'weft "
+                "status' at both, and see 'Two clusters do not mix' in docs/topologies.md");
     }
     if (hello.process_nonce == here.nonce) return {.is_own = true};
     if (hello.id == here.id)

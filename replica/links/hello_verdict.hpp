@@ -19,7 +19,7 @@ struct greeted_replica {
     replica_id id{};
     std::uint64_t nonce = 0; // of its process
     const version_vector& applied;
-    bool named_the_peer = false; // an operator gave the link's URL as a peer
+    bool named_the_peer = false; // an operator gave the link's URL as a peer, or it is a cofounder
 };
 
 struct hello_verdict {

@@ -35,6 +35,11 @@ struct peer_dialing {
     std::uint32_t failures = 0; // to link with it, since the last open session
     std::uint32_t refusals = 0; // sessions in a row that it closed soon, and said why
     instant next_dial;
+
+    // Of an address to join by.
+    std::string led_to;      // the member that answered last
+    bool led_here = false;   // this replica itself has answered there
+    bool is_patient = false; // no link is known to depend on it, so the pauses grow longer
 };
 
 // What went over all links with a peer.
@@ -94,15 +99,16 @@ struct peer_entry {
     std::string name; // learned from its Hello
     replica_id id{};
     bool given = false;      // an operator or the application named this URL as a peer
-    bool joins = false;      // an address to join by
+    bool joins = false;      // an address to join by, and no member: join_addresses.hpp
     bool listed = false;     // the list of members names it
     bool configured = false; // it counts as a member: it is `given` or `listed`
     std::string counted_as;  // its name in durability::of_members; empty if it is no member
     bool paused = false;
     bool ever_open = false;
-    bool met = false;                  // it said Hello once, perhaps to an earlier process
-    bool stopped = false;              // it said so before its last link ended
-    bool too_old = false;              // its release cannot read what is here
+    bool is_cofounder = false; // it was linked with this process when neither had a list of members
+    bool met = false;          // it said Hello once, perhaps to an earlier process
+    bool stopped = false;      // it said so before its last link ended
+    bool too_old = false;      // its release cannot read what is here
     std::optional<session_id> session; // the open one
     instant heard;                     // last, on a link that has ended
     std::optional<error> last_error;

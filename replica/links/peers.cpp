@@ -39,7 +39,8 @@ void peers::start(std::span<const std::string> met) {
 result<void> peers::give(const std::string& url, bool joins, instant now,
                          const used_by_link& uses) {
     if (!options_.check_public(url)) private_urls_.insert(url);
-    auto known = std::find_if(begin(), end(), [&](const peer_entry& p) { return p.url == url; });
+    auto known = std::find_if(
+        begin(), end(), [&](const peer_entry& p) { return p.url == url && (joins || !p.joins); });
     if (known != end() && (joins || known->given)) return {};
     if (known == end()) {
         auto free = free_entry(uses);
@@ -47,7 +48,7 @@ result<void> peers::give(const std::string& url, bool joins, instant now,
         known = begin() + static_cast<std::ptrdiff_t>(*free);
         known->url = url;
     }
-    known->joins = known->joins || joins;
+    known->joins = joins;
     known->dialing.dials = true;
     known->dialing.next_dial = now;
     if (joins) return {};
@@ -116,8 +117,13 @@ void peers::meet(peer_entry& entry, const hello_message& hello) {
 
 void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     entry.dialing.failures = after_failure ? entry.dialing.failures + 1 : 0;
-    std::uint64_t ceiling = std::min<std::uint64_t>(
-        limits::backoff_ms_max, std::uint64_t{limits::backoff_ms_min} << std::min<std::uint32_t>(
+    constexpr std::uint64_t patient_ms_max = 600'000;
+    // Health warns of an address that has not answered, so its answer has to be noticed soon.
+    bool is_patient =
+        entry.dialing.is_patient && (entry.met || entry.dialing.led_here) && !entry.last_error;
+    std::uint64_t ceiling =
+        std::min<std::uint64_t>(is_patient ? patient_ms_max : limits::backoff_ms_max,
+                                std::uint64_t{limits::backoff_ms_min} << std::min<std::uint32_t>(
                                     std::max(entry.dialing.failures, entry.dialing.refusals), 16));
     // Full jitter above the smallest delay, so that peers of a lost hub do not come back at once.
     constexpr std::int64_t removal_ms = 60'000;
@@ -154,6 +160,7 @@ void peers::mislead(peer_entry& p, const std::string& where) {
 }
 
 void peers::note_away(peer_entry& entry, bool away) {
+    if (entry.joins) return;
     if (!away) { // see neighbours::trust_again
         unsigned doubled = std::min(entry.plan.losses, probations_max);
         entry.plan.trusted_at = step_.now.after_ms(doubled < 2 ? 0 : probation_ms << (doubled - 2));
@@ -167,7 +174,8 @@ void peers::check_initial_sync() {
     initial_sync::dialed_peers dialed;
     bool met_one = std::any_of(begin(), end(), [](auto& p) { return p.ever_open; });
     for (const peer_entry& p : *this) { // also a paused one, which may have something
-        if (!p.dialing.dials) continue;
+        if (!p.dialing.dials || p.dialing.led_here) continue;
+        if (p.joins && met_one && (p.met || !history_.applied().empty())) continue;
         dialed.all_linked = dialed.all_linked && p.session;
         dialed.unanswered =
             dialed.unanswered || !met_one || (!p.session && !p.paused && !p.was_tried());
@@ -181,7 +189,8 @@ bool peers::state_comes() const {
     return initial_sync_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
                bool nobody =
                    p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;
-               return p.dialing.dials && (p.session || !nobody);
+               return (p.session && !p.counted_as.empty()) ||
+                      (p.dialing.dials && !p.dialing.led_here && !nobody);
            });
 }
 
@@ -189,12 +198,19 @@ bool peers::state_comes() const {
 
 result<peer_id> peers::find(std::string_view name_url_or_id) const {
     std::string known;
+    std::optional<peer_id> address; // to join by
     for (const peer_entry& p : *this) {
         if (p.url.empty()) continue; // merged into another
         bool same = (!p.name.empty() && p.name == name_url_or_id) || p.url == name_url_or_id ||
                     (p.id != replica_id{} && to_string(p.id) == name_url_or_id);
-        if (same) return id_of(p);
+        if (same && !p.joins) return id_of(p);
+        if (same) address = id_of(p);
+        if (p.joins && p.met) continue;
         known += (known.empty() ? "" : ", ") + p.shown_name();
+    }
+    if (address) {
+        const std::string& member = (*this)[*address].dialing.led_to;
+        return member.empty() ? *address : named(member).value_or(*address);
     }
     return fail(errc::not_found, "no peer '" + std::string(name_url_or_id) +
                                      "'; known: " + (known.empty() ? "none" : known));

@@ -25,6 +25,7 @@ struct session_greeting {
     // The Hello of a removed member, until the member has told its own list of removals.
     std::optional<hello_message> held;
     bool sent_removals = false;
+    bool by_join = false; // it was dialed at an address to join by
 
     // What the peer said.
     std::uint64_t nonce = 0;

@@ -68,7 +68,8 @@ void session_teardown::forget(session_id id, const error& why) {
             entry->plan.losses = stood ? 1 : entry->plan.losses + 1;
             bool joined = !entry->configured && !entry->counted_as.empty();
             if (joined) membership_.mark(stale::count);
-            if (entry->listed || joined) membership_.mark(stale::links);
+            if (entry->listed || joined || membership_.follows_list())
+                membership_.mark(stale::links);
         }
         if (was_the_session && gone.lag.probing) entry->lag.lacks_since = gone.lag.probe_at;
         if (gone.blocked) entry->blocked = gone.blocked;

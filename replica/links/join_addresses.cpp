@@ -1,0 +1,71 @@
+#include "replica/links/join_addresses.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+bool is_of_wrong_cluster(const peer_entry& address) {
+    return address.last_error && address.last_error->code == errc::wrong_cluster;
+}
+
+// Whether a member that this replica does not know may be there.
+bool is_unexplored(const peer_entry& address, const catalogue& listed) {
+    auto has_it = [&](const listed_member& one) { return one.what.url == address.url; };
+    if (std::ranges::any_of(listed.members, has_it)) return false;
+    return (!address.met && !address.dialing.led_here) || is_of_wrong_cluster(address);
+}
+
+} // namespace
+
+void choose_join_addresses(peer_table& all, const catalogue& listed, bool alone, instant now) {
+    auto is_missed = [](const peer_entry& p) {
+        return p.listed && p.plan.should_link && !p.session && !p.paused;
+    };
+    for (peer_entry& address : all) {
+        if (!address.joins) continue;
+        peer_dialing& how = address.dialing;
+        bool has_twin = std::ranges::any_of(all, [&](const peer_entry& p) {
+            return !p.joins && p.url == address.url && p.plan.calls_until == instant{} &&
+                   (p.dialing.dials || p.session || p.paused);
+        });
+        bool is_urgent = alone || std::ranges::any_of(all, [&](const peer_entry& p) {
+                             return is_missed(p) && p.name == how.led_to;
+                         });
+        bool may_help = std::ranges::any_of(all, [&](const peer_entry& p) {
+            return is_missed(p) && p.plan.dialable && p.plan.away;
+        });
+        how.dials = !has_twin && (is_urgent || may_help || is_unexplored(address, listed));
+        if (std::exchange(how.is_patient, !is_urgent) && is_urgent && how.failures > 0)
+            how.next_dial = now;
+    }
+}
+
+std::vector<std::string> join_warnings(const peer_table& all, const membership& members,
+                                       const replica_options& options, bool awaits_state) {
+    std::vector<std::string> out;
+    bool has_met = false;
+    for (const peer_entry& address : all) {
+        if (!address.joins) continue;
+        has_met = has_met || address.met;
+        if (!is_unexplored(address, members.listed())) continue;
+        std::string text = "the --join address " + address.url;
+        if (is_of_wrong_cluster(address)) {
+            text += " answers " + to_string(address.last_error.value_or(error{}));
+        } else {
+            text += " has never answered";
+            if (address.last_error) text += " (" + address.last_error->detail + ")";
+            text += ". A member there may have data that is missing here: start it, or take the "
+                    "address out";
+        }
+        out.push_back(std::move(text));
+    }
+    if (!out.empty() && !has_met && awaits_state && !options.is_partial())
+        out.back() +=
+            ". If this is the first member of a new cluster, start it once with --new-cluster";
+    if (out.empty() && has_met && !options.join.empty() && !members.knows_members())
+        out.emplace_back("this member has not joined yet: it waits for the list of members");
+    return out;
+}
+
+} // namespace weft

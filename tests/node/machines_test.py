@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""A node in a container, under limits, and on a machine that sleeps.
+
+usage: tests/node/machines_test.py PATH_TO_WEFT [unittest arguments]"""
+import pathlib
+import random
+import subprocess
+
+from program import WEFT, Case, Node, eventually, main
+from redis_wire import Door
+
+MIB = 1 << 20
+SANITIZED = any(mark in pathlib.Path(WEFT).read_bytes() for mark in (b"__asan_init", b"__tsan_init"))
+
+
+class Joining(Case):
+    def test_a_first_member_names_the_remedy_and_the_silent_address(self):
+        silent = f"unix:{self.place}/b.sock"
+        a = Node(self, "a", "--join", silent)
+        for command in ("status", "health"):
+            self.assertIn("--new-cluster", a.weft(command).out)
+        a.stop()
+        a.start("--new-cluster")
+        self.assertNotIn("all is well", a.do("status"))
+        self.assertIn(f"{silent} has never answered", a.do("health"))
+        Node(self, "b", listen=silent)
+        eventually("all is well", lambda: "all is well" in a.do("status"))
+
+
+class OtherMachine(Case):
+    def setUp(self):
+        super().setUp()
+        if SANITIZED:
+            self.skipTest("sanitizers replace the same functions, and take all addresses")
+        library = self.place / "shim.so"
+        source = pathlib.Path(__file__).with_name("machine_shim.c")
+        subprocess.run(["cc", "-shared", "-fPIC", source, "-o", library, "-ldl"], check=True)
+        self.under = ("env", f"LD_PRELOAD={library}", f"MACHINE={self.place}")
+
+    def limit_within(self, name, most="max", high="max", slab=0):
+        files = {"cgroup": "0::/", "memory.max": most, "memory.high": high, "memory.current": 900 * MIB,
+                 "memory.stat": f"slab_reclaimable {slab}"}
+        for file, content in files.items():
+            (self.place / file).write_text(f"{content}\n")
+        return Node(self, name, under=self.under).status()["memory_bytes_max"] // MIB
+
+    def test_the_states_get_what_a_cgroup_has_left(self):
+        self.assertEqual(self.limit_within("full", most=1000 * MIB), 34)
+        self.assertEqual(self.limit_within("high", most=9000 * MIB, high=1000 * MIB), 34)
+        self.assertEqual(self.limit_within("slab", most=1000 * MIB, slab=100 * MIB), 84)
+
+    def test_under_ulimit_writes_are_refused(self):
+        noise = random.Random(1).randbytes(100_000)
+        for name, limit in (("data", 256), ("as", 600)):
+            node = Door(self, name, under=("prlimit", f"--{name}={limit * MIB}"))
+            answers = (node("set", key, noise) for key in range(10_000))
+            self.assertIn("OOM", next(one for one in answers if one != "OK"))
+            node.do("snapshot")
+            self.assertEqual(node("get", 0), noise)
+
+    def test_keys_that_expired_in_a_sleep_are_removed(self):
+        node = Door(self, "a", under=self.under)
+        node("set", "cached", 1, "ex", 3600)
+        before = node.status()["memory_bytes"]
+        node("set", "large", "x" * 500_000, "ex", 3600)
+        (self.place / "slept").touch()
+        eventually("removed", lambda: node("dbsize") == 0 and node.status()["memory_bytes"] < before + 100_000)
+
+    def test_a_sleep_ends_the_life_of_a_presence_entry(self):
+        node = Node(self, "a", under=self.under)
+        node.do("presence put", "mood", "awake", "--expire", "1h")
+        self.assertIn("awake", node.do("presence"))
+        (self.place / "slept").touch()
+        eventually("it has expired", lambda: "awake" not in node.do("presence"))
+
+
+if __name__ == "__main__":
+    main()
