@@ -1,4 +1,5 @@
 #include "node/command_options.hpp"
+#include "node/line_words.hpp"
 #include "node/size_text.hpp"
 #include "replica/api/area_status.hpp"
 
@@ -162,6 +163,18 @@ void add_line_options(CLI::App& serve, replica_options& into) {
     serve
         .add_option("--proxy", into.proxy, "dial members through this HTTP proxy: http://HOST:PORT")
         ->type_name("URL");
+    auto add_choice = [&serve](const char* name, auto& to, const auto& words, const char* help) {
+        serve
+            .add_option_function<std::string>(
+                name, [&to, words](const std::string& word) { to = words.at(word); }, help)
+            ->check(CLI::IsMember(words).description(""))
+            ->type_name("KIND");
+    };
+    add_choice("--line", into.line, line_words(),
+               "metered: this node's links save bytes, in both directions; by default unmetered");
+    add_choice("--catch-up", into.catch_up, catch_up_words(),
+               "what this node gets when it is behind: log, every change; difference, only the "
+               "newest values; by default auto, a difference on metered links");
     auto read_rate = [](std::string& text) -> std::string {
         auto rate = read_rate_bytes_per_s(text);
         if (!rate) return "'" + text + "' is not " + std::string(expected_rate);

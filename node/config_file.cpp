@@ -1,6 +1,7 @@
 #include "node/config_file.hpp"
 
 #include "base/limits.hpp"
+#include "node/line_words.hpp"
 #include "node/toml_reader.hpp"
 #include "replica/api/area_status.hpp"
 
@@ -117,6 +118,18 @@ public:
             return {};
         };
     }
+    template <class Choice>
+    [[nodiscard]] auto one_of(const std::map<std::string, Choice>& words, Choice& into) const {
+        return [this, words, &into](const toml::node& there) -> result<void> {
+            std::string known;
+            for (const auto& [word, choice] : words)
+                known.append(known.empty() ? "\"" : " or \"").append(word) += '"';
+            auto found = words.find(there.value_exact<std::string>().value_or(""));
+            if (found == words.end()) return fail(at(there, "expected " + known));
+            into = found->second;
+            return {};
+        };
+    }
     // The table [dr].
     auto disaster(dr_settings& into) const {
         return [this, &into](const toml::node& there) {
@@ -211,6 +224,8 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"join", reader.texts(o.join)},
          {"hold", reader.areas(o.hold, true)},
          {"first", reader.areas(o.first, false)},
+         {"line", reader.one_of(line_words(), o.line)},
+         {"catch_up", reader.one_of(catch_up_words(), o.catch_up)},
          {"rate", reader.rate(o.rate_bytes_per_s)},
          {"proxy", reader.text(o.proxy)},
          {"advertise", reader.text(o.advertise)},

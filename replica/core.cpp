@@ -155,9 +155,10 @@ instant core::deadline() const {
                                          common->neighbours.due()});
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
-                     links.receiver.due(), links.watchdog.due(), links.claims.due(),
-                     links.expiry.due(), links.tombstone_collection.due(),
-                     links.presence_channel.due(), links.progress.deadline(), data.indexes.due(),
+                     links.receiver.due(), links.differences_in.due(), links.differences_out.due(),
+                     links.watchdog.due(), links.claims.due(), links.expiry.due(),
+                     links.tombstone_collection.due(), links.presence_channel.due(),
+                     links.progress.deadline(), data.indexes.due(),
                      basics.subscribers.following().due(), of_members});
 }
 

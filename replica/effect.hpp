@@ -17,6 +17,8 @@
 
 namespace weft {
 
+class sliced_work; // replica/difference/sliced_work.hpp
+
 // All that a replica can ask for. Effects are performed in order, and runs are in the log before they are
 // sent. An identity is stored while other effects go on; only effects that need it wait.
 
@@ -72,6 +74,14 @@ struct stage_state {
 };
 struct join_state { // all bytes are staged; answered with state_joined
     state_image mine;
+};
+struct join_difference { // as in transfer_store; answered with state_joined
+    std::shared_ptr<state_difference> found;
+    std::optional<state_image> newer;
+};
+// Steps it between the core's steps, without the lock, while its owner keeps it. Answered with `woken`.
+struct work_in_slices {
+    std::weak_ptr<sliced_work> work;
 };
 struct discard_staged {};
 struct note_mark { // where the replica stands at this moment
@@ -136,6 +146,6 @@ using effect =
                  verify_snapshot, set_aside_snapshot, find_log_cut, drop_log, read_state,
                  stage_state, join_state, discard_staged, note_mark, release_state, dial,
                  send_message, close_link, notify, notify_conflict, record_audit, answer,
-                 part_ready, compare_log, mend, report>;
+                 part_ready, compare_log, mend, join_difference, work_in_slices, report>;
 
 } // namespace weft

@@ -75,6 +75,8 @@ struct link_parts {
     weft::heartbeats heartbeats;
     weft::sender sender;
     weft::receiver receiver;
+    weft::differences_in differences_in;
+    weft::differences_out differences_out;
     state_exchange exchange;
     weft::watchdog watchdog;
     rights_claims claims;

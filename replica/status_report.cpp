@@ -162,6 +162,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         out.archive = data.marks.archived()->status;
         out.archive->waiting = data.history.lacked_by(data.marks.archived()->upto);
     }
+    out.transfer = links.differences_in.status();
     if (const auto& incoming = data.transfer.incoming()) {
         out.transfer = transfer_status{incoming->peer, incoming->at, incoming->staged,
                                        incoming->what.snapshot.size};

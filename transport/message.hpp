@@ -33,13 +33,17 @@ inline constexpr std::uint64_t feature_checks = 1;   // bit 0: Check and Digests
 inline constexpr std::uint64_t feature_election = 2; // bit 1: Raft
 inline constexpr std::uint64_t feature_bare_runs =
     4; // bit 2: frames that hold one run and nothing else
-inline constexpr std::uint64_t feature_consent = 8;    // bit 3: the bootstrap of an election
-inline constexpr std::uint64_t feature_address = 16;   // bit 4: Address
-inline constexpr std::uint64_t feature_areas = 32;     // bit 5: frames of areas
-inline constexpr std::uint64_t feature_full = 64;      // bit 6: it holds all areas
-inline constexpr std::uint64_t feature_presence = 128; // bit 7: Presence
-inline constexpr std::uint64_t feature_forks = 256;    // bit 8: Fork
-inline constexpr std::uint64_t feature_pieces = 512;   // bit 9: pieces
+inline constexpr std::uint64_t feature_consent = 8;         // bit 3: the bootstrap of an election
+inline constexpr std::uint64_t feature_address = 16;        // bit 4: Address
+inline constexpr std::uint64_t feature_areas = 32;          // bit 5: frames of areas
+inline constexpr std::uint64_t feature_full = 64;           // bit 6: it holds all areas
+inline constexpr std::uint64_t feature_presence = 128;      // bit 7: Presence
+inline constexpr std::uint64_t feature_forks = 256;         // bit 8: Fork
+inline constexpr std::uint64_t feature_pieces = 512;        // bit 9: pieces
+inline constexpr std::uint64_t feature_differences = 1'024; // bit 10: Difference
+inline constexpr std::uint64_t feature_metered = 2'048;     // bit 11: its line is metered
+inline constexpr std::uint64_t feature_wants_log = 4'096;   // bit 12: it wants every change
+inline constexpr std::uint64_t feature_wants_difference = 8'192; // bit 13: also on a free line
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -218,6 +222,18 @@ struct state_chunk {
     shared_bytes data;
 };
 
+// One step of a difference. wire.capnp says which step uses which field.
+struct difference_message {
+    // The first three are sent by the taker, the others by the giver.
+    enum class step : std::uint8_t { ask, done, declined, offer, part, too_large, lost };
+    step what{};
+    std::uint64_t number = 0;
+    std::uint32_t round = 0;
+    std::uint64_t offset = 0;
+    std::uint64_t size = 0;
+    shared_bytes data = {};
+};
+
 // A frame about an area that both sides hold: replica/areas/area_frame.hpp says what is in it.
 struct area_message {
     shared_bytes content;
@@ -280,7 +296,15 @@ using message =
     std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
                  notice_message, digests_message, check_message, state_request, state_chunk,
                  relay_message, removals_message, raft_message, address_message, area_message,
-                 presence_message, fork_message, unknown_message>;
+                 presence_message, fork_message, difference_message, unknown_message>;
+
+// Whether it carries changes or parts of a state.
+[[nodiscard]] inline bool carries_data(const message& what) {
+    const auto* step = std::get_if<difference_message>(&what);
+    return std::holds_alternative<runs_message>(what) ||
+           std::holds_alternative<state_chunk>(what) ||
+           (step != nullptr && step->what == difference_message::step::part);
+}
 
 // Encodes `what` as one frame body. `what` must be within base/limits.hpp. An unknown_message is only ever
 // sent as an answer. One run costs at most 39 bytes around it, and 1 byte if it is bare.

@@ -56,6 +56,7 @@ struct Message {
     address @15 :Address;
     presence @16 :Presence;
     fork @17 :Fork;
+    difference @18 :Difference;
   }
 }
 
@@ -120,6 +121,8 @@ struct Hello {
   # (docs/internals/protocol.md) and no
   # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
   # Bit 8: it knows Fork.  Bit 9: it knows the frames about pieces, which are no messages of this schema.
+  # Bit 10: it knows Difference.  Bit 11: its line is metered.  Bit 12: it takes no difference in place of
+  # the log.  Bit 13: it takes one also where no line is metered.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.
@@ -479,6 +482,26 @@ struct Presence {
 
   taken @2 :UInt64;
   # `sent` of the reader's newest frame that the sender took.  This returns credit.
+}
+
+struct Difference {
+  # docs/internals/protocol.md, "Differences".  Only a peer whose Hello has bit 10 of `features` gets this.
+
+  what @0 :UInt8;
+  # Of the taker: 0 asks the question `data`, and wants the answer from `offset` on; 1 needs the difference
+  # no more; 2 declines it, and wants the log.  Of the giver: 3 offers a difference, and sends no runs until
+  # it has ended; 4 has the bytes `data` of an answer of `size` bytes, from `offset` on; 5 says that it is
+  # too large; 6 says that it is not kept any more.
+
+  number @1 :UInt64;
+  # Names the difference, and salts its hashes.  Even if the taker began it, odd if it was offered.
+
+  round @2 :UInt32;
+  # Counts the questions, from 0.
+
+  offset @3 :UInt64;
+  size @4 :UInt64;
+  data @5 :Data;
 }
 
 struct Fork {

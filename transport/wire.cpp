@@ -316,6 +316,18 @@ message read(wire::Presence::Reader from, const shared_bytes& body, reading_rule
     return m;
 }
 
+message read(wire::Difference::Reader from, const shared_bytes& body, reading_rules& rules) {
+    using step = difference_message::step;
+    if (from.getWhat() > static_cast<std::uint8_t>(step::lost))
+        return unknown_message{static_cast<std::uint16_t>(wire::Message::DIFFERENCE), false};
+    difference_message m{step{from.getWhat()}, from.getNumber(), from.getRound(),
+                         from.getOffset(),     from.getSize(),   part_of(body, from.getData())};
+    if (m.what == step::part &&
+        (m.data.view.empty() || m.offset > m.size || m.data.view.size() > m.size - m.offset))
+        rules.broken("difference: bytes that are not in its answer");
+    return m;
+}
+
 message read(wire::Fork::Reader from, reading_rules& rules) {
     if (from.getWhat() > static_cast<std::uint8_t>(fork_message::step::void_runs))
         return unknown_message{static_cast<std::uint16_t>(wire::Message::FORK), false};
@@ -383,6 +395,7 @@ message read(wire::Message::Reader from, const shared_bytes& body, reading_rules
         case wire::Message::ADDRESS: return read(from.getAddress(), rules);
         case wire::Message::PRESENCE: return read(from.getPresence(), body, rules);
         case wire::Message::FORK: return read(from.getFork(), rules);
+        case wire::Message::DIFFERENCE: return read(from.getDifference(), body, rules);
         case wire::Message::RAFT: return read(from.getRaft(), rules);
         case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), rules);
         case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, rules);

@@ -69,6 +69,7 @@ std::size_t variable_words(const check_message& m) {
 std::size_t variable_words(const state_request&) { return 0; }
 std::size_t variable_words(const state_chunk& m) { return words_for(m.data.view.size()); }
 std::size_t variable_words(const presence_message& m) { return words_for(m.records.view.size()); }
+std::size_t variable_words(const difference_message& m) { return words_for(m.data.view.size()); }
 std::size_t variable_words(const fork_message& m) {
     return 3 + 2 * (m.verdicts.size() + m.stamps.size()) + 3 * m.points.size() +
            words_for(m.findings.size());
@@ -330,6 +331,16 @@ void write(wire::Message::Builder out, const presence_message& m) {
     if (!m.records.view.empty()) to.setRecords(data_of(m.records));
     to.setSent(m.sent);
     to.setTaken(m.taken);
+}
+
+void write(wire::Message::Builder out, const difference_message& m) {
+    auto to = out.initDifference();
+    to.setWhat(static_cast<std::uint8_t>(m.what));
+    to.setNumber(m.number);
+    to.setRound(m.round);
+    to.setOffset(m.offset);
+    to.setSize(m.size);
+    if (!m.data.view.empty()) to.setData(data_of(m.data));
 }
 
 void write(wire::Message::Builder out, const fork_message& m) {

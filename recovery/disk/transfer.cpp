@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/difference/difference_join.hpp"
 #include "replica/history/history.hpp"
 #include "replica/state/stamp_check.hpp"
 #include "replica/state/state_join.hpp"
@@ -63,6 +64,20 @@ public:
         go_on([this] { begin(); });
     }
 
+    void join_difference_later(std::shared_ptr<state_difference> found,
+                               std::optional<state_image> newer,
+                               std::function<void(result<joined_state>)> done) override {
+        WEFT_CHECK(!job_);
+        job_.emplace();
+        job_->mine = newer.value_or(found->mine);
+        job_->theirs = found->theirs;
+        job_->seen = found->theirs.header.vector();
+        job_->done = std::move(done);
+        if (!newer) job_->difference = std::move(found);
+        job_->stamps.emplace(job_->mine, job_->theirs);
+        go_on([this] { check_stamps(); });
+    }
+
     result<void> discard() override {
         if (!staged_) return {};
         file_.reset();
@@ -80,6 +95,8 @@ private:
         version_vector seen; // by them
         std::optional<stamp_check> stamps;
         std::unique_ptr<state_join> join;
+        std::shared_ptr<state_difference> difference;
+        std::unique_ptr<difference_join> short_join;
     };
 
     result<void> open() {
@@ -111,29 +128,11 @@ private:
 
     void load() {
         auto more = job_->source->next([this](image_part&& part) -> result<void> {
-            bool unseen = false;
-            part.fragment.for_each_dot([&](dot d) { unseen = unseen || !job_->seen.covers(d); });
-            if (unseen) {
-                return fail(errc::log_damaged,
-                            "the received state holds operations beyond its version vector");
-            }
-            job_->theirs.objects.load(part.path, part.type, std::move(part.fragment));
-            return {};
+            return load_received(job_->theirs.objects, job_->seen, std::move(part));
         });
         if (!more) return finish(fail(more.error()));
         if (*more) return go_on([this] { load(); });
-        const image_header& stated = job_->theirs.header;
-        const keyspace& objects = job_->theirs.objects;
-        if (objects.digest() != stated.digest || objects.objects() != stated.objects) {
-            return finish(
-                fail(errc::log_damaged, "the received state does not match its digest: digest " +
-                                            to_string(objects.digest()) + ", stated " +
-                                            to_string(stated.digest)));
-        }
-        if (objects.has_holes()) {
-            return finish(fail(errc::log_damaged,
-                               "a text or list of the received state lacks some of its items"));
-        }
+        if (auto whole = check_received(job_->theirs); !whole) return finish(fail(whole.error()));
         job_->stamps.emplace(job_->mine, job_->theirs);
         check_stamps();
     }
@@ -158,6 +157,11 @@ private:
             job_->mine.header = std::move(*header);
             return finish_with(std::exchange(job_->theirs.objects, {}), std::nullopt);
         }
+        if (job_->difference) {
+            job_->short_join = std::make_unique<difference_join>(*job_->difference);
+            job_->mine.header = std::move(*header);
+            return join_difference();
+        }
         job_->join = std::make_unique<state_join>(
             state_join::side{std::exchange(job_->mine.objects, {}), job_->mine.header.vector()},
             state_join::side{std::exchange(job_->theirs.objects, {}), std::move(job_->seen)});
@@ -171,9 +175,17 @@ private:
         finish_with(job_->join->take(), job_->join->changed());
     }
 
+    void join_difference() {
+        job_->short_join->step();
+        if (job_->short_join->is_busy()) return go_on([this] { join_difference(); });
+        finish_with(job_->short_join->take(), job_->short_join->changed());
+    }
+
     void finish_with(keyspace objects, std::optional<std::vector<std::string>> changed) {
         joined_state out;
         out.changed = std::move(changed);
+        if (job_->difference)
+            out.touched.emplace(job_->difference->keys.begin(), job_->difference->keys.end());
         out.newest = job_->theirs.header.newest;
         out.image.objects = std::move(objects);
         out.image.header = std::move(job_->mine.header);

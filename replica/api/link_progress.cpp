@@ -31,6 +31,7 @@ std::uint64_t unsent_run_bytes(const core& c, const session& s) {
 
 // A line with pieces counts what it was handed. Without one, all counts that the peer has not confirmed.
 std::uint64_t bytes_to_send(const core& c, const session& s, bool has_line) {
+    if (s.state.difference.is_given) return s.state.difference.unsent_bytes;
     if (s.state.serving && !s.known.covers(c.data.history.floor()))
         return s.state.serving->size - std::min(s.state.serving->size, s.state.serve_next);
     return unsent_run_bytes(c, s) + (has_line ? 0 : s.flow.sent_bytes - s.flow.acked_bytes);

@@ -32,6 +32,16 @@ enum class sync_policy : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(sync_policy policy);
 
+// Whether the bytes on a member's links have a price: docs/lines.md.
+enum class line_kind : std::uint8_t { unmetered, metered };
+
+// How a member that is behind catches up, where a peer's log still reaches back.
+enum class catch_up_policy : std::uint8_t {
+    automatic, // `difference` on a link with a metered end, else `log`
+    log,       // it gets every change
+    difference, // it gets only what differs, where that is much less. Subscribers learn which keys changed
+};
+
 // How a replica is opened: see open_replica. Every field has a default.
 struct replica_options {
     std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
@@ -115,6 +125,9 @@ struct replica_options {
     std::string proxy = {};
     // Set by weft: see transport::is_private.
     std::vector<std::string> private_schemes = {};
+    // One metered end makes a link metered.
+    line_kind line = line_kind::unmetered;
+    catch_up_policy catch_up = catch_up_policy::automatic;
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }

@@ -103,6 +103,7 @@ bool is_in_use(const core& decisions) {
                 !decisions.applied().covers(s.their_applied) && !s.stands_still());
     };
     if (std::ranges::any_of(links.sessions, waits_for_line)) return true;
+    if (links.differences_in.is_under_way() || links.differences_out.is_under_way()) return true;
     return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
            decisions.basics.subscribers.of_changes() ||
            decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||

@@ -129,9 +129,10 @@ void arbiter::settle(const keyspace& state, log_index run, std::uint64_t at_ms) 
     end_decisions(before, run, hlc::at_ms(at_ms));
 }
 
-void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms) {
+void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
+                      const std::optional<std::vector<std::string>>& keys) {
     std::size_t before = begin_decisions();
-    conflicts_.rebuild(state, at_ms, decided_);
+    conflicts_.rebuild(state, at_ms, decided_, keys);
     end_decisions(before, run, hlc::at_ms(at_ms));
     if (!has_fork_notes(state)) return;
     for (const auto& child : state.root().children()) {

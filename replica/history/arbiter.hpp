@@ -57,8 +57,9 @@ public:
     // As `settle`, for objects that expired or are shown again. That is no decision, so the audit trail gets
     // no entry.
     void settle_unrecorded(const keyspace& state, std::uint64_t at_ms);
-    // The whole state was replaced.
-    void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms);
+    // The state was replaced by one that differs only in `keys`, or anywhere.
+    void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
+                 const std::optional<std::vector<std::string>>& keys = {});
 
     // Asks to record the decisions that were made.
     void hand_out_audits();

@@ -20,6 +20,9 @@ struct incoming_state {
     std::uint64_t staged = 0;       // bytes that came
     std::uint64_t asked = 0;        // the peer was asked for the bytes before this one
     instant moved;                  // when bytes last came
+    bool is_difference = false;
+    bool replaces_log = false; // so the peer has compared our newest hashes with its log
+    std::shared_ptr<state_difference> difference; // until it is being joined
 
     // Once the two states are joined: `joined` replaces our state when it has caught up with our log.
     joined_state joined;

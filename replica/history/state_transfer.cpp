@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/difference/difference_join.hpp"
 
 #include <fmt/core.h>
 
@@ -13,6 +14,21 @@ namespace {
 
 // Applied to the joined state between two events.
 constexpr std::size_t catch_up_bytes = 1U << 20U;
+
+// Our state has this run, and the joined one had it before. What followed it there may have undone it, so
+// that the join found no change.
+void note_keys_of(joined_state& joined, const run_header& header, const shared_bytes& run) {
+    auto decoded = decode_run(header, run.view);
+    WEFT_CHECK(decoded.has_value());
+    for (const operation& op : (*decoded)->operations) {
+        for (auto* keys : {&joined.changed, &joined.touched}) {
+            if (!*keys) continue;
+            auto at = std::ranges::lower_bound(**keys, op.path.front());
+            if (at == (*keys)->end() || *at != op.path.front())
+                (*keys)->emplace(at, op.path.front());
+        }
+    }
+}
 
 } // namespace
 
@@ -94,6 +110,21 @@ bool state_transfer::end_replacing() {
     return true;
 }
 
+void state_transfer::take_difference(session_id link, transfer_ref what, const std::string& member,
+                                     std::shared_ptr<state_difference> found, bool replaces_log) {
+    WEFT_CHECK(!incoming_);
+    staged_.reset(); // its file goes when this transfer ends
+    incoming_state& t = incoming_.emplace();
+    t.at = transfer_phase::waiting;
+    t.what = what;
+    t.staged = what.snapshot.size;
+    t.peer = member;
+    t.from = link;
+    t.is_difference = true;
+    t.replaces_log = replaces_log;
+    t.difference = std::move(found);
+}
+
 void state_transfer::on_chunk(session_id link, const state_chunk& chunk) {
     if (!incoming_ || incoming_->from != link || incoming_->at != transfer_phase::receiving) return;
     incoming_state& t = *incoming_;
@@ -168,7 +199,13 @@ void state_transfer::join_when_ready() {
     if (!incoming_ || incoming_->at != transfer_phase::waiting || snapshots_.in_progress()) return;
     incoming_->at = transfer_phase::joining;
     snapshots_.begin_join();
-    step_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
+    if (!incoming_->is_difference)
+        return step_.ask(join_state{incoming_->replaces ? state_image() : history_.image()});
+    // The joined state has to become the newest snapshot.
+    const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
+    bool is_overtaken = !kept.empty() && kept.back().at > incoming_->difference->mine.header.at;
+    step_.ask(join_difference{std::move(incoming_->difference),
+                              is_overtaken ? std::optional(history_.image()) : std::nullopt});
 }
 
 std::optional<state_transfer::blame> state_transfer::on_joined(const state_joined& joined) {
@@ -225,6 +262,8 @@ instant state_transfer::due() const { return catches_up() ? step_.now : instant:
 result<void> state_transfer::take_next(const shared_bytes& run) {
     auto header = read_run_header(run.view);
     WEFT_CHECK(header.has_value());
+    if (incoming_->written.covers({header->origin, header->end - 1}))
+        note_keys_of(incoming_->joined, *header, run);
     auto applied = apply_run(incoming_->joined.image, *header, run);
     if (!applied) {
         snapshots_.remove(incoming_->joined.image.header.at);
@@ -291,16 +330,18 @@ bool state_transfer::stand_on_joined() {
     snapshots_.end_join();
     std::uint64_t operations =
         done.joined.image.header.vector().operations_beyond(history_.applied());
-    report_unhashed(done);
+    if (!done.replaces_log) report_unhashed(done);
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
     std::size_t keys = done.joined.changed ? done.joined.changed->size() : state.objects();
-    step_.report(severity::info, "transfer.done",
-                 "the state of '" + done.peer + "' was joined with this one: " +
-                     std::to_string(operations) + " operations, " + std::to_string(keys) + " keys");
+    step_.report(
+        severity::info, "transfer.done",
+        "the state of '" + done.peer + "' was joined with this one: " + std::to_string(operations) +
+            " operations, " + std::to_string(keys) + " keys" +
+            (done.is_difference ? fmt::format(", by a difference of {} bytes", done.staged) : ""));
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
-    arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms);
+    arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms, done.joined.touched);
     return true;
 }
 

@@ -53,6 +53,14 @@ public:
     void fetch_instead(session_id link, replica_id from, const std::string& member);
     // False while the state is being read: call again.
     [[nodiscard]] bool end_replacing();
+    // Goes on with a state that a difference has rebuilt. No other may be on its way.
+    void take_difference(session_id link, transfer_ref what, const std::string& member,
+                         std::shared_ptr<state_difference> found, bool replaces_log);
+    // Whether a part of that replica's snapshot is here.
+    [[nodiscard]] bool has_bytes_of(replica_id from) const {
+        return incoming_ ? incoming_->what.from == from && incoming_->staged > 0
+                         : staged_ && staged_->what.from == from;
+    }
     void on_chunk(session_id link, const state_chunk& chunk);
     // The peer on that link refused its state, or cannot give it now.
     void on_refused(session_id link);

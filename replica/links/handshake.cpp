@@ -91,7 +91,13 @@ hello_message handshake::make_hello() const {
     hello.codecs = all_codecs;
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
                      feature_address | feature_areas | feature_presence | feature_forks |
-                     feature_pieces | (options_.is_partial() ? 0 : feature_full);
+                     feature_pieces | feature_differences |
+                     (options_.is_partial() ? 0 : feature_full);
+    if (options_.line == line_kind::metered) hello.features |= feature_metered;
+    if (options_.catch_up == catch_up_policy::log || !options_.archive.url.empty())
+        hello.features |= feature_wants_log;
+    if (options_.catch_up == catch_up_policy::difference)
+        hello.features |= feature_wants_difference;
     hello.clock = clocks_.last();
     hello.floor = history_.floor();
     hello.rules_version = arbiter_.conflicts().rules().version();

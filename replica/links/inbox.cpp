@@ -55,6 +55,7 @@ void inbox::deliver(session& s, const Message& incoming) {
     if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, incoming);
     if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, incoming);
     if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, incoming);
+    if constexpr (std::same_as<Message, difference_message>) exchange_.on_difference(s, incoming);
     // clang-format on
     // An unknown message of a newer peer is passed over.
 }

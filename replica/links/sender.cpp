@@ -59,7 +59,8 @@ void sender::pump(session& s) {
     runs_message batch;
     std::size_t batch_bytes = 0;
     std::uint64_t changes = 0;
-    while (batch_bytes < sessions_.room(s) && s.sending.cursor < history_.tail().end()) {
+    while (!s.state.difference.is_given && batch_bytes < sessions_.room(s) &&
+           s.sending.cursor < history_.tail().end()) {
         if (s.sending.cursor < history_.tail().begin() &&
             s.known.covers(history_.tail().before())) {
             s.sending.cursor = history_.tail().begin(); // which may be the end
@@ -78,7 +79,8 @@ void sender::pump(session& s) {
                 break;
             }
             std::size_t left = sessions_.room(s) - batch_bytes;
-            if (left < limits::batch_bytes_target) break; // not worth a read yet
+            if (left < std::min(limits::batch_bytes_target, s.state.difference.slice_bytes))
+                break; // not worth a read yet
             s.sending.reading = true;
             s.sending.read_from = s.sending.cursor;
             step_.ask(read_log{s.id, s.sending.cursor, s.known, left});

@@ -90,6 +90,21 @@ struct session_fork {
     bool gives_state = false; // the peer replaces its state by ours
 };
 
+// Differences, in both directions. Of `differences_in` and `differences_out`.
+struct session_difference {
+    std::optional<std::uint64_t> offer; // of the peer, not answered yet
+    bool is_offer_old = false;          // another state has come since
+    bool is_too_large = false;          // the peer gives its whole state instead
+
+    bool is_given = false; // the peer gets no runs meanwhile
+    std::uint64_t unsent_bytes = 0;
+    std::size_t slice_bytes = SIZE_MAX; // of the runs that the link is handed at a time
+    std::optional<instant> behind_since;
+    std::uint64_t tried_log_bytes = 0; // a difference did not pay for so much log
+    instant not_before;                // the next try
+    instant declined_until;
+};
+
 // State transfer, in both directions. Of `state_exchange`.
 struct session_state {
     // We lack operations below the peer's floor. Nothing streams until we have them.
@@ -103,6 +118,7 @@ struct session_state {
     std::uint64_t serve_until = 0;
     bool serve_reading = false; // a read_state is under way
     instant last_served_at;     // when the snapshot was last asked for, or some of it sent
+    session_difference difference;
 };
 
 // What the peer is asked for. Of `interests`.
@@ -198,6 +214,9 @@ struct session {
 
     // For people: the peer's URL until its name is known.
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
+    [[nodiscard]] bool has(std::uint64_t feature) const {
+        return (greeting.features & feature) != 0;
+    }
     // What the peer's Hello says. A peer whose release knows no areas is neither full nor partial.
     [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }
     [[nodiscard]] bool is_full() const {

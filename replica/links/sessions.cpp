@@ -66,6 +66,7 @@ std::size_t sessions::room(const session& s) const {
     std::size_t own = std::clamp(share / std::max<std::size_t>(all_.size(), 1),
                                  limits::batch_bytes_target, link_bytes_max);
     if (!options_.is_common()) own = limits::batch_bytes_target; // many areas share one link
+    own = std::min(own, s.state.difference.slice_bytes);
     std::uint64_t limit = s.flow.acked_bytes + limits::credit_bytes;
     if (s.flow.undrained_bytes >= own || sending_bytes_ >= share || s.flow.sent_bytes >= limit)
         return 0;
@@ -177,7 +178,8 @@ void sessions::count_drained(session_id id, instant when) {
 bool sessions::waits_for_room() const {
     return std::any_of(all_.begin(), all_.end(), [this](const auto& e) {
         const session& s = e.second;
-        return s.open && (s.state.serving || s.sending.cursor < history_.tail().end());
+        return s.open && (s.state.serving || s.state.difference.is_given ||
+                          s.sending.cursor < history_.tail().end());
     });
 }
 

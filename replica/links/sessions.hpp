@@ -39,6 +39,9 @@ public:
     }
     // Whether an operator named the peer of that session.
     [[nodiscard]] bool is_named_peer(const session& s) const;
+    [[nodiscard]] bool is_metered(const session& s) const {
+        return options_.line == line_kind::metered || s.has(feature_metered);
+    }
     // For the calls of `peers` that look for a free entry.
     [[nodiscard]] peers::used_by_link used_entries() const;
 

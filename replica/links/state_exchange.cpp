@@ -17,28 +17,30 @@ state_exchange::state_exchange(const replica_options& options, step_context& ste
                                const durability& durability, const history& history,
                                snapshots& snapshots, state_transfer& transfer, sessions& sessions,
                                interests& interests, digests& digests, acks& acks,
-                               const forks& forks, old_members& old_members, receiver& receiver)
+                               const forks& forks, old_members& old_members, receiver& receiver,
+                               session_teardown& teardown, differences_in& differences_in,
+                               differences_out& differences_out)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       snapshots_(snapshots), transfer_(transfer), sessions_(sessions), interests_(interests),
-      digests_(digests), acks_(acks), forks_(forks), old_members_(old_members),
-      receiver_(receiver) {}
+      digests_(digests), acks_(acks), forks_(forks), old_members_(old_members), receiver_(receiver),
+      teardown_(teardown), differences_in_(differences_in), differences_out_(differences_out) {}
 
 // ---- fetching
 
 void state_exchange::want_state() {
     if (forks_.mends()) return;
     transfer_.drop_needless([this](replica_id from) { return state_is_needless(from); });
-    if (!transfer_.may_fetch()) return;
+    if (!transfer_.may_fetch() || differences_in_.is_under_way()) return;
     const auto& incoming = transfer_.incoming();
     bool moves = incoming && step_.now.ms_since(incoming->moved) < limits::transfer_stall_ms;
     if (moves && incoming->from && sessions_.find(*incoming->from) != nullptr) return;
     bool wanted = std::any_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.state.below_floor; });
-    const session* s = wanted ? state_source() : nullptr;
+    session* s = wanted ? state_source() : nullptr;
     if (s == nullptr) return;
     // The peer whose link was just cut may be back soon. That is worth a wait, for some of its state is here.
     if (moves && incoming->staged > 0 && incoming->what.from != s->their_id) return;
-    transfer_.fetch(s->id, s->their_id, s->name);
+    if (!differences_in_.fetch(*s)) transfer_.fetch(s->id, s->their_id, s->name);
 }
 
 // The session to fetch a state from: the peer whose bytes are here already, else one that has not just
@@ -84,6 +86,20 @@ void state_exchange::blame(const std::optional<state_transfer::blame>& fault) {
 }
 
 void state_exchange::tick() {
+    join_what_came();
+    differences_in_.tick(!forks_.mends() && !durability_.disk_full());
+    differences_out_.drop_old();
+    for (auto& [id, s] : sessions_) {
+        if (!s.open || s.fork.compares > 0 || !differences_out_.concerns(s)) continue;
+        if (s.too_old || s.fork.gives_state || no_state_for(s)) {
+            differences_out_.cancel(s);
+        } else {
+            differences_out_.serve(s);
+        }
+    }
+}
+
+void state_exchange::join_what_came() {
     if (!transfer_.incoming()) return;
     // Its state may hold another history.
     const incoming_state& comes = *transfer_.incoming();
@@ -109,8 +125,8 @@ void state_exchange::tick() {
 // ---- serving
 
 bool state_exchange::left_behind(const session& s) const {
-    return s.open && !s.stands_still() && !s.known.covers(history_.floor()) &&
-           s.known.covers(s.greeting.sent_floor);
+    return s.open && !s.stands_still() && !s.state.difference.is_given &&
+           !s.known.covers(history_.floor()) && s.known.covers(s.greeting.sent_floor);
 }
 
 // Why this peer gets no state of ours, for now or for good. A state holds the same operations as runs, so
@@ -138,12 +154,29 @@ std::optional<error> state_exchange::no_state_for(const session& s) const {
                                      std::to_string(limits::lost_end_wait_ms / 1000) + " s"};
 }
 
+bool state_exchange::refuses_state(session& s) {
+    auto why = no_state_for(s);
+    if (!why) return false;
+    step_.report_rate_limited(severity::warning, "transfer.refused", s.name, why->detail);
+    sessions_.send(s, notice_message{why->code, why->detail, false});
+    return true;
+}
+
+void state_exchange::on_difference(session& s, const difference_message& said) {
+    using step = difference_message::step;
+    if (said.what >= step::offer) return differences_in_.on_message(s, said);
+    if (said.what != step::ask) return differences_out_.on_end(s, said);
+    if (refuses_state(s)) return sessions_.send(s, difference_message{step::lost, said.number});
+    if (s.too_old || s.fork.gives_state)
+        return sessions_.send(s, difference_message{step::too_large, said.number});
+    if (auto taken = differences_out_.on_ask(s, said); !taken)
+        teardown_.drop(s.id, taken.error(), true);
+}
+
 void state_exchange::on_request(session& s, const state_request& asked) {
     s.state.asked.reset();
-    if (auto why = no_state_for(s)) {
-        step_.report_rate_limited(severity::warning, "transfer.refused", s.name, why->detail);
-        return sessions_.send(s, notice_message{why->code, why->detail, false});
-    }
+    differences_out_.cancel(s);
+    if (refuses_state(s)) return;
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
     if (!has_snapshot_for(s) || s.fork.compares > 0) {

@@ -5,6 +5,8 @@
 #include "replica/history/snapshots.hpp"
 #include "replica/history/state_transfer.hpp"
 #include "replica/links/acks.hpp"
+#include "replica/links/differences_in.hpp"
+#include "replica/links/differences_out.hpp"
 #include "replica/links/digests.hpp"
 #include "replica/links/forks.hpp"
 #include "replica/links/interests.hpp"
@@ -25,7 +27,8 @@ public:
                    const durability& durability, const history& history, snapshots& snapshots,
                    state_transfer& transfer, sessions& sessions, interests& interests,
                    digests& digests, acks& acks, const forks& forks, old_members& old_members,
-                   receiver& receiver);
+                   receiver& receiver, session_teardown& teardown, differences_in& differences_in,
+                   differences_out& differences_out);
 
     // Asks a peer for its state, if no log reaches this replica any more.
     void want_state();
@@ -33,9 +36,11 @@ public:
     void on_refused(session& s, std::int64_t for_ms);
     // If a peer is at fault for a transfer that failed, it is not asked for a while.
     void blame(const std::optional<state_transfer::blame>& fault);
-    // Goes on with a state that came whole.
+    // Goes on with a state that came whole, and with differences.
     void tick();
 
+    // It may close the session.
+    void on_difference(session& s, const difference_message& said);
     void on_request(session& s, const state_request& asked);
     // Reads the next piece of the snapshot that the peer asked for.
     void serve(session& s);
@@ -45,6 +50,8 @@ public:
     [[nodiscard]] bool left_behind(const session& s) const;
 
 private:
+    void join_what_came();
+    [[nodiscard]] bool refuses_state(session& s);
     [[nodiscard]] session* state_source();
     [[nodiscard]] bool state_is_needless(replica_id from) const;
     [[nodiscard]] bool has_snapshot_for(const session& s) const;
@@ -64,6 +71,9 @@ private:
     const forks& forks_;
     old_members& old_members_;
     receiver& receiver_;
+    session_teardown& teardown_;
+    differences_in& differences_in_;
+    differences_out& differences_out_;
 };
 
 } // namespace weft

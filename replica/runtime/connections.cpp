@@ -173,7 +173,7 @@ void connections::send(session_id id, const message& what) {
     std::size_t before = over.queued_bytes();
     paced_line* line = over.line();
     // The peer sends no data before one of these.
-    if (line != nullptr && is_message_of<interest_message, state_request>(what))
+    if (line != nullptr && is_message_of<interest_message, state_request, difference_message>(what))
         line->state_settings(area_);
     const auto* runs = std::get_if<runs_message>(&what);
     if (line != nullptr && runs != nullptr && runs->runs.size() > 1) {
@@ -187,11 +187,13 @@ void connections::send(session_id id, const message& what) {
 }
 
 void connections::send_frame(session_id id, open_link& over, const message& what) {
-    bool is_data = is_message_of<runs_message, state_chunk>(what);
+    bool is_data = carries_data(what);
     sent& counted = sent_[id];
     counted.owed = counted.owed || is_data;
     if (over.own_line) { // it counts the bytes as they leave
-        if (!is_data && !is_message_of<presence_message>(what))
+        const auto* step = std::get_if<difference_message>(&what);
+        bool is_long = step != nullptr && step->data.view.size() > over.own_line->piece_bytes();
+        if (!is_data && !is_long && !is_message_of<presence_message>(what))
             return over.own_line->send_urgent(encode_message(what));
         return over.own_line->send({parts_of_message(what), is_data ? queued_frame::kind::data
                                                                     : queued_frame::kind::control});

@@ -266,7 +266,7 @@ bool engine_port::is_catching_up(std::int64_t quiet_ms) {
             if (s.open && !s.caught_up && s.flow.last_run_at.after_ms(quiet_ms) > c.basics.step.now)
                 return true;
         }
-        return c.data.transfer.incoming().has_value();
+        return c.data.transfer.incoming().has_value() || c.links.differences_in.is_under_way();
     });
 }
 

@@ -1,6 +1,7 @@
 #include "replica/runtime/storage_effects.hpp"
 
 #include "base/limits.hpp"
+#include "replica/difference/sliced_work.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -118,6 +119,29 @@ void storage_effects::perform(join_state& what) {
                 auto self = weak.lock();
                 if (self && !self->closed()) self->happened(state_joined{std::move(outcome)});
             });
+    });
+}
+
+void storage_effects::perform(join_difference& what) {
+    once_audits_are_durable([this, asked = std::move(what)] {
+        parts_.transfers->join_difference_later(
+            asked.found, asked.newer,
+            [weak = driver_.weak_from_this()](result<joined_state> outcome) {
+                auto self = weak.lock();
+                if (self && !self->closed()) self->happened(state_joined{std::move(outcome)});
+            });
+    });
+}
+
+void storage_effects::perform(work_in_slices& what) {
+    driver_.run().post([weak = driver_.weak_from_this(), what]() mutable {
+        auto self = weak.lock();
+        if (!self || self->closed()) return;
+        if (auto work = what.work.lock()) {
+            work->step();
+            if (work->is_busy()) return self->storage().perform(what);
+        }
+        self->happened(woken{});
     });
 }
 

@@ -30,6 +30,8 @@ public:
     void perform(read_state& what);
     void perform(stage_state& what);
     void perform(join_state& what);
+    void perform(join_difference& what);
+    void perform(work_in_slices& what);
     void perform(discard_staged& what);
     void perform(note_mark& what);
     void perform(record_audit& what);

@@ -3,11 +3,14 @@
 #include "transport/message.hpp"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace weft {
+
+struct state_difference; // replica/difference/difference_join.hpp
 
 // Whose snapshot is on its way here.
 struct transfer_ref {
@@ -31,6 +34,8 @@ struct joined_state {
     // changed.
     std::optional<std::vector<std::string>> changed;
     hlc newest; // stamp that the other side had seen
+    // After a difference: the keys of which anything stored has changed, also what readers do not see.
+    std::optional<std::vector<std::string>> touched = {};
 };
 
 // A peer's state on its way here. recovery/disk/transfer fulfils it on a disk. Loop thread only.
@@ -49,6 +54,11 @@ public:
     //   log_damaged   what came is not a whole snapshot
     //   dot_reused    the two sides hold two histories of one origin
     virtual void join_later(state_image mine, std::function<void(result<joined_state>)> done) = 0;
+    // The same for the state that a difference has rebuilt. It is joined with the difference's own state,
+    // which is quick, or else with `newer`.
+    virtual void join_difference_later(std::shared_ptr<state_difference> found,
+                                       std::optional<state_image> newer,
+                                       std::function<void(result<joined_state>)> done) = 0;
     [[nodiscard]] virtual result<void> discard() = 0;
 };
 

@@ -155,8 +155,7 @@ void write_order::send_withheld() {
 
 bool write_order::may_send(send_message& what) {
     auto* batch = std::get_if<runs_message>(&what.what);
-    bool has_data = batch != nullptr || std::holds_alternative<state_chunk>(what.what);
-    if (has_data && runs_need_identity_ && !disk_full_) {
+    if (carries_data(what.what) && runs_need_identity_ && !disk_full_) {
         withheld_.push_back(std::move(what));
         return false;
     }

@@ -379,7 +379,8 @@ std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& 
     return out;
 }
 
-void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out) {
+void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out,
+                             const std::optional<std::vector<std::string>>& keys) {
     std::vector<place> before;
     for (const auto& [where, one] : open_) before.push_back(where);
     for (place& where : before) {
@@ -387,12 +388,14 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
         note({std::move(where)}, std::move(now), state, settled_within_state, stamp_ms, out);
     }
     std::vector<std::string_view> path;
-    walk(state.root(), path, [&](type_id type) {
+    auto look = [&](type_id type) {
         auto now = conflict_at(state, path, type);
         if (!now) return;
         note({{owned_path(path), type}}, std::move(now), state, settled_within_state, stamp_ms,
              out);
-    });
+    };
+    if (!keys) return walk(state.root(), path, look);
+    for (const std::string& key : *keys) walk(state.root(), path, look, key);
 }
 
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {

@@ -97,8 +97,10 @@ public:
     // Checks these places again, where the state changed at `stamp_ms`. Moves from the elements of `where`.
     void update(const keyspace& state, std::span<touched> where, std::uint64_t stamp_ms,
                 outcome& out);
-    // Looks at the whole state. A conflict that is known with the same siblings stays as it is.
-    void rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out);
+    // Looks at the known conflicts, and at `keys` or the whole state. A conflict that is known with the same
+    // siblings stays as it is.
+    void rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out,
+                 const std::optional<std::vector<std::string>>& keys = {});
     // Finds the conflicts in a state that was loaded. They were decided before, so nobody is notified. Each
     // is as old as its newest write, or as `newest_ms` if none of its writes is known.
     void load(const keyspace& state, std::uint64_t newest_ms);

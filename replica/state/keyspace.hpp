@@ -68,6 +68,10 @@ public:
     // Adds a fragment of an object of a state image to the fragments before it.
     void load(std::span<const std::string_view> path, type_id type, object&& fragment);
 
+    // The reverse, for an object that holds no others, the moments of a key, or one `element` of a set. It
+    // must be there. That is no replicated remove. Put the key's moments again after the last such call.
+    void unload(std::span<const std::string_view> path, type_id type, const value* element);
+
     // After the last `load`: whether a text or list lacks items that its other items name. Such a state is
     // refused. One pass over the state if a text or list came in parts.
     [[nodiscard]] bool has_holes() const;

@@ -170,6 +170,18 @@ constexpr std::uint8_t summed_register_byte = 0x0B;
 // In the place of the type: an expiry with carried moments. Releases before format level 5 refuse it.
 constexpr std::uint8_t carried_expiry_byte = 0x7B;
 
+void encode_part_type(byte_writer& out, type_id type, const object* content) {
+    const auto* moments =
+        content == nullptr ? nullptr : std::get_if<expiry_store>(&content->data());
+    if (content != nullptr && content->summed() != nullptr) {
+        out.u8(summed_register_byte);
+    } else if (moments != nullptr && moments->has_carried()) {
+        out.u8(carried_expiry_byte);
+    } else {
+        encode(out, type);
+    }
+}
+
 image_chunks::level::level(const map_store& whole)
     : map(&whole), at(whole.children().begin()), fetched(at) {
     fetch_next();
@@ -204,14 +216,7 @@ bytes image_chunks::next() {
         if (const auto* map = std::get_if<map_store>(&one.data())) {
             levels_.emplace_back(*map);
         } else {
-            const auto* moments = std::get_if<expiry_store>(&one.data());
-            if (one.summed() != nullptr) {
-                out.u8(summed_register_byte);
-            } else if (moments != nullptr && moments->has_carried()) {
-                out.u8(carried_expiry_byte);
-            } else {
-                encode(out, here.at->key.type());
-            }
+            encode_part_type(out, here.at->key.type(), &one);
             write_path(out);
             write_part(out, one);
             if (!std::holds_alternative<std::monostate>(inside_)) break;
@@ -387,6 +392,30 @@ result<void> read_image_chunk(byte_view chunk,
         if (auto taken = part(std::move(out)); !taken) return taken;
     }
     if (!in.good()) return fail(errc::bad_message, "chunk of a state image: " + in.problem());
+    return {};
+}
+
+result<void> load_received(keyspace& into, const version_vector& seen, image_part&& part) {
+    bool unseen = false;
+    part.fragment.for_each_dot([&](dot d) { unseen = unseen || !seen.covers(d); });
+    if (unseen)
+        return fail(errc::log_damaged,
+                    "the received state holds operations beyond its version vector");
+    into.load(part.path, part.type, std::move(part.fragment));
+    return {};
+}
+
+result<void> check_received(const state_image& theirs) {
+    const keyspace& objects = theirs.objects;
+    if (objects.digest() != theirs.header.digest ||
+        objects.stored_objects() != theirs.header.objects) {
+        return fail(errc::log_damaged, "the received state does not match its digest: digest " +
+                                           to_string(objects.digest()) + ", stated " +
+                                           to_string(theirs.header.digest));
+    }
+    if (objects.has_holes())
+        return fail(errc::log_damaged,
+                    "a text or list of the received state lacks some of its items");
     return {};
 }
 

@@ -137,4 +137,12 @@ struct image_part {
 [[nodiscard]] result<void> read_image_chunk(byte_view chunk,
                                             const std::function<result<void>(image_part&&)>& part);
 
+// Writes what a part begins with. `content` may be null for a set.
+void encode_part_type(byte_writer& out, type_id type, const object* content);
+// Loads a part of a peer's state, which stands at `seen`. log_damaged if it has operations beyond that.
+[[nodiscard]] result<void> load_received(keyspace& into, const version_vector& seen,
+                                         image_part&& part);
+// After the last part: log_damaged if the objects are not whole, or do not match the header.
+[[nodiscard]] result<void> check_received(const state_image& theirs);
+
 } // namespace weft

@@ -30,6 +30,7 @@ void object(byte_view data);     // an encrypted object, read in parts, whole or
 void redis(byte_view data);      // what a client sends to the Redis server
 void volume(byte_view data);     // the files of all areas, as raw bytes or as intact records
 void pieces(byte_view data);     // frames about pieces, over links that break
+void difference(byte_view data); // the questions and answers of a difference
 
 struct target {
     std::string_view name;

@@ -68,6 +68,8 @@ void area_world::build() {
         fresh.full = i < drawn_.full;
         fresh.areas.resize(model_.areas());
         if (!fresh.full) options.hold = {""};
+        if (!fresh.full && options_.has(feature::metered) && (drawn_.build_seed >> i) % 2 == 0)
+            options.line = line_kind::metered;
         for (std::size_t area = 0; area < model_.areas(); ++area) {
             holding& h = fresh.areas[area];
             h.durable = fresh.full || area == 0;
@@ -131,6 +133,12 @@ std::string area_world::describe() const {
 
 std::string area_world::summary() const {
     std::string out = std::to_string(model_.size()) + " writes";
+    std::size_t differences = 0;
+    for (const auto& one : cluster_.all()) {
+        for (const log_event& e : one->events())
+            differences += e.text.find("by a difference") != std::string::npos ? 1 : 0;
+    }
+    out += ", " + std::to_string(differences) + " differences";
     if (options_.presence) out += ", " + chatter_.summary();
     for (const auto& [what, count] : counts_) out += ", " + std::to_string(count) + " " + what;
     return out + "; " + std::to_string(virtual_ms()) + " ms";
@@ -289,6 +297,17 @@ std::optional<area_write> area_world::draw_write(std::size_t index, std::size_t 
 }
 
 // One change in so many of the areas that the member holds. The amounts of its parts add up to nothing.
+// Much log that leaves nothing, so that a difference pays.
+void area_world::write_in_vain(std::size_t index, std::size_t area) {
+    random_generator random(model_.size());
+    bytes noise(70'000);
+    for (std::byte& one : noise) one = static_cast<std::byte>(random.next());
+    (void)at(index)->area(model_.name(area)).transact([&](transaction& t) {
+        (void)t.lww_register("noise").set(value::of_bytes(noise));
+        return t.remove("noise");
+    });
+}
+
 void area_world::write(std::size_t index, std::size_t areas, random_generator& random) {
     std::vector<std::size_t> left;
     for (std::size_t area = 0; area < model_.areas(); ++area) {
@@ -309,6 +328,9 @@ void area_world::write(std::size_t index, std::size_t areas, random_generator& r
         parts.push_back(*part);
     }
     (void)commit_parts(index, parts, random);
+    if (options_.has(feature::metered) && !parts.empty() && model_.size() % 24 == 0 &&
+        at(index).active())
+        write_in_vain(index, parts.front().area);
 }
 
 bool area_world::commit_parts(std::size_t index, const std::vector<area_write>& parts,

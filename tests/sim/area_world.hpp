@@ -116,6 +116,7 @@ private:
 
     // area_world_faults.cpp
     void perform_fault(area_step_kind kind, std::size_t index, random_generator& random);
+    void write_in_vain(std::size_t index, std::size_t area);
     void write_in_haste(std::size_t index, random_generator& random);
     void start(std::size_t index);
     void plan_start(std::size_t index, std::int64_t ms);

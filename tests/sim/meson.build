@@ -43,6 +43,7 @@ sim_tests = files(
   'full_disk_test.cpp',
   'links_test.cpp',
   'live_copy_test.cpp',
+  'differences_test.cpp',
   'joining_test.cpp',
   'members_test.cpp',
   'partial_members_test.cpp',

@@ -23,9 +23,11 @@ enum class feature : std::uint8_t {
     majority,  // a release is judged by the disks of all remaining holders
     guards,    // a transaction writes a default if it reads nothing
     messages,  // a member writes, and then tells others of it
+    metered,   // about half of the gateways have a metered line
 };
-inline constexpr std::array<std::string_view, 8> feature_names = {
-    "documents", "expiry", "archive", "replace", "rollback", "majority", "guards", "messages"};
+inline constexpr std::array<std::string_view, 9> feature_names = {
+    "documents", "expiry", "archive",  "replace", "rollback",
+    "majority",  "guards", "messages", "metered"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

@@ -1,6 +1,7 @@
 #include "tests/sim/value_world.hpp"
 
 #include "base/limits.hpp"
+#include "tests/sim/difference_check.hpp"
 
 #include <algorithm>
 #include <array>
@@ -251,6 +252,15 @@ void value_world::print_moments(host& at, const std::string& key, const version_
 
 // The handles of the replica read before anything else has looked at the time.
 void value_world::compare(host& at) {
+    if (host& other = *world_.all()[changes_ % world_.all().size()]; other.active()) {
+        state_image mine = frozen_at(at);
+        state_image theirs = frozen_at(other);
+        std::string wrong =
+            difference_trial(mine, theirs, mine.header.vector(), changes_).problem(theirs);
+        if (!wrong.empty())
+            problems_.push_back("the difference of " + at.name() + " and " + other.name() + ": " +
+                                wrong);
+    }
     std::vector<std::string> read;
     for (const char* key : value_keys) read.push_back(read_in(*at, key));
     frozen_state now = at->freeze().value();

@@ -1,0 +1,54 @@
+#pragma once
+#include "replica/difference/sliced_work.hpp"
+#include "replica/state/state_join.hpp"
+
+#include <set>
+#include <string>
+
+namespace weft {
+
+// Two states, and what they consist of. All share the memory of what is equal.
+struct state_difference {
+    state_image mine;
+    state_image theirs;
+    keyspace equal;
+    keyspace only_mine;
+    keyspace only_theirs;
+    std::set<std::string> keys; // of the last two
+};
+
+// Gives what state_join gives for the two whole states, in time that follows the difference.
+class difference_join : public sliced_work {
+public:
+    // `of` outlives this.
+    explicit difference_join(const state_difference& of)
+        : join_({of.only_mine, of.mine.header.vector()},
+                {of.only_theirs, of.theirs.header.vector()}),
+          joined_(of.equal) {
+        repeat([this] {
+            join_.step(slice_entries);
+            return join_.done();
+        });
+        then([this] { differing_ = join_.take(); });
+        for_each_entry(differing_, [this](const state_entry& one) { one.copy_to(joined_); });
+        // Whether carried moments count depends on all entries of their key.
+        repeat([this, next = of.keys.begin(), end = of.keys.end()]() mutable {
+            for (std::size_t left = slice_entries; left > 0 && next != end; --left, ++next) {
+                expiry_store moments = joined_.moments_of(*next);
+                if (!moments.empty()) joined_.put_moments(*next, std::move(moments));
+            }
+            return next == end;
+        });
+    }
+
+    // As in state_join, once it is not busy.
+    [[nodiscard]] keyspace take() { return std::move(joined_); }
+    [[nodiscard]] const std::vector<std::string>& changed() const { return join_.changed(); }
+
+private:
+    state_join join_;
+    keyspace differing_;
+    keyspace joined_;
+};
+
+} // namespace weft

@@ -1,0 +1,56 @@
+#pragma once
+#include "replica/difference/difference_join.hpp"
+#include "replica/difference/giver.hpp"
+
+#include <optional>
+#include <set>
+#include <unordered_set>
+
+namespace weft {
+
+// Rebuilds the state of a difference_giver from its answers and from an own frozen state. Any own state will
+// do; the more the two share, the less travels.
+//
+//   cost    one pass over the own state for each table, and one at the end
+class difference_taker : public sliced_work {
+public:
+    difference_taker(state_image mine, std::uint64_t salt);
+
+    // Begins to read the answer to the last question.
+    void take(bytes answer);
+    // These three hold once it is not busy. Without a failure or a further question, the difference is found.
+    [[nodiscard]] const std::optional<error>& failure() const { return failure_; }
+    [[nodiscard]] const bytes& question() const { return question_; }
+    [[nodiscard]] state_difference& found() { return found_; }
+
+private:
+    void refuse(const std::string& why);
+    void read_block();
+    [[nodiscard]] result<void> read_content(difference_block kind, byte_view content);
+    [[nodiscard]] bool may_be_equal(const state_entry& mine);
+    void compare();
+    void choose_question();
+    void split();
+    void add_documents();
+    void verify();
+
+    std::uint64_t salt_;
+    state_difference found_;
+    std::optional<version_vector> giver_has_;
+    std::uint64_t old_bytes_ = 0; // at the giver
+    std::size_t raw_bytes_ = 0;   // of all answers
+
+    difference_question asked_ = difference_question::table;
+    bytes question_;
+    bytes answer_;
+    byte_reader unread_{{}};
+    std::optional<error> failure_;
+
+    lookup_table table_{0};
+    std::unordered_set<std::uint64_t> new_names_; // of the giver's new entries
+    std::vector<std::uint64_t> only_mine_;        // the hashes that the table has shown
+    std::set<std::string> documents_;             // whose creations differ
+    byte_writer scratch_;
+};
+
+} // namespace weft
