@@ -82,6 +82,14 @@ void add_links(text_format& out, const std::vector<link_progress>& links) {
     }
 }
 
+void add_usage(text_format& out, const std::vector<link_usage>& usage) {
+    if (usage.empty()) return;
+    out.gauge("link_today_bytes", "Bytes to and from a peer today, in UTC.");
+    for (const link_usage& one : usage) out.sample(whole(one.today_bytes), {{"peer", one.peer}});
+    out.gauge("link_month_bytes", "Bytes to and from a peer in this month, in UTC.");
+    for (const link_usage& one : usage) out.sample(whole(one.month_bytes), {{"peer", one.peer}});
+}
+
 void add_peers(text_format& out, const std::vector<peer_status>& peers) {
     auto each = [&](auto sample) {
         for (const peer_status& peer : peers)
@@ -245,6 +253,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
     add_areas(out, status.areas);
     add_peers(out, status.peers);
     add_links(out, status.links);
+    add_usage(out, status.usage);
     out.gauge("conflicts", "Conflicts between concurrent writes in the current state.",
               whole(status.conflicts));
     out.gauge("conflicts_waiting", "Conflicts that wait for a person.",

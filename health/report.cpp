@@ -108,16 +108,19 @@ health_finding state_of(const replica_status& status) {
             "objects"};
 }
 
-health_finding peer_of(const peer_status& peer, const area_totals& areas) {
+health_finding peer_of(const peer_status& peer, const replica_status& status) {
+    const area_totals& areas = status.areas;
+    bool is_metered = std::ranges::count(status.metered_peers, peer.name) > 0;
     health_finding out{"peer:" + (peer.name.empty() ? peer.url : peer.name),
                        health_level::pass,
                        false,
                        std::string(to_string(peer.state)),
                        static_cast<double>(peer.lag_ms) / 1'000,
                        "s"};
+    if (is_metered && peer.state == peer_state::failed) out.text = "away, on a metered line";
     if (peer.stopped) out.text = "stopped";
-    bool away =
-        (peer.state == peer_state::failed && !peer.stopped) || peer.state == peer_state::blocked;
+    bool away = (peer.state == peer_state::failed && !peer.stopped && !is_metered) ||
+                peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
     // A peer that is away, and had everything, is not known to lack anything.
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
@@ -276,7 +279,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {
-        if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status.areas));
+        if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status));
     }
     if (status.archive) out.push_back(archive_of(*status.archive));
     if (status.backup) out.push_back(copies_of("backup", *status.backup));

@@ -72,7 +72,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
 
     auto [simulate, simulated] = new_command<scenario_command>(
         topology, chosen, "simulate",
-        "send one change through the members of a file: real replicas, virtual time");
+        "send changes through the members and lines of a file: real replicas, virtual time");
     simulated.simulate = true;
     simulate
         .add_option("FILE", simulated.file, "members, plan and delays, in TOML: docs/topologies.md")

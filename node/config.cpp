@@ -278,6 +278,7 @@ void command_line::describe_serve() {
     };
     time("--snapshot-interval", o.snapshot_interval_ms,
          "write a snapshot after so long, if anything changed; 0 for never, 3600 by default");
+    time("--keep-alive", o.keep_alive_ms, "with --line metered: ping so often; 60 by default");
     time("--lag-warning", o.lag_warning_ms,
          "log an event when a peer is so far behind; 0 for never, 10 by default");
     time("--lag-critical", o.lag_critical_ms,
@@ -339,18 +340,19 @@ void command_line::describe_repair() {
 
 void command_line::describe_reading() {
     {
-        auto [link, unused] = add<link_command>("link", "pause or resume replication with one peer",
+        auto [link, unused] = add<link_command>("link", "pause, resume or redial links with peers",
                                                 "  weft link pause oslo");
         link.require_subcommand(1);
-        for (bool pause : {true, false}) {
-            auto args = std::make_shared<link_command>();
-            args->pause = pause;
-            CLI::App* one = link.add_subcommand(
-                pause ? "pause" : "resume",
-                pause ? "stop replication with PEER, until 'resume' or a restart of the node"
-                      : "resume replication with PEER");
+        for (auto [action, what] :
+             {std::pair("pause",
+                        "stop replication with PEER, until 'resume' or a restart of the node"),
+              std::pair("resume", "resume replication with PEER"),
+              std::pair("redial", "the network has changed: check all links, and dial at once")}) {
+            auto args = std::make_shared<link_command>(link_command{{}, {}, action});
+            CLI::App* one = link.add_subcommand(action, what);
             node_options(*one, args->dir);
-            one->add_option("PEER", args->peer, "its name, URL or replica id")->required();
+            if (args->action != "redial")
+                one->add_option("PEER", args->peer, "its name, URL or replica id")->required();
             one->callback([this, args] { make_ = [args] { return command(*args); }; });
         }
         link.callback({});

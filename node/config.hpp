@@ -53,7 +53,7 @@ struct repair_command {
 struct link_command {
     std::string dir;
     std::string peer;
-    bool pause = false;
+    std::string action; // pause, resume or redial
 };
 
 struct snapshot_command {

@@ -2,7 +2,9 @@
 
 #include "node/toml_reader.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 
 namespace weft {
 namespace {
@@ -61,6 +63,16 @@ public:
                      {"links", [&](const toml::node& l) { return read_links(l, into.links); }}});
     }
 
+    [[nodiscard]] auto number(double& into, int most) const {
+        return [this, &into, most](const toml::node& there) -> result<void> {
+            auto found = there.value<double>();
+            if (!found || !(*found == 0 || *found >= 0.001) || *found > most)
+                return fail(at(there, "expected a number from 0 to " + std::to_string(most)));
+            into = *found;
+            return {};
+        };
+    }
+
     [[nodiscard]] auto milliseconds(double& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             auto number = there.value<double>();
@@ -74,21 +86,25 @@ public:
     result<void> read_simulation(const toml::node& there, scenario& into) const {
         const toml::table* table = there.as_table();
         if (table == nullptr) return fail(at(there, "expected a table: [simulation]"));
-        std::uint64_t loss = 0;
+        double loss = 0;
         auto done = read(*table, "part of a simulation",
                          {{"from", text(into.from)},
                           {"delay_ms", milliseconds(into.delay_ms)},
                           {"region_delay_ms", milliseconds(into.region_delay_ms)},
                           {"megabytes_per_s", count(into.megabytes_per_s, 1)},
-                          {"loss_percent", whole(loss, 1, 50)},
+                          {"loss_percent", number(loss, 50)},
+                          {"seconds", count(into.seconds, 1)},
                           {"dies", text(into.dies)},
                           {"seed", whole(into.seed, 1, 1ULL << 62U)}});
         into.loss_percent = static_cast<std::uint32_t>(loss);
+        if (loss > into.loss_percent) into.lines.push_back({.loss_percent = loss});
         return done;
     }
 
     // One table may stand for many members: with `count`, they are numbered.
-    result<void> read_member(const toml::node& there, std::vector<member>& into) const {
+    result<void> read_member(const toml::node& there, scenario& all) {
+        std::vector<member>& into = all.members;
+        sim::scenario_writer writer;
         const toml::table* table = there.as_table();
         if (table == nullptr) return fail(at(there, "expected a table: [[member]]"));
         member one;
@@ -101,10 +117,15 @@ public:
                           {"cost", count(one.cost, 1)},
                           {"votes", flag(one.votes)},
                           {"partial", flag(one.partial)},
+                          {"metered", flag(one.metered)},
+                          {"changes_per_minute", number(writer.changes_per_minute, 60'000)},
+                          {"change_bytes", count(writer.change_bytes, 1)},
+                          {"keys", count(writer.keys, 1)},
                           {"dials_only", flag(dials_only)}});
         if (!done) return done;
         if (one.name.empty()) return fail(at(there, "a member needs a name"));
         if (one.partial && one.votes) return fail(at(there, "a partial member does not vote"));
+        if (one.metered && one.votes) return fail(at(there, "a metered member does not vote"));
         if (into.size() + many > members_max)
             return fail(at(there, "more than " + std::to_string(members_max) + " members"));
         std::string name = one.name;
@@ -112,11 +133,14 @@ public:
             if (many > 0) one.name = name + "-" + std::to_string(number);
             if (!dials_only) one.url = "sim:" + one.name;
             into.push_back(one);
+            groups_[name].push_back(one.name);
+            writer.member = one.name;
+            if (writer.changes_per_minute > 0) all.writers.push_back(writer);
         }
         return {};
     }
 
-    result<void> read_members(const toml::node& there, std::vector<member>& into) const {
+    result<void> read_members(const toml::node& there, scenario& into) {
         const toml::array* list = there.as_array();
         if (list == nullptr) return fail(at(there, "write [[member]], with two brackets"));
         for (const toml::node& one : *list) {
@@ -124,6 +148,33 @@ public:
         }
         return {};
     }
+
+    // After the members. Each member of a table with `count` gets a line of its own.
+    result<void> read_lines(const toml::node& there, scenario& into) const {
+        if (!there.is_array_of_tables())
+            return fail(at(there, "write [[line]], with two brackets"));
+        for (const toml::node& table : *there.as_array()) {
+            sim::scenario_line one;
+            auto done = read(*table.as_table(), "part of a line",
+                             {{"member", text(one.member)},
+                              {"to", text(one.to)},
+                              {"kbit_per_s", number(one.kbit_per_s, 100'000'000)},
+                              {"delay_ms", milliseconds(one.delay_ms)},
+                              {"loss_percent", number(one.loss_percent, 50)},
+                              {"break_every_s", count(one.break_every_s, 0)},
+                              {"break_s", count(one.break_s, 0)}});
+            if (!done) return done;
+            if (one.member.empty()) return fail(at(table, "a line needs a member"));
+            auto group = groups_.find(one.member);
+            for (const std::string& name :
+                 group == groups_.end() ? std::vector{one.member} : group->second)
+                into.lines.emplace_back(one).member = name;
+        }
+        return {};
+    }
+
+private:
+    std::map<std::string, std::vector<std::string>> groups_; // the members of each table
 };
 
 } // namespace
@@ -138,11 +189,16 @@ result<scenario> parse_scenario(std::string_view text, const std::string& file_n
         {{"plan", [&](const toml::node& there) { return reader.read_plan(there, out.shape); }},
          {"simulation",
           [&](const toml::node& there) { return reader.read_simulation(there, out); }},
-         {"member",
-          [&](const toml::node& there) { return reader.read_members(there, out.members); }}});
+         {"member", [&](const toml::node& there) { return reader.read_members(there, out); }},
+         {"line", [](const toml::node&) { return result<void>(); }}});
+    if (const toml::node* lines = parsed->get("line"); done && lines != nullptr)
+        done = reader.read_lines(*lines, out);
     if (!done) return fail(done.error());
     if (out.members.empty())
         return fail(errc::invalid_argument, file_name + ": it has no [[member]]");
+    bool has_breaks =
+        std::ranges::any_of(out.lines, [](const auto& one) { return one.break_every_s > 0; });
+    if (out.seconds == 0 && (has_breaks || !out.writers.empty())) out.seconds = 600;
     return out;
 }
 

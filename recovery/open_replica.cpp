@@ -38,6 +38,9 @@ result<void> check_line_options(const replica_options& options) {
             "a rate of " + std::to_string(options.rate_bytes_per_s) +
                 " bytes a second is too low for a link: give at least 1KB, or 0 for no cap");
     }
+    if (options.keep_alive_ms < 1'000 || options.keep_alive_ms > 3'600'000)
+        return fail(errc::invalid_argument,
+                    "the time between keep-alives (--keep-alive) must be from 1 s to 1 h");
     if (options.first.size() > limits::first_areas_max) {
         return fail(errc::invalid_argument,
                     "at most " + std::to_string(limits::first_areas_max) + " areas can go first");

@@ -63,6 +63,7 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, link_down>) links.session_teardown.forget(what.session, what.why);
     if constexpr (same_as<What, peer_command>) common->neighbours.on_peer_command(what);
     if constexpr (same_as<What, peer_change>) common->neighbours.on_peer_change(what);
+    if constexpr (same_as<What, network_change>) common->neighbours.on_network_change();
     if constexpr (same_as<What, brought_runs>) {
         links.receiver.on_brought(what);
         if (!what.answer_box->refused) learn_from_bundle(*this, what.what);
@@ -114,6 +115,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.arbiter.hand_out_audits(); // before a snapshot that holds their runs
 
     if (common) {
+        links.handshake.tick();
         links.old_members.tick();
         common->neighbours.tick();
         links.lags.tick();
@@ -149,10 +151,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
-    instant of_members = area
-                             ? area->area_holders.due()
-                             : std::min({links.old_members.due(), common->member_registration.due(),
-                                         common->neighbours.due()});
+    instant of_members =
+        area ? area->area_holders.due()
+             : std::min({links.handshake.due(), links.old_members.due(),
+                         common->member_registration.due(), common->neighbours.due()});
     return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
                      data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
                      links.receiver.due(), links.differences_in.due(), links.differences_out.due(),

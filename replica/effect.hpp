@@ -9,6 +9,7 @@
 #include "replica/state/state_image.hpp"
 #include "transport/message.hpp"
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -99,6 +100,14 @@ struct send_message {
     session_id session{};
     message what;
 };
+struct share_dictionaries { // as packed_link::know
+    session_id session{};
+    std::array<bytes, 2> known;
+};
+struct pack_link { // as packed_link::begin_packing
+    session_id session{};
+    std::uint8_t shared = 0;
+};
 struct close_link { // sends what is queued; no more events for this session
     session_id session{};
     std::optional<notice_message> instead = {}; // sent in place of what is queued
@@ -141,11 +150,11 @@ struct report {
     log_event what;
 };
 
-using effect =
-    std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot, remove_snapshot,
-                 verify_snapshot, set_aside_snapshot, find_log_cut, drop_log, read_state,
-                 stage_state, join_state, discard_staged, note_mark, release_state, dial,
-                 send_message, close_link, notify, notify_conflict, record_audit, answer,
-                 part_ready, compare_log, mend, join_difference, work_in_slices, report>;
+using effect = std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot,
+                            remove_snapshot, verify_snapshot, set_aside_snapshot, find_log_cut,
+                            drop_log, read_state, stage_state, join_state, discard_staged,
+                            note_mark, release_state, dial, send_message, close_link, notify,
+                            notify_conflict, record_audit, answer, part_ready, compare_log, mend,
+                            join_difference, work_in_slices, share_dictionaries, pack_link, report>;
 
 } // namespace weft

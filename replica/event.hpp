@@ -83,7 +83,8 @@ struct peer_change { // adds a URL to link with; with `ends`, removes that peer'
     std::string url;
     std::optional<peer_id> ends = {};
 };
-struct brought_runs { // runs of a bundle
+struct network_change {}; // as the application says
+struct brought_runs {     // runs of a bundle
     struct answer {
         std::uint64_t changes = 0;
         std::uint64_t known = 0;
@@ -102,7 +103,7 @@ struct event {
     std::uint64_t wall_ms = 0;
     std::variant<woken, link_up, dial_failed, received, link_down, log_synced, log_read,
                  snapshot_written, snapshot_verified, log_cut_found, state_read, staging_failed,
-                 state_joined, disk_state, peer_command, peer_change, brought_runs>
+                 state_joined, disk_state, peer_command, peer_change, network_change, brought_runs>
         what;
     log_index logged = {}; // runs before it can be read from the log
 };

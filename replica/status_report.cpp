@@ -59,6 +59,8 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         if (s.greeting.by_join) peer.url = s.url;
         peer.rtt_us = s.beats.rtt_us;
         peer.silent_ms = now.ms_since(s.last_heard);
+        if (s.is_quiet())
+            peer.silent_ms = s.expects_answer() ? now.ms_since(s.beats.expects_from) : 0;
         auto packed = static_cast<double>(s.flow.sent_bytes + s.flow.taken_bytes);
         if (packed > 0) peer.compression = 1 + static_cast<double>(s.flow.saved_bytes) / packed;
         if (s.state.serving && s.state.serve_next < s.state.serving->size) {
@@ -203,6 +205,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         if (p.listed && !p.plan.should_link && !p.session) continue; // linked through others
         if (!out.area.empty() && !p.session && !p.blocked)
             continue; // a channel is there only when needed
+        if (p.metered) out.metered_peers.push_back(p.name);
         out.peers.push_back(status_of(p, data, links, now));
     }
     return out;
@@ -232,6 +235,7 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
         m.ids = ids[name];
         m.relays = relaying.contains(name);
         m.partial = one.what.partial;
+        m.metered = one.what.metered;
         if (auto server = servers.find(name); server != servers.end())
             m.depends_on = server->second;
         if (one.what.name == basics.options.name) {

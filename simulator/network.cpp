@@ -41,11 +41,13 @@ public:
         const auto& o = net_.options_;
         way_ = &net_.way_of(host_, peer_host_);
         latency_us_ = net_.random_.between(o.latency_us_min, o.latency_us_max);
-        bytes_per_ms_ = net_.random_.between(o.bytes_per_ms_min, o.bytes_per_ms_max);
+        loss_ = o.loss;
+        bytes_per_s_ = 1'000 * net_.random_.between(o.bytes_per_ms_min, o.bytes_per_ms_max);
         if (!net_.traits_of) return;
         sim_network::link_traits traits = net_.traits_of(host_, peer_host_);
         latency_us_ = traits.latency_us;
-        bytes_per_ms_ = traits.bytes_per_ms;
+        bytes_per_s_ = (1'000 * traits.bytes_per_ms) + traits.bytes_per_s;
+        loss_ = std::max(loss_, traits.loss);
     }
 
     static void pair(const std::shared_ptr<sim_end>& a, const std::shared_ptr<sim_end>& b) {
@@ -185,9 +187,9 @@ private:
     // next part leaves at the speed that the link has by then.
     void leave(const std::weak_ptr<bytes>& body, std::size_t size) {
         std::int64_t slow = way_->bytes_per_ms;
-        std::int64_t speed = slow > 0 ? std::min(slow, bytes_per_ms_) : bytes_per_ms_;
-        std::int64_t all_ns = static_cast<std::int64_t>(size) * 1'000'000 / speed;
-        auto part = std::min(size, static_cast<std::size_t>(speed) * 1'000);
+        std::int64_t speed = slow > 0 ? std::min(1'000 * slow, bytes_per_s_) : bytes_per_s_;
+        std::int64_t all_ns = static_cast<std::int64_t>(size) * 1'000'000'000 / speed;
+        auto part = std::min(size, static_cast<std::size_t>(speed));
         std::int64_t part_ns = part == size ? all_ns : 1'000'000'000;
         net_.all_.at({net_.all_.now().ns + part_ns}, [self = shared_from_this(), body, size, part] {
             if (body.expired()) return;
@@ -229,7 +231,7 @@ private:
     void travel(parcel_kind kind, std::shared_ptr<bytes> body = nullptr) {
         std::int64_t latency_us =
             latency_us_ + net_.random_.between(0, net_.options_.jitter_us_max);
-        if (net_.options_.loss > 0 && net_.random_.chance(net_.options_.loss))
+        if (loss_ > 0 && net_.random_.chance(loss_))
             latency_us += std::max(retransmission_us_min, 2 * latency_us_);
         last_arrival_ = std::max(last_arrival_, instant{net_.all_.now().ns + latency_us * 1000});
         net_.all_.at(last_arrival_,
@@ -339,7 +341,8 @@ private:
     std::shared_ptr<void> slot_;            // of the listener that accepted it
     std::shared_ptr<const link_handlers> handlers_;
     std::int64_t latency_us_ = 0;
-    std::int64_t bytes_per_ms_ = 1;
+    std::int64_t bytes_per_s_ = 1;
+    double loss_ = 0;
 
     // From this end to the other.
     std::deque<bytes> queue_;

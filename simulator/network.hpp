@@ -83,6 +83,8 @@ public:
     struct link_traits {
         std::int64_t latency_us = 0;
         std::int64_t bytes_per_ms = 0;
+        std::int64_t bytes_per_s = 0; // on top, for slow lines
+        double loss = 0;              // as in the options; the higher one holds
     };
     // If set, it says what the links between two hosts are like. Otherwise that is drawn from the options.
     std::function<link_traits(const std::string& from, const std::string& to)> traits_of;

@@ -19,7 +19,8 @@ SCRIPT_COLUMNS_MAX = 120
 FILE_LINES_MAX = 700
 
 LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp", "transport/limits.hpp",
-         "transport/pieces/paced_line.hpp", "transport/maker.hpp", "transport/streams.hpp"]
+         "transport/pieces/paced_line.hpp", "transport/pieces/packed_link.hpp", "transport/maker.hpp",
+         "transport/streams.hpp"]
 
 # Who may include whom, by folder; an entry also allows what its own entries allow. A path names
 # single headers. docs/internals/architecture.md draws the same.
@@ -69,7 +70,8 @@ MORE_MEMBERS = {
 CORE_USERS = {
     "recovery/open_replica.cpp": "starts the core, and gives it its driver",
     "recovery/rejoin.cpp": "writes the changes of a removed member again, beside the mender",
-    "simulator/spread.cpp": "writes a list of a thousand members in one change",
+    "simulator/planned_world.cpp": "writes a list of a thousand members in one change",
+    "simulator/planned_world.hpp": "the same",
 }
 # These include the engine's headers to build a core or a driver, and call none that runs.
 CORE_BUILDERS = ["recovery/open_area.cpp", "recovery/replay.hpp"]
@@ -89,7 +91,8 @@ FOREIGN = [
     (r"boost/crc", ["base/frame.cpp"]),
     (r"capnp/|kj/|.*\.capnp\.", ["transport/wire.cpp", "transport/wire_writer.cpp", "transport/run_parts.cpp",
                                  "transport/kj_clang.hpp"]),
-    (r"(lz4|zstd|zlib)", ["base/compress.cpp", "node/gzip_text.cpp", "node/import/text_source.cpp"]),
+    (r"(lz4|zstd|zlib)", ["base/compress.cpp", "node/gzip_text.cpp", "node/import/text_source.cpp",
+                          "transport/pieces/packed_link.cpp"]),
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",

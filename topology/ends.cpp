@@ -30,7 +30,7 @@ void add_servers(const member& end, members_view full, const plan_shape& shape,
     auto up = static_cast<std::size_t>(
         std::count_if(servers.begin(), servers.end(), [](const member* m) { return !m->down; }));
     if (up >= shape.redundancy) return;
-    using rank = std::tuple<bool, bool, std::uint32_t, std::uint64_t, std::size_t>;
+    using rank = std::tuple<std::pair<bool, bool>, bool, std::uint32_t, std::uint64_t, std::size_t>;
     std::vector<rank> candidates;
     const std::uint64_t seed = place_of(end);
     for (std::size_t i = 0; i < full.size(); ++i) {
@@ -38,7 +38,7 @@ void add_servers(const member& end, members_view full, const plan_shape& shape,
         bool serves = std::find(servers.begin(), servers.end(), &one) != servers.end();
         if (serves || !can_link(end, one)) continue;
         bool abroad = shape.kind == plan_kind::regions && one.region != end.region;
-        candidates.emplace_back(one.down, abroad, one.cost,
+        candidates.emplace_back(std::pair(one.down, one.metered), abroad, one.cost,
                                 XXH3_64bits_withSeed(one.name.data(), one.name.size(), seed), i);
     }
     auto last = candidates.begin() +

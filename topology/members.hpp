@@ -20,6 +20,7 @@ struct member {
     // It holds only some areas. A plan links it with full members, and lets no traffic of others depend on
     // it.
     bool partial = false;
+    bool metered = false; // its bytes have a price, so a plan prefers others as relays
 
     bool operator==(const member&) const = default;
 };

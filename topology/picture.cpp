@@ -237,4 +237,57 @@ std::string picture_of(const std::vector<member>& members, const link_plan& plan
     return out;
 }
 
+std::string picture_over_time(const std::vector<member>& members,
+                              const std::vector<time_chart>& charts, double seconds) {
+    constexpr std::array paints{"#1f5fa8", "#d9731a", "#2a8c4a", "#b03060", "#6a4fb3", "#777777"};
+    std::string out = printed(
+        R"(<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 %zu" font-family="sans-serif" )"
+        R"(font-size="13"><rect width="100%%" height="100%%" fill="white"/>)",
+        250 * charts.size());
+    std::vector<std::string> groups;
+    std::vector<const char*> paint_of;
+    for (const member& one : members) {
+        std::string group = one.name.substr(0, one.name.find_last_not_of("-0123456789") + 1);
+        auto place = static_cast<std::size_t>(std::ranges::find(groups, group) - groups.begin());
+        paint_of.push_back(paints.at(place % paints.size()));
+        if (place < groups.size()) continue;
+        groups.push_back(group);
+        out += printed(R"(<text x="690" y="%zu" fill="%s">)", 50 + (18 * place), paint_of.back()) +
+               escaped(group) + "</text>\n";
+    }
+    int base = 220;
+    for (const time_chart& chart : charts) {
+        double top = 1;
+        for (const auto& samples : chart.series) {
+            for (double one : samples) top = std::max(top, one);
+        }
+        double unit = std::pow(10, std::floor(std::log10(top)));
+        top = std::ceil(top / unit) * unit;
+        out += printed(R"(<text x="70" y="%d" font-weight="bold">)", base - 195) +
+               escaped(chart.title) + "</text>\n";
+        for (int tick = 0; tick <= 4; ++tick) {
+            int y = base - (45 * tick);
+            out += printed(
+                R"(<path d="M70 %dh600" stroke="#ddd"/><text x="62" y="%d" text-anchor="end">%g</text>)",
+                y, y + 4, top * tick / 4);
+            out += printed(R"(<text x="%d" y="%d" text-anchor="middle">%g s</text>)",
+                           70 + (150 * tick), base + 18, seconds * tick / 4) +
+                   "\n";
+        }
+        for (std::size_t who = 0; who < chart.series.size(); ++who) {
+            out +=
+                printed(R"(<polyline fill="none" stroke="%s" stroke-opacity="0.75" points="70,%d)",
+                        paint_of.at(who), base);
+            double x = 70;
+            for (double one : chart.series[who]) {
+                x += 600.0 / static_cast<double>(chart.series[who].size());
+                out += printed(" %.0f,%.1f", x, base - (180 * one / top));
+            }
+            out += "\"><title>" + escaped(members[who].name) + "</title></polyline>\n";
+        }
+        base += 250;
+    }
+    return out + "</svg>\n";
+}
+
 } // namespace weft

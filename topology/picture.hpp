@@ -25,4 +25,13 @@ struct picture_colours {
 [[nodiscard]] picture_colours hops_from(const std::vector<member>& members, const link_plan& plan,
                                         const std::string& origin);
 
+// One measure over time.
+struct time_chart {
+    std::string title;
+    std::vector<std::vector<double>> series; // for each member; samples at equal steps
+};
+// The charts below each other, as SVG. Members whose names differ only in a last number share a colour.
+[[nodiscard]] std::string picture_over_time(const std::vector<member>& members,
+                                            const std::vector<time_chart>& charts, double seconds);
+
 } // namespace weft

@@ -43,6 +43,7 @@ std::uint64_t place_of(const member& one) { return XXH3_64bits(one.name.data(), 
 
 bool above(const member& one, const member& other) {
     if (one.down != other.down) return other.down;
+    if (one.metered != other.metered) return other.metered;
     if (one.url.empty() != other.url.empty()) return other.url.empty();
     if (one.cost != other.cost) return one.cost < other.cost;
     std::uint64_t here = place_of(one);

@@ -25,7 +25,9 @@ links_made region_links(members_view members, const plan_shape& shape) {
         if (!made) return made;
         links.insert(links.end(), made->begin(), made->end());
         auto& best = gateways[name] = best_of(there, shape.redundancy);
-        while (best.size() > 1 && (best.back()->down || best.back()->url.empty())) best.pop_back();
+        while (best.size() > 1 &&
+               (best.back()->down || best.back()->metered || best.back()->url.empty()))
+            best.pop_back();
         stand_for.push_back(*best.front());
         stand_for.back().name = name;
     }

@@ -23,7 +23,8 @@ public:
     result<void> place(members_view members, members_view over, std::uint64_t first,
                        std::uint64_t width) {
         std::vector<const member*> tops = best_of(members, tops_);
-        while (!tops.empty() && (tops.back()->url.empty() || (tops.back()->down && !over.empty())))
+        while (!tops.empty() && (tops.back()->url.empty() ||
+                                 ((tops.back()->down || tops.back()->metered) && !over.empty())))
             tops.pop_back();
         if (tops.size() < tops_ && !over.empty()) return link_all(members, over, links);
         if (tops.empty()) return link_pairs(members, links); // fails unless there is only one

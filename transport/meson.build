@@ -23,6 +23,7 @@ transport_sources = [
     'loop_threads.cpp',
     'name_lookup.cpp',
     'pieces/paced_line.cpp',
+    'pieces/packed_link.cpp',
     'pieces/piece_frame.cpp',
     'pieces/piece_receiver.cpp',
     'pieces/piece_sender.cpp',

@@ -44,6 +44,7 @@ inline constexpr std::uint64_t feature_differences = 1'024; // bit 10: Differenc
 inline constexpr std::uint64_t feature_metered = 2'048;     // bit 11: its line is metered
 inline constexpr std::uint64_t feature_wants_log = 4'096;   // bit 12: it wants every change
 inline constexpr std::uint64_t feature_wants_difference = 8'192; // bit 13: also on a free line
+inline constexpr std::uint64_t feature_quiet = 16'384;           // bit 14: quiet links
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -67,8 +68,17 @@ struct hello_message { // the first message of both sides
     std::string url = {};    // where other members reach it; empty if it only dials
     std::string region = {}; // as in its entry in the list of members
     bool observer = false;   // as in that entry, too
+    std::uint32_t keep_alive_ms = 0; // if its line is metered
 
     bool operator==(const hello_message&) const = default;
+};
+
+// Before Hello on a quiet link: hashes of what the dialer's Hello will list.
+struct preface_message {
+    std::uint64_t formats = 0;
+    std::uint64_t applied = 0;
+
+    bool operator==(const preface_message&) const = default;
 };
 
 // Which origins the sender wants on this link, and what it has of them.
@@ -292,11 +302,11 @@ struct unknown_message {
 };
 
 // Any message of the protocol.
-using message =
-    std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
-                 notice_message, digests_message, check_message, state_request, state_chunk,
-                 relay_message, removals_message, raft_message, address_message, area_message,
-                 presence_message, fork_message, difference_message, unknown_message>;
+using message = std::variant<hello_message, interest_message, runs_message, ack_message,
+                             heartbeat_message, notice_message, digests_message, check_message,
+                             state_request, state_chunk, relay_message, removals_message,
+                             raft_message, address_message, area_message, presence_message,
+                             fork_message, difference_message, preface_message, unknown_message>;
 
 // Whether it carries changes or parts of a state.
 [[nodiscard]] inline bool carries_data(const message& what) {

@@ -17,6 +17,7 @@ net::awaitable<upgraded> begin_tls(std::unique_ptr<byte_stream> raw, std::string
                                    std::shared_ptr<tls_keys> keys) {
     auto made = std::make_unique<tls_stream>(std::move(raw), keys->for_links(), !dialed.empty());
     if (auto to = parse_host_and_port(dialed); to) made->name_host(to->host);
+    if (!dialed.empty()) made->resume(keys->ticket_for(dialed));
     auto greeted = co_await made->greet(true);
     if (!greeted) co_return fail(greeted.error());
     co_return std::unique_ptr<byte_stream>(std::move(made));

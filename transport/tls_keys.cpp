@@ -349,6 +349,12 @@ result<tls_keys::contexts> tls_keys::make(const tls_files& files) {
     contexts out{new_context(), new_context(), {}, {}, {}};
     // The side that dialed waits for a ticket: it shows that the other side let it in.
     SSL_CTX_set_num_tickets(out.links.get(), 1);
+    // Sessions stay here, because a ticket that holds one is nearly as large as a handshake.
+    constexpr long week_s = 604'800;
+    SSL_CTX_set_options(out.links.get(), SSL_OP_NO_TICKET);
+    SSL_CTX_set_session_cache_mode(out.links.get(), SSL_SESS_CACHE_SERVER);
+    SSL_CTX_sess_set_cache_size(out.links.get(), 2'048);
+    SSL_CTX_set_timeout(out.links.get(), week_s);
     SSL_CTX_set_num_tickets(out.clients.get(), 0);
     constexpr int both = SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     constexpr std::array<unsigned char, 4> weft = {'w', 'e', 'f', 't'};
@@ -455,6 +461,13 @@ tls_keys::context tls_keys::for_links() {
     std::lock_guard hold(lock_);
     reload_if_changed();
     return current_.links;
+}
+
+std::shared_ptr<tls_ticket> tls_keys::ticket_for(const std::string& url) {
+    std::lock_guard hold(lock_);
+    auto& kept = current_.tickets[url];
+    if (!kept) kept = std::make_shared<tls_ticket>();
+    return kept;
 }
 
 tls_keys::context tls_keys::for_clients() {

@@ -6,15 +6,22 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 
 struct ssl_ctx_st; // of OpenSSL
+struct ssl_session_st;
 struct x509_st;
 
 namespace weft {
+
+// Lets the next connection to one URL resume the last one. Loop thread only.
+struct tls_ticket {
+    std::shared_ptr<ssl_session_st> session; // of OpenSSL; null if there is none
+};
 
 // The keys and certificates for TLS. They are made from a member's files, and made anew when these change.
 // Any thread.
@@ -35,6 +42,8 @@ public:
 
     // The context for links between members, where both sides show who they are.
     [[nodiscard]] context for_links();
+    // Tickets are dropped when the files change.
+    [[nodiscard]] std::shared_ptr<tls_ticket> ticket_for(const std::string& url);
     // The context for clients of HTTP and Redis, where only this side shows who it is.
     [[nodiscard]] context for_clients();
     // A hash by which clients know the key of this cluster. Empty with certificates: clients check these by
@@ -53,6 +62,7 @@ private:
         std::string pin;
         std::string curl_pin;
         std::optional<std::int64_t> ends_ms;
+        std::map<std::string, std::shared_ptr<tls_ticket>> tickets = {};
     };
     tls_keys(tls_files files, std::function<void(const log_event&)> on_event)
         : files_(std::move(files)), on_event_(std::move(on_event)) {}

@@ -105,7 +105,36 @@ tls_stream::tls_stream(std::unique_ptr<byte_stream> below, tls_keys::context how
     }
 }
 
-tls_stream::~tls_stream() = default;
+// OpenSSL forgets the session of a connection that was not shut down.
+tls_stream::~tls_stream() { SSL_set_shutdown(session_.get(), SSL_SENT_SHUTDOWN); }
+
+void tls_stream::resume(std::shared_ptr<tls_ticket> ticket) {
+    if (auto last = std::exchange(ticket->session, nullptr))
+        SSL_set_session(session_.get(), last.get());
+    ticket_ = std::move(ticket);
+}
+
+// The ticket comes before the other side's first bytes.
+void tls_stream::keep_ticket() {
+    if (auto ticket = std::exchange(ticket_, nullptr))
+        ticket->session.reset(SSL_SESSION_dup(SSL_get0_session(session_.get())), SSL_SESSION_free);
+}
+
+// A resumed session shows no certificates, and those that it began with may have expired.
+bool tls_stream::is_still_trusted() {
+    SSL* session = session_.get();
+    if (SSL_session_reused(session) == 0 || is_by_secret(context_.get())) return true;
+    std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(),
+                                                                     X509_STORE_CTX_free);
+    if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context_.get()),
+                                      SSL_get0_peer_certificate(session),
+                                      SSL_get_peer_cert_chain(session)) != 1)
+        return false;
+    X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(check.get()), SSL_get0_param(session));
+    X509_STORE_CTX_set_ex_data(check.get(), SSL_get_ex_data_X509_STORE_CTX_idx(), session);
+    X509_STORE_CTX_set_verify_cb(check.get(), SSL_get_verify_callback(session));
+    return X509_verify_cert(check.get()) == 1;
+}
 
 void tls_stream::name_host(const std::string& host) {
     std::string server_name = tls_server_name(host);
@@ -131,7 +160,7 @@ void tls_stream::allow_tls_1_2() { SSL_set_min_proto_version(session_.get(), TLS
 tls_stream::step tls_stream::shake_hands() {
     ERR_clear_error();
     int returned = SSL_do_handshake(session_.get());
-    if (returned == 1) return step::done;
+    if (returned == 1) return is_still_trusted() ? step::done : step::failed;
     error_code failure = fail_with(returned);
     return would_block(failure) ? step::reads : step::failed;
 }
@@ -142,7 +171,8 @@ tls_stream::step tls_stream::await_welcome() {
     char first = 0;
     ERR_clear_error();
     int returned = SSL_peek(session_.get(), &first, 1);
-    if (returned == 1 || SSL_SESSION_is_resumable(SSL_get0_session(session_.get())) == 1)
+    if (returned == 1 || SSL_session_reused(session_.get()) == 1 ||
+        SSL_SESSION_is_resumable(SSL_get0_session(session_.get())) == 1)
         return step::done;
     error_code failure = fail_with(returned);
     return would_block(failure) ? step::reads : step::failed;
@@ -221,6 +251,7 @@ std::size_t tls_stream::read(net::mutable_buffer into, error_code& failure) {
         ERR_clear_error();
         int returned = SSL_read_ex(session_.get(), at + size, into.size() - size, &got);
         size += got;
+        if (got > 0) keep_ticket();
         if (returned == 1) continue;
         failure = fail_with(returned);
         holds_more_ = false;

@@ -32,6 +32,8 @@ public:
     // is empty, it must have a certificate for `host` that the context trusts. Names the host, too.
     void expect(const std::string& host, const std::string& pin);
 
+    // Before the greeting. Uses the ticket up, if it has a session, and fills it with the next one.
+    void resume(std::shared_ptr<tls_ticket> ticket);
     // Before the greeting, for a server that is not weft.
     void allow_tls_1_2();
 
@@ -59,6 +61,8 @@ private:
     [[nodiscard]] step await_welcome();
     [[nodiscard]] error_code fail_with(int returned);
     [[nodiscard]] std::string refusal() const;
+    [[nodiscard]] bool is_still_trusted();
+    void keep_ticket();
     void send_out(error_code& failure);
     [[nodiscard]] boost::asio::awaitable<error_code> wait_to_send(error_code why);
 
@@ -67,10 +71,11 @@ private:
     tls_keys::context context_;
     bool dials_;
     std::string pin_;
-    std::vector<std::byte> outgoing_; // encrypted bytes on their way to `below_`
-    std::size_t outgoing_sent_ = 0;   // how many of them have been sent
-    std::size_t plain_bytes_ = 0;     // how many of the caller's bytes they encrypt
-    bool holds_more_ = true;          // OpenSSL may hold bytes that were not read yet
+    std::shared_ptr<tls_ticket> ticket_; // until it is filled
+    std::vector<std::byte> outgoing_;    // encrypted bytes on their way to `below_`
+    std::size_t outgoing_sent_ = 0;      // how many of them have been sent
+    std::size_t plain_bytes_ = 0;        // how many of the caller's bytes they encrypt
+    bool holds_more_ = true;             // OpenSSL may hold bytes that were not read yet
     error_code socket_failure_;
     std::string problem_;
 };

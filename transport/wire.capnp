@@ -57,6 +57,7 @@ struct Message {
     presence @16 :Presence;
     fork @17 :Fork;
     difference @18 :Difference;
+    preface @19 :Preface;
   }
 }
 
@@ -122,7 +123,8 @@ struct Hello {
   # messages of this schema.  Bit 6: it is a full member, and holds all areas.  Bit 7: it knows Presence.
   # Bit 8: it knows Fork.  Bit 9: it knows the frames about pieces, which are no messages of this schema.
   # Bit 10: it knows Difference.  Bit 11: its line is metered.  Bit 12: it takes no difference in place of
-  # the log.  Bit 13: it takes one also where no line is metered.
+  # the log.  Bit 13: it takes one also where no line is metered.  Bit 14: it knows quiet links: Preface,
+  # and compressed frames, which are no messages of this schema.
 
   clock @9 :UInt64;
   # The sender's hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of logical counter.
@@ -162,6 +164,9 @@ struct Hello {
   url @18 :Text;
   # Where other members reach the sender; empty if it only dials.  A reader whose list of members lacks the
   # sender may enter it with this.  At most url_bytes_max bytes.
+
+  keepAliveMs @21 :UInt32;
+  # If its line is metered: the time between two pings that it wants.  The lower of two holds.
 
   region @19 :Text;
   observer @20 :Bool;
@@ -482,6 +487,14 @@ struct Presence {
 
   taken @2 :UInt64;
   # `sent` of the reader's newest frame that the sender took.  This returns credit.
+}
+
+struct Preface {
+  # The first message of a dialer whose last link at that URL was quiet: hashes of its two dictionaries.
+  # docs/internals/protocol.md, "Quiet links".
+
+  formats @0 :UInt64;
+  applied @1 :UInt64;
 }
 
 struct Difference {

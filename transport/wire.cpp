@@ -131,6 +131,7 @@ message read(wire::Hello::Reader from, reading_rules& rules) {
     m.url = rules.text(from.getUrl(), limits::url_bytes_max, "hello: url");
     m.region = rules.text(from.getRegion(), limits::name_bytes_max, "hello: region");
     m.observer = from.getObserver();
+    m.keep_alive_ms = from.getKeepAliveMs();
     return m;
 }
 
@@ -396,6 +397,8 @@ message read(wire::Message::Reader from, const shared_bytes& body, reading_rules
         case wire::Message::PRESENCE: return read(from.getPresence(), body, rules);
         case wire::Message::FORK: return read(from.getFork(), rules);
         case wire::Message::DIFFERENCE: return read(from.getDifference(), body, rules);
+        case wire::Message::PREFACE:
+            return preface_message{from.getPreface().getFormats(), from.getPreface().getApplied()};
         case wire::Message::RAFT: return read(from.getRaft(), rules);
         case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), rules);
         case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, rules);

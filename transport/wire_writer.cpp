@@ -70,6 +70,7 @@ std::size_t variable_words(const state_request&) { return 0; }
 std::size_t variable_words(const state_chunk& m) { return words_for(m.data.view.size()); }
 std::size_t variable_words(const presence_message& m) { return words_for(m.records.view.size()); }
 std::size_t variable_words(const difference_message& m) { return words_for(m.data.view.size()); }
+std::size_t variable_words(const preface_message&) { return 0; }
 std::size_t variable_words(const fork_message& m) {
     return 3 + 2 * (m.verdicts.size() + m.stamps.size()) + 3 * m.points.size() +
            words_for(m.findings.size());
@@ -175,6 +176,7 @@ void write(wire::Message::Builder out, const hello_message& m) {
     if (!m.url.empty()) to.setUrl(text_of(m.url));
     if (!m.region.empty()) to.setRegion(text_of(m.region));
     to.setObserver(m.observer);
+    to.setKeepAliveMs(m.keep_alive_ms);
 }
 
 void write(wire::Message::Builder out, const interest_message& m) {
@@ -341,6 +343,12 @@ void write(wire::Message::Builder out, const difference_message& m) {
     to.setOffset(m.offset);
     to.setSize(m.size);
     if (!m.data.view.empty()) to.setData(data_of(m.data));
+}
+
+void write(wire::Message::Builder out, const preface_message& m) {
+    auto to = out.initPreface();
+    to.setFormats(m.formats);
+    to.setApplied(m.applied);
 }
 
 void write(wire::Message::Builder out, const fork_message& m) {

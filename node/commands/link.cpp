@@ -7,10 +7,11 @@ namespace weft {
 int run(const link_command& args) {
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto answer =
-        node->ask("POST", target_of({"link", args.peer, args.pause ? "pause" : "resume"}));
+    bool of_all = args.action == "redial";
+    auto answer = node->ask("POST", of_all ? target_of({"redial"})
+                                           : target_of({"link", args.peer, args.action}));
     if (!answer) return complain(answer.error());
-    print_line((args.pause ? "paused " : "resumed ") + args.peer);
+    print_line(of_all ? "dialing" : args.action + "d " + args.peer);
     return done;
 }
 

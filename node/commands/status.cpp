@@ -119,6 +119,17 @@ std::string time_left(const json::value& ms) {
     return std::to_string(s / 3'600) + " h " + std::to_string(s / 60 % 60) + " min";
 }
 
+void print_usage(const json::object& status) {
+    const json::value* usage = status.if_contains("usage"); // an older node does not say it
+    if (usage == nullptr || usage->as_array().empty()) return;
+    std::vector<std::vector<std::string>> table{{"PEER", "TODAY", "THIS MONTH"}};
+    for (const json::value& one : usage->as_array())
+        table.push_back({plain(one.at("peer")), bytes_of(one.at("today_bytes")),
+                         bytes_of(one.at("month_bytes"))});
+    print_line("");
+    print_table(table, 1);
+}
+
 void print_link_progress(const json::object& status) {
     const json::value* links = status.if_contains("links"); // an older node does not say it
     if (links == nullptr || links->as_array().empty()) return;
@@ -269,6 +280,8 @@ void add_memory(const json::object& status, std::vector<std::pair<std::string, s
 
 std::string state_of_peer(const json::object& peer) {
     const json::value* stopped = peer.if_contains("stopped"); // an older node does not say it
+    const json::value* metered = peer.if_contains("metered");
+    if (metered != nullptr && *metered == true && peer.at("state") == "failed") return "away";
     return stopped != nullptr && *stopped == true ? "stopped" : plain_or_dash(peer.at("state"));
 }
 
@@ -451,6 +464,7 @@ void print_status(const json::object& status) {
         }
     }
     print_links(peers);
+    print_usage(status);
     print_link_progress(status);
 }
 

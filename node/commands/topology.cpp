@@ -2,6 +2,7 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/commands/plan_report.hpp"
+#include "node/commands/traffic_report.hpp"
 #include "node/http/members_json.hpp"
 #include "node/scenario_file.hpp"
 #include "node/terminal.hpp"
@@ -33,6 +34,7 @@ double share_at(std::vector<double> arrivals, double share) {
 
 int simulate(scenario what, const plan_report& how) {
     if (!how.from.empty()) what.from = how.from;
+    if (what.seconds > 0) return report_traffic(what, how);
     auto came = sim::simulate_spread(what);
     if (!came) return complain(came.error());
     double p50 = share_at(came->arrivals_ms, 0.5);

@@ -233,6 +233,10 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
     if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "link") return reply(link(request));
+    if (path[1] == "redial") {
+        node_.network_changed();
+        return reply(ok(json::object{{"asked", "redial"}}));
+    }
     if (path[1] == "snapshot") return snapshot(request, reply);
     if (path[1] == "backup") return backup(request, reply);
     if (path[1] == "revert") return revert(request, reply);

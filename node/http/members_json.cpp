@@ -78,6 +78,7 @@ json::object json_of(const cluster_status& now) {
                                        {"observer", m.observer},
                                        {"votes", m.votes},
                                        {"partial", m.partial},
+                                       {"metered", m.metered},
                                        {"depends_on", m.depends_on},
                                        {"http", m.http},
                                        {"state", to_string(m.state)},
@@ -118,6 +119,8 @@ result<cluster_status> read_cluster(const json::value& answer) {
             m.priority = one.at("priority").to_number<std::uint32_t>();
             m.http = json::value_to<std::string>(one.at("http"));
         }
+        if (const json::value* metered = one.as_object().if_contains("metered"))
+            m.metered = metered->as_bool();
         if (const json::value* partial =
                 one.as_object().if_contains("partial")) { // 0.1.0 does not say it
             m.partial = partial->as_bool();

@@ -45,6 +45,7 @@ const std::vector<route>& routes() {
           "expire_ms", "ack", "timeout_ms", "area"},
          true},
         {"POST", "link", 4, as::operate},
+        {"POST", "redial", 2, as::operate},
         {"GET",
          "watch",
          2,

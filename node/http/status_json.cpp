@@ -25,6 +25,15 @@ json::object json_of(const lag_summary& lag) { // in milliseconds
             {"seconds", lag.seconds}};
 }
 
+json::array json_of(const std::vector<link_usage>& usage) {
+    json::array out;
+    for (const link_usage& one : usage)
+        out.push_back(json::object{{"peer", one.peer},
+                                   {"today_bytes", one.today_bytes},
+                                   {"month_bytes", one.month_bytes}});
+    return out;
+}
+
 json::array json_of(const std::vector<link_progress>& links) {
     json::array out;
     for (const link_progress& one : links) {
@@ -40,7 +49,7 @@ json::array json_of(const std::vector<link_progress>& links) {
     return out;
 }
 
-json::object json_of(const peer_status& peer) {
+json::object json_of(const peer_status& peer, bool is_metered) {
     return {
         {"name", peer.name},
         {"replica_id", peer.id == replica_id{} ? json::value() : json::value(to_string(peer.id))},
@@ -52,6 +61,7 @@ json::object json_of(const peer_status& peer) {
         {"lag_ops", peer.lag_ops},
         {"lag_changes", peer.lag_changes},
         {"stopped", peer.stopped},
+        {"metered", is_metered},
         {"lag_bytes", peer.lag_bytes},
         {"lag", to_string(peer.lag)},
         {"lag_over_ms", json::object{{"minute", json_of(peer.lag_minute)},
@@ -202,7 +212,8 @@ json::object json_of(const replica_status& status) {
                                    {"why", part.why}});
     }
     json::array peers;
-    for (const peer_status& peer : status.peers) peers.push_back(json_of(peer));
+    for (const peer_status& peer : status.peers)
+        peers.push_back(json_of(peer, std::ranges::count(status.metered_peers, peer.name) > 0));
     json::array clocks;
     for (const clock_ahead& one : status.clocks_ahead)
         clocks.push_back(json::object{{"member", one.member}, {"ahead_ms", one.ahead_ms}});
@@ -250,6 +261,7 @@ json::object json_of(const replica_status& status) {
         {"unclaimed_counters", status.unclaimed_counters},
         {"sync", to_string(status.sync)},
         {"writers_waiting", status.writers_waiting},
+        {"usage", json_of(status.usage)},
         {"awaits_state", status.awaits_state},
         {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},
         {"disk_full", status.disk_full},

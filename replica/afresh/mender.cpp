@@ -108,6 +108,12 @@ std::optional<fresh_start::order> mender::find_work(core& c) {
             return !stays && c.data.ids.doubted_from(origin).has_value();
         });
         if (!is_own && !s.fork.doubted) continue;
+        // A peer that took a difference cannot prove the fork point. One with a log may link soon.
+        if (s.has(feature_metered) && !c.applied().covers(s.greeting.their_floor) &&
+            engine_.now().ms_since(s.opened) < 2 * std::int64_t{limits::backoff_ms_max}) {
+            not_before_ = engine_.now().after_ms(mender_retry_ms);
+            continue;
+        }
         if ((s.greeting.features & feature_forks) != 0)
             return fresh_start::order{id, {s.name}, true};
         dot first{c.data.ids.forked(), c.data.ids.doubted_from(c.data.ids.forked()).value_or(0)};

@@ -8,6 +8,10 @@
 // The list of members and the plan that links them, as an application sees and changes them.
 namespace weft {
 
+void replica::network_changed() {
+    if (auto common = member(); !common->closed()) common->post(network_change{});
+}
+
 result<cluster_status> replica::cluster() const {
     if (auto common = member(); common != driver_) return view_of(common)->cluster();
     return driver_->with_open_core(

@@ -125,9 +125,11 @@ struct replica_options {
     std::string proxy = {};
     // Set by weft: see transport::is_private.
     std::vector<std::string> private_schemes = {};
-    // One metered end makes a link metered.
+    // One metered end makes a link metered. A metered member does not vote, and relays only if it must.
     line_kind line = line_kind::unmetered;
     catch_up_policy catch_up = catch_up_policy::automatic;
+    // With a metered line: the time between two keep-alives, and between two dials at most. 1 s to 1 h.
+    std::uint64_t keep_alive_ms = 60'000;
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
@@ -136,7 +138,9 @@ struct replica_options {
     // invalid_argument for a URL of a private scheme.
     [[nodiscard]] result<void> check_public(std::string_view url) const;
     // Whether it neither votes nor becomes the primary.
-    [[nodiscard]] bool observes() const { return observer || read_only || is_partial(); }
+    [[nodiscard]] bool observes() const {
+        return observer || read_only || is_partial() || line == line_kind::metered;
+    }
 };
 
 // What an acknowledgement of a change means.

@@ -566,6 +566,9 @@ public:
     result<void> pause_peer(std::string_view peer);
     // Undoes pause_peer.
     result<void> resume_peer(std::string_view peer);
+    // Says that the machine's network has changed or is back. Peers without a link are dialed at once, and
+    // links that do not answer within 3 s are made anew. It does not wait.
+    void network_changed();
 
     // A copy of this replica's counters and of the state of its peers, as `weft status` shows them.
     [[nodiscard]] result<replica_status> status() const;

@@ -66,6 +66,14 @@ struct link_progress {
     bool pieces = false; // false with an older release: then no rate is measured
 };
 
+// The bytes of all links with one member, in both directions, without the headers of TCP, IP and TLS. Days
+// and months are those of UTC. The counts outlive a restart only where a link is metered.
+struct link_usage {
+    std::string peer; // its name
+    std::uint64_t today_bytes = 0;
+    std::uint64_t month_bytes = 0;
+};
+
 // One peer in replica_status::peers: its link, its lag and its traffic.
 struct peer_status {
     std::string name; // empty until its Hello came
@@ -80,7 +88,7 @@ struct peer_status {
     std::uint64_t lag_ops = 0;     // operations that are here and it has not acknowledged
     std::uint64_t lag_changes = 0; // the changes that hold these operations
     std::uint64_t lag_bytes = 0;   // the bytes of these changes in the log
-    std::int64_t silent_ms = 0;    // since it was heard last; while there is a link
+    std::int64_t silent_ms = 0; // on its link: since it was heard, or on a quiet one, asked in vain
     lag_level lag = lag_level::normal;
     lag_summary lag_minute; // over the last minute
     lag_summary lag_hour;
@@ -165,6 +173,7 @@ struct member_settings {
     bool reset = false;
     // The member holds only some areas. Only the member itself states this.
     std::optional<bool> partial = {};
+    std::optional<bool> metered = {}; // its line; the same
 };
 
 // How this replica is connected with a member.
@@ -197,10 +206,11 @@ struct member_status {
     bool partial = false; // it holds only some areas
     // If the plan links this partial member with a single full member: the name of that full member.
     std::string depends_on = {};
+    bool metered = false; // its line
 
     // What a plan needs to know about it.
     [[nodiscard]] member planned() const {
-        return {name, url, region, cost, false, votes, partial};
+        return {name, url, region, cost, false, votes, partial, metered};
     }
 };
 
@@ -349,6 +359,8 @@ struct replica_status {
     // For people: an address of replica_options::join has never answered, or leads to another cluster; or
     // this member has not joined yet.
     std::vector<std::string> join_warnings = {};
+    std::vector<link_usage> usage = {};          // by name; given where `links` is
+    std::vector<std::string> metered_peers = {}; // their absence is no warning
 };
 
 } // namespace weft

@@ -123,6 +123,8 @@ listed_member read_member(std::string_view name, const fields_of& all) {
     out.set = {all.text("url"),        all.text("region"),    all.number("cost"),
                all.number("priority"), all.truth("observer"), all.text("http")};
     out.stated.partial = all.truth("own_partial");
+    out.stated.metered = all.truth("own_metered");
+    out.what.metered = out.stated.metered.value_or(false);
     out.what.name = name;
     out.what.partial = out.stated.partial.value_or(false);
     out.what.url = out.set.url.value_or(out.stated.url.value_or(""));
@@ -264,6 +266,7 @@ std::vector<catalogue_write> writes_of(const std::string& name, const member_set
     if (what.observer) add(by_itself ? "own_observer" : "observer", *what.observer);
     if (what.http) add(by_itself ? "own_http" : "http", *what.http);
     if (what.partial && by_itself) add("own_partial", *what.partial);
+    if (what.metered && by_itself) add("own_metered", *what.metered);
     return out;
 }
 

@@ -101,10 +101,13 @@ std::vector<catalogue_write> member_registration::own_entry() {
     // A partial member also states that it observes: members of 0.1.0 know only that field.
     if (known.observer || options_.observes()) states.observer = options_.observes();
     if (known.partial || options_.is_partial()) states.partial = options_.is_partial();
+    bool is_metered = options_.line == line_kind::metered;
+    if (known.metered || is_metered) states.metered = is_metered;
     if (known.http || !own_http_.empty()) states.http = addresses_.own().beside(own_http_);
     if (own != nullptr && known.url == states.url && known.region == states.region &&
         known.priority == states.priority && known.observer == states.observer &&
-        known.http == states.http && known.partial == states.partial)
+        known.http == states.http && known.partial == states.partial &&
+        known.metered == states.metered)
         return {};
     std::vector<catalogue_write> writes = writes_of(options_.name, states, true);
     if (own == nullptr) {

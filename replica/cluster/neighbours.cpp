@@ -204,6 +204,7 @@ peer_entry* neighbours::entry_for(const member& listed) {
         found->url = listed.url.empty() ? listed.name : listed.url;
     }
     found->name = listed.name;
+    if (!found->session) found->metered = listed.metered;
     found->plan.dialable = !listed.url.empty() || found->given;
     if (!listed.url.empty() && !found->given) found->url = listed.url;
     return found;
@@ -366,6 +367,17 @@ void neighbours::on_peer_command(const peer_command& command) {
     }
     teardown_.drop_those([&](const session& s) { return s.peer == command.peer; },
                          {errc::closed, "paused by an operator"}, true);
+}
+
+void neighbours::on_network_change() {
+    for (peer_entry& p : peers_) {
+        p.dialing.failures = p.dialing.refusals = 0;
+        p.dialing.next_dial = step_.now;
+    }
+    for (auto& [id, s] : sessions_) {
+        s.beats.next_heartbeat = step_.now;
+        s.beats.is_suspect = true;
+    }
 }
 
 void neighbours::on_peer_change(const peer_change& asked) {

@@ -55,6 +55,8 @@ public:
     // An operator pauses or resumes a peer; adds or removes one.
     void on_peer_command(const peer_command& command);
     void on_peer_change(const peer_change& asked);
+    // As in replica::network_changed.
+    void on_network_change();
     // The members that carry changes for others, by the plan.
     [[nodiscard]] std::set<std::string> relays() const;
 

@@ -1,6 +1,7 @@
 #include "replica/difference/giver.hpp"
 
 #include "base/compress.hpp"
+#include "base/frame.hpp"
 #include "replica/difference/limits.hpp"
 #include "replica/state/path_codec.hpp"
 
@@ -77,6 +78,7 @@ void difference_giver::add_block(difference_block kind, byte_view content) {
     blocks_.varint(content.size());
     blocks_.varint(packed.size());
     blocks_.raw(packed);
+    blocks_.u32(crc32c(content));
     packed_bytes_ += blocks_.size() - before;
     raw_bytes_ += content.size();
     if (packed_bytes_ <= std::min(bytes_max_, limits::difference_bytes_max) &&

@@ -1,6 +1,7 @@
 #include "replica/difference/taker.hpp"
 
 #include "base/compress.hpp"
+#include "base/frame.hpp"
 #include "replica/difference/limits.hpp"
 
 #include <algorithm>
@@ -33,6 +34,7 @@ void difference_taker::read_block() {
     auto kind = static_cast<difference_block>(unread_.u8());
     std::uint64_t size = unread_.varint();
     byte_view packed = unread_.raw(unread_.varint());
+    std::uint32_t checksum = unread_.u32();
     if (kind > difference_block::table ||
         (kind == difference_block::header) == giver_has_.has_value())
         unread_.reject("a block of the wrong kind");
@@ -41,6 +43,7 @@ void difference_taker::read_block() {
     raw_bytes_ += size;
     auto content = decompress(codec::zstd, packed, size);
     if (!content) return refuse(content.error().detail);
+    if (crc32c(*content) != checksum) return refuse("the checksum of a block does not match");
     if (auto read = read_content(kind, *content); !read) refuse(read.error().detail);
 }
 

@@ -12,8 +12,8 @@ namespace weft {
 
 class difference_giver;
 
-// Owns the differences that peers get, and `session_state::difference`. Decides when a peer is offered one in place
-// of the log. A difference outlives a break of the link.
+// Owns the differences that peers get, and `session_state::difference`. Decides when a peer is offered one
+// in place of the log. A difference outlives a break of the link.
 class differences_out {
 public:
     differences_out(const replica_options& options, step_context& step, own_ids& ids,

@@ -8,6 +8,7 @@ namespace weft {
 namespace {
 
 constexpr std::uint32_t all_codecs = 0b1111;
+constexpr std::int64_t preface_wait_ms = 250;
 
 // Whether the peer was heard a moment ago.
 bool is_alive(const session& s, instant now) {
@@ -68,10 +69,17 @@ void handshake::on_link_up(const link_up& up) {
     // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
     // leads to another member. But the other end of a cable learns only from our Hello that we are there.
-    const peer_entry* dialed = sessions_.entry_of(kept);
-    if (dialed == nullptr || !options_.check_public(up.url) ||
-        !(dialed->name.empty() || dialed->dialing.misleads || tries))
+    peer_entry* dialed = sessions_.entry_of(kept);
+    if (!options_.check_public(up.url) || (dialed == nullptr && !had_quiet_link_))
+        return greet(kept);
+    if (dialed == nullptr) {
+        kept.greeting.greets_at = step_.now.after_ms(preface_wait_ms);
+    } else if (!tries && std::exchange(dialed->dialing.sends_preface, false)) {
+        sessions_.send(kept,
+                       share_lists(kept)); // an older release ends this link, and takes the next
+    } else if (!dialed->name.empty() && !dialed->dialing.misleads && !tries) {
         greet(kept);
+    }
 }
 
 void handshake::on_dial_failed(const dial_failed& failed) {
@@ -91,9 +99,12 @@ hello_message handshake::make_hello() const {
     hello.codecs = all_codecs;
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
                      feature_address | feature_areas | feature_presence | feature_forks |
-                     feature_pieces | feature_differences |
+                     feature_pieces | feature_differences | feature_quiet |
                      (options_.is_partial() ? 0 : feature_full);
-    if (options_.line == line_kind::metered) hello.features |= feature_metered;
+    if (options_.line == line_kind::metered) {
+        hello.features |= feature_metered;
+        hello.keep_alive_ms = static_cast<std::uint32_t>(options_.keep_alive_ms);
+    }
     if (options_.catch_up == catch_up_policy::log || !options_.archive.url.empty())
         hello.features |= feature_wants_log;
     if (options_.catch_up == catch_up_policy::difference)
@@ -118,9 +129,11 @@ hello_message handshake::make_hello() const {
 
 void handshake::greet(session& s) {
     if (std::exchange(s.greeting.greeted, true)) return;
-    s.greeting.sent_floor = history_.floor();
+    s.greeting.greets_at = instant::never();
     s.beats.sent_formats = formats_.revision();
     hello_message hello = make_hello();
+    if (s.greeting.omits_floor) hello.floor = {};
+    s.greeting.sent_floor = hello.floor;
     hello.named = sessions_.is_named_peer(s);
     sessions_.send(s, std::move(hello));
 }
@@ -134,6 +147,8 @@ void handshake::refuse(session& s, const error& why) {
 // ---- the peer's Hello
 
 void handshake::on_hello(session& s, const hello_message& hello) {
+    agree_on_quiet(s, hello);
+    if (!s.dialed) greet(s);
     hello_verdict verdict =
         judge_hello(hello, s,
                     {options_.cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
@@ -340,6 +355,8 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.their_floor = hello.floor;
     s.greeting.rules_version = hello.rules_version;
     s.greeting.features = hello.features;
+    s.beats.keep_alive_ms = keep_alive_ms(hello);
+    entry.dialing.sends_preface = s.is_quiet();
     s.greeting.joins = hello.joins;
     bool knows_url = sessions_.is_named_peer(s) && options_.check_public(entry.url);
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};

@@ -47,6 +47,10 @@ public:
     void on_link_up(const link_up& up);
     void on_dial_failed(const dial_failed& failed);
     void on_hello(session& s, const hello_message& hello);
+    void on_preface(session& s, const preface_message& theirs);
+    // Greets the dialers that have sent no preface.
+    void tick();
+    [[nodiscard]] instant due() const;
     // The first message on a link that was dialed only to try a URL.
     void hear_tried(session& s, const message& incoming);
 
@@ -62,6 +66,9 @@ private:
     [[nodiscard]] bool enter(session& s, const hello_message& hello);
     void open(session& s, const hello_message& hello);
     void leave_out(session& s);
+    [[nodiscard]] preface_message share_lists(const session& s);
+    [[nodiscard]] std::int64_t keep_alive_ms(const hello_message& hello) const;
+    void agree_on_quiet(session& s, const hello_message& hello);
     [[nodiscard]] bool is_cofounder(const hello_message& hello) const;
     [[nodiscard]] bool begins_list_for(const hello_message& hello) const;
     [[nodiscard]] bool leave_join_address(session& s, const hello_message& hello);
@@ -87,6 +94,7 @@ private:
     old_members& old_members_;
     const rights_claims& claims_;
     removals& removals_;
+    bool had_quiet_link_ = false;
 
     std::uint64_t nonce_;
     duplicate_id_detection duplicates_;

@@ -10,6 +10,8 @@ namespace {
 // The answer to a ping holds our whole version vector if that has at most this many entries. Otherwise it
 // holds the entries that grew since the last Ack, if those are few enough.
 constexpr std::size_t answer_entries_max = 64;
+// On a quiet link, a ping follows what has had no answer for so long.
+constexpr std::int64_t unanswered_ms = 3'000;
 constexpr std::size_t few_links = 16;
 constexpr std::size_t many_links = 48;
 
@@ -45,7 +47,8 @@ heartbeats::heartbeats(const replica_options& options, const step_context& step,
 // The number of links that decides this link's pace. The link of a partial member is often slow or expensive,
 // so it is paced as if there were very many.
 std::size_t heartbeats::links_for_pace(const session& s) const {
-    return options_.is_partial() || s.is_partial() ? many_links + 1 : sessions_.size();
+    return options_.is_partial() || s.is_partial() || s.is_quiet() ? many_links + 1
+                                                                   : sessions_.size();
 }
 
 void heartbeats::send(session& s, std::uint64_t pong) {
@@ -54,18 +57,19 @@ void heartbeats::send(session& s, std::uint64_t pong) {
     beat.pong = pong;
     beat.clocks = {step_.wall_ms, clocks_.last(), 0, 0, {}};
     if (pong != 0)
-        beat.applied =
-            vector_for_answer(s, history_.applied(), options_.is_partial() || s.is_partial());
+        beat.applied = vector_for_answer(s, history_.applied(),
+                                         options_.is_partial() || s.is_partial() || s.is_quiet());
+    if (pong == 0 || s.is_quiet()) beat.clocks = clocks_.report();
     if (pong == 0) {
         s.beats.pinged = step_.now;
-        beat.clocks = clocks_.report();
+        s.expect_answer({step_.now.ns + 1});
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool sent = std::exchange(s.beats.sent_applied, hash) == hash;
         if (!sent || links_for_pace(s) <= few_links) beat.applied = history_.applied();
-        if (history_.own().is_sealed()) {
-            beat.applied_hash = hash;
-            beat.digest = history_.objects().digest().words;
-        }
+    }
+    if ((pong == 0 || s.is_quiet()) && history_.own().is_sealed()) {
+        beat.applied_hash = hash_of_vector(history_.applied());
+        beat.digest = history_.objects().digest().words;
     }
     std::uint64_t sent = std::exchange(s.beats.sent_formats, formats_.revision());
     if (sent != formats_.revision()) beat.formats = formats_.stated(sent);
@@ -77,14 +81,25 @@ void heartbeats::send(session& s, std::uint64_t pong) {
 void heartbeats::tick(session& s) {
     if (s.beats.next_heartbeat == instant::never() &&
         s.beats.sent_applied != hash_of_vector(history_.applied()))
-        s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
-    if (step_.now < s.beats.next_heartbeat) return;
+        s.beats.next_heartbeat =
+            step_.now.after_ms(std::max<std::int64_t>(limits::heartbeat_ms, s.beats.keep_alive_ms));
+    bool is_overdue = s.is_quiet() && options_.is_common() && s.expects_answer() &&
+                      s.beats.pinged < s.last_heard &&
+                      step_.now.ms_since(s.beats.expects_from) >= unanswered_ms;
+    if (step_.now < s.beats.next_heartbeat && !is_overdue) return;
     send(s, 0);
     s.beats.next_heartbeat = instant::never();
     if (!options_.is_common()) return;
     addresses_.ask(s);
     std::size_t links = links_for_pace(s);
     s.beats.next_heartbeat = step_.now.after_ms(beat_ms(links) * (links > few_links ? 2 : 1));
+    if (s.is_quiet()) plan_keep_alive(s);
+}
+
+// The side that dialed pings. The other side does only if no ping came.
+void heartbeats::plan_keep_alive(session& s) const {
+    s.beats.next_heartbeat =
+        step_.now.after_ms(s.beats.keep_alive_ms + (s.dialed ? 0 : limits::silence_ms_max));
 }
 
 void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
@@ -93,6 +108,7 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
         auto trip_ns =
             static_cast<std::int64_t>(static_cast<std::uint64_t>(step_.now.ns) - beat.pong);
         if (trip_ns > 0) s.beats.rtt_us = std::max<std::int64_t>(trip_ns / 1000, 1);
+        s.beats.is_suspect = false;
         s.beats.answered = {std::min(step_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
     if (beat.ping != 0 || !beat.applied.empty()) {
@@ -101,13 +117,16 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     }
     clocks_.observe(beat.clocks.newest);
     old_members_.hear(beat.formats);
-    if (beat.ping == 0) return;
-    if (options_.is_common()) clocks_.hear(s.name, beat.clocks);
+    if (options_.is_common() && (beat.ping != 0 || s.is_quiet())) clocks_.hear(s.name, beat.clocks);
+    if (beat.ping == 0 && !s.is_quiet()) return;
     s.interest.has_more = s.interest.has_more || !history_.applied().covers(s.their_applied);
     s.lag.probe_stale = true;
+    if (beat.ping == 0) return digests_.compare(s, beat);
     send(s, beat.ping);
-    if (links_for_pace(s) > few_links &&
-        options_.is_common()) { // it is the other side's turn next time
+    if (s.is_quiet()) {
+        if (options_.is_common() && s.beats.next_heartbeat > step_.now) plan_keep_alive(s);
+    } else if (links_for_pace(s) > few_links &&
+               options_.is_common()) { // it is the other side's turn next time
         std::int64_t pause_ms = beat_ms(links_for_pace(s));
         instant slot =
             std::min(step_.now.after_ms(pause_ms), s.beats.pinged.after_ms(2 * pause_ms));

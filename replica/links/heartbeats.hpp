@@ -25,6 +25,7 @@ public:
     void on_heartbeat(session& s, const heartbeat_message& beat);
 
 private:
+    void plan_keep_alive(session& s) const;
     [[nodiscard]] std::size_t links_for_pace(const session& s) const;
 
     const replica_options& options_;

@@ -20,6 +20,8 @@ void inbox::on_received(const received& got) {
     s->last_heard = step_.now;
     if (peer_entry* entry = sessions_.entry_of(*s)) entry->traffic.bytes_in += got.frame_bytes;
     if (s->tries) return handshake_.hear_tried(*s, got.what);
+    if (const auto* preface = std::get_if<preface_message>(&got.what))
+        return handshake_.on_preface(*s, *preface);
     bool greeting = std::holds_alternative<hello_message>(got.what);
     bool notice = std::holds_alternative<notice_message>(got.what);
     bool of_removals = std::holds_alternative<removals_message>(got.what);

@@ -1,9 +1,13 @@
 #include "replica/links/join_addresses.hpp"
 
+#include "base/limits.hpp"
+
 #include <algorithm>
 
 namespace weft {
 namespace {
+
+constexpr std::int64_t planned_links_first_ms = 500;
 
 bool is_of_wrong_cluster(const peer_entry& address) {
     return address.last_error && address.last_error->code == errc::wrong_cluster;
@@ -25,19 +29,23 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, bool alone,
     for (peer_entry& address : all) {
         if (!address.joins) continue;
         peer_dialing& how = address.dialing;
-        bool has_twin = std::ranges::any_of(all, [&](const peer_entry& p) {
+        auto twin = std::ranges::find_if(all, [&](const peer_entry& p) {
             return !p.joins && p.url == address.url && p.plan.calls_until == instant{} &&
                    (p.dialing.dials || p.session || p.paused);
         });
-        bool is_urgent = alone || std::ranges::any_of(all, [&](const peer_entry& p) {
-                             return is_missed(p) && p.name == how.led_to;
-                         });
+        bool has_twin = twin != all.end();
+        if (has_twin && alone && !how.is_patient && !twin->was_tried())
+            twin->dialing.next_dial = now;
+        bool led_to_missed = std::ranges::any_of(
+            all, [&](const peer_entry& p) { return is_missed(p) && p.name == how.led_to; });
+        bool is_urgent = alone || led_to_missed;
         bool may_help = std::ranges::any_of(all, [&](const peer_entry& p) {
             return is_missed(p) && p.plan.dialable && p.plan.away;
         });
         how.dials = !has_twin && (is_urgent || may_help || is_unexplored(address, listed));
-        if (std::exchange(how.is_patient, !is_urgent) && is_urgent && how.failures > 0)
-            how.next_dial = now;
+        if (std::exchange(how.is_patient, !is_urgent) && is_urgent && how.refusals == 0)
+            how.next_dial =
+                now.after_ms(led_to_missed ? limits::backoff_ms_min : planned_links_first_ms);
     }
 }
 

@@ -22,7 +22,8 @@ std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
         const session& s = sessions_.at(*p.session);
         bool lacks = s.lag.probing && !s.their_applied.covers(history_.applied());
         std::int64_t lag = lacks ? now.ms_since(s.lag.probe_at) : 0;
-        std::int64_t silent = options_.is_common() ? now.ms_since(s.last_heard) : 0;
+        std::int64_t silent =
+            options_.is_common() && !s.is_quiet() ? now.ms_since(s.last_heard) : 0;
         return silent >= silent_ms_min ? std::max(lag, silent) : lag;
     }
     instant known = std::max(p.plan.should_link_since, p.lag.vouched);
@@ -60,7 +61,7 @@ void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
         upto = history_.applied().at(ids_.id());
         at = step_.now;
     }
-    if (next->second.caught_up && asked.insert(callback).second)
+    if (next->second.caught_up && !next->second.is_quiet() && asked.insert(callback).second)
         sessions_.send(next->second, relay_message{{ids_.id()}, {}});
 }
 
@@ -99,6 +100,11 @@ void lags::tick() {
 
 // Says when a peer gets too far behind, and when it has come back to half of that.
 void lags::judge_lag(peer_entry& p, std::int64_t lag) {
+    // A metered member is often away, and does not ask its peers about others.
+    if (!p.session && (p.metered || options_.line == line_kind::metered)) {
+        p.lag.level = lag_level::normal;
+        return;
+    }
     auto beyond = [lag](std::uint64_t bound_ms, bool already) {
         auto bound = static_cast<std::int64_t>(already ? bound_ms / 2 : bound_ms);
         return bound_ms > 0 && lag >= bound;

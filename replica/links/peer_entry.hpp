@@ -35,6 +35,7 @@ struct peer_dialing {
     std::uint32_t failures = 0; // to link with it, since the last open session
     std::uint32_t refusals = 0; // sessions in a row that it closed soon, and said why
     instant next_dial;
+    bool sends_preface = false; // the last link was quiet
 
     // Of an address to join by.
     std::string led_to;      // the member that answered last
@@ -104,6 +105,7 @@ struct peer_entry {
     bool configured = false; // it counts as a member: it is `given` or `listed`
     std::string counted_as;  // its name in durability::of_members; empty if it is no member
     bool paused = false;
+    bool metered = false; // its line
     bool ever_open = false;
     bool is_cofounder = false; // it was linked with this process when neither had a list of members
     bool met = false;          // it said Hello once, perhaps to an earlier process

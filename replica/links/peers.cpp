@@ -110,6 +110,7 @@ void peers::meet(peer_entry& entry, const hello_message& hello) {
     if (entry.has.covers(history_.applied())) entry.lag.lacks_since.reset();
     entry.name = hello.name;
     entry.id = hello.id;
+    entry.metered = (hello.features & feature_metered) != 0;
     entry.heard = step_.now;
 }
 
@@ -121,8 +122,11 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     // Health warns of an address that has not answered, so its answer has to be noticed soon.
     bool is_patient =
         entry.dialing.is_patient && (entry.met || entry.dialing.led_here) && !entry.last_error;
+    bool is_metered = entry.metered || options_.line == line_kind::metered;
     std::uint64_t ceiling =
-        std::min<std::uint64_t>(is_patient ? patient_ms_max : limits::backoff_ms_max,
+        std::min<std::uint64_t>(is_patient   ? patient_ms_max
+                                : is_metered ? options_.keep_alive_ms
+                                             : limits::backoff_ms_max,
                                 std::uint64_t{limits::backoff_ms_min} << std::min<std::uint32_t>(
                                     std::max(entry.dialing.failures, entry.dialing.refusals), 16));
     // Full jitter above the smallest delay, so that peers of a lost hub do not come back at once.

@@ -25,7 +25,9 @@ struct session_greeting {
     // The Hello of a removed member, until the member has told its own list of removals.
     std::optional<hello_message> held;
     bool sent_removals = false;
-    bool by_join = false; // it was dialed at an address to join by
+    instant greets_at = instant::never(); // unless the dialer speaks before
+    bool omits_floor = false;             // the peer is known to have all below it
+    bool by_join = false;                 // it was dialed at an address to join by
 
     // What the peer said.
     std::uint64_t nonce = 0;
@@ -163,6 +165,11 @@ struct session_beats {
     std::int64_t rtt_us = 0;
     std::uint64_t sent_applied = 0; // hash of the vector that the newest heartbeat had
     std::uint64_t sent_formats = 0; // member_formats::revision when the formats were told last
+
+    std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
+    // On a quiet link: since when something that was sent waits for any answer, if nothing was heard since.
+    instant expects_from;
+    bool is_suspect = false; // the network has changed, and no ping was answered since
 };
 
 // Since when the peer lacks something. Of `lags`.
@@ -216,6 +223,11 @@ struct session {
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
     [[nodiscard]] bool has(std::uint64_t feature) const {
         return (greeting.features & feature) != 0;
+    }
+    [[nodiscard]] bool is_quiet() const { return beats.keep_alive_ms > 0; }
+    [[nodiscard]] bool expects_answer() const { return beats.expects_from > last_heard; }
+    void expect_answer(instant from) {
+        if (!expects_answer()) beats.expects_from = from;
     }
     // What the peer's Hello says. A peer whose release knows no areas is neither full nor partial.
     [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }

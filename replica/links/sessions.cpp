@@ -127,6 +127,9 @@ void sessions::count_sent(session_id id, std::size_t frame_bytes, bool owed, ins
     if (peer_entry* entry = entry_of(*s)) entry->traffic.bytes_out += frame_bytes;
     if (s->flow.frames_taken == s->flow.frames_bytes) s->flow.link_moved = when;
     s->flow.frames_bytes += frame_bytes;
+    // What follows a frame of the peer so soon is taken for an answer itself.
+    constexpr std::int64_t answering_ms = 2'500;
+    if (owed || when.ms_since(s->last_heard) > answering_ms) s->expect_answer(when);
     if (owed) s->flow.owed_end = s->flow.frames_bytes;
 }
 

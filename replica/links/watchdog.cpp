@@ -10,6 +10,10 @@ namespace {
 // A silent session is doubted this long before its time is up.
 constexpr std::int64_t doubt_ms = 1'000;
 static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_ms_max);
+// A quiet link waits so long for an answer: a radio may have to wake first. After a change of the network,
+// any link waits less.
+constexpr std::int64_t quiet_answer_ms = 15'000;
+constexpr std::int64_t suspect_answer_ms = 3'000;
 
 } // namespace
 
@@ -23,6 +27,11 @@ watchdog::watchdog(const replica_options& options, step_context& step, history& 
 // is watched.
 instant watchdog::doubted_from(const session& s) const {
     if (!options_.is_common()) return instant::never();
+    if (s.open && s.beats.is_suspect && s.expects_answer())
+        return s.beats.expects_from.after_ms(suspect_answer_ms - doubt_ms);
+    if (s.is_quiet())
+        return s.expects_answer() ? s.beats.expects_from.after_ms(quiet_answer_ms - doubt_ms)
+                                  : instant::never();
     return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
                   : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
 }
@@ -44,7 +53,7 @@ std::optional<error> watchdog::why_lost(session& s) const {
                                           std::to_string(limits::handshake_ms_max) + " ms"};
     }
     std::int64_t silent_ms = step_.now.ms_since(s.last_heard);
-    if (silent_ms < limits::silence_ms_max) return std::nullopt;
+    if (!s.beats.is_suspect && silent_ms < limits::silence_ms_max) return std::nullopt;
     return error{errc::link_lost,
                  s.name + " (" + s.url + ") was silent for " + std::to_string(silent_ms) + " ms"};
 }
@@ -94,6 +103,9 @@ instant watchdog::due() const {
     for (const auto& [id, s] : sessions_) {
         if (s.open) {
             out = std::min({out, s.beats.next_heartbeat, sessions_.stalls_at(s)});
+            // Only a step learns what the areas have sent.
+            if (s.is_quiet() && options_.is_common())
+                out = std::min(out, step_.now.after_ms(limits::heartbeat_ms));
             if (interests_.may_need_repair(s) || exchange_.left_behind(s))
                 out = std::min(out, s.interest.next_repair);
         }

@@ -2,7 +2,9 @@
 
 #include "base/limits.hpp"
 #include "replica/core.hpp"
+#include "replica/runtime/usage_meter.hpp"
 #include "transport/pieces/paced_line.hpp"
+#include "transport/pieces/packed_link.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -65,14 +67,33 @@ void connections::use_pieces(const env& environment, const replica_options& opti
     lines_ = std::make_unique<line_context>(line_context{
         environment.time, environment.run, piece_store(limits::buffer_share(buffer_bytes_max_)),
         options.rate_bytes_per_s, options.first});
+    meter_ = std::make_unique<usage_meter>(environment.files, environment.time);
+    if (options.line == line_kind::metered) meter_->keep();
 }
 
 session_id connections::add(std::unique_ptr<link> fresh) {
     session_id id{next_session_++};
     // The links of the common area may come from an application that is compiled without RTTI.
     auto* channel = area_.empty() ? nullptr : dynamic_cast<inner_link*>(fresh.get());
-    links_[id] = {std::move(fresh), channel};
+    open_link& kept = links_[id] = {std::move(fresh), channel};
+    if (!meter_) return id;
+    auto packer = std::make_unique<packed_link>(std::move(kept.wire));
+    kept.packer = packer.get();
+    kept.wire = std::move(packer);
     return id;
+}
+
+packed_link* connections::packer(session_id id) const {
+    auto found = links_.find(id);
+    return found == links_.end() ? nullptr : found->second.packer;
+}
+
+std::vector<link_usage> connections::usage() const {
+    return meter_ ? meter_->read() : std::vector<link_usage>();
+}
+
+void connections::count_usage(const open_link& of) {
+    if (!of.member.empty()) meter_->add(of.member, of.packer->take_used_bytes());
 }
 
 std::size_t connections::queued_bytes(session_id id) const {
@@ -143,6 +164,10 @@ void connections::on_frame(session_id id, bytes body) {
     if (!decoded) return refuse(id, decoded.error());
     const auto* hello = std::get_if<hello_message>(&*decoded);
     if (hello != nullptr && (hello->features & feature_pieces) != 0) begin_line(id, over);
+    if (hello != nullptr && meter_) {
+        over.member = hello->name;
+        if ((hello->features & feature_metered) != 0) meter_->keep();
+    }
     listener_.happened(received{id, std::move(*decoded), size});
 }
 
@@ -247,10 +272,12 @@ void connections::close(session_id id, const std::optional<notice_message>& inst
 
 void connections::close_all() {
     while (!links_.empty()) remove(links_.begin()->first);
+    if (meter_) meter_->save();
 }
 
 bool connections::remove(session_id id) {
     auto gone = links_.extract(id);
+    if (gone) count_usage(gone.mapped());
     std::lock_guard hold(gauges_mutex_);
     gauges_.erase(id);
     return !gone.empty();
@@ -262,8 +289,10 @@ void connections::report_to(core& decisions, instant now) {
     sent_.clear();
     if (now >= next_count_) {
         next_count_ = now.after_ms(count_links_ms);
-        for (const auto& [id, one] : links_)
+        for (const auto& [id, one] : links_) {
             decisions.links.sessions.count_taken(id, one.wire->taken_bytes(), now);
+            count_usage(one);
+        }
         if (lines_) lines_->store.drop_expired(now);
         if (lines_ && lines_->store.take_was_full()) {
             decisions.basics.step.report_rate_limited(

@@ -15,6 +15,9 @@ namespace weft {
 class core;
 class inner_link;
 class paced_line;
+class packed_link;
+class usage_meter;
+struct link_usage;
 struct line_context;
 struct line_gauge;
 
@@ -45,6 +48,9 @@ public:
     [[nodiscard]] paced_line* line(session_id id) const;
     // The same, from any thread.
     [[nodiscard]] std::shared_ptr<const line_gauge> gauge(session_id id) const;
+    // Null in an area, or if the link is gone.
+    [[nodiscard]] packed_link* packer(session_id id) const;
+    [[nodiscard]] std::vector<link_usage> usage() const; // from any thread
     // `instead` goes out in the place of what is queued.
     void close(session_id id, const std::optional<notice_message>& instead = {});
     void close_all();
@@ -58,6 +64,8 @@ private:
         std::unique_ptr<link> wire;
         inner_link* channel = nullptr; // `wire`, in an area
         std::shared_ptr<paced_line> own_line = {};
+        packed_link* packer = nullptr; // `wire`, in the common area
+        std::string member = {};       // as its Hello says
 
         [[nodiscard]] paced_line* line() const;
         [[nodiscard]] std::size_t queued_bytes() const;
@@ -73,12 +81,14 @@ private:
     void refuse(session_id id, const error& why);
     void send_frame(session_id id, open_link& over, const message& what);
     void check_queues();
+    void count_usage(const open_link& of);
     bool remove(session_id id);
 
     std::size_t buffer_bytes_max_;
     listener listener_;
     std::string area_;
     std::unique_ptr<line_context> lines_; // only in the common area
+    std::unique_ptr<usage_meter> meter_;  // the same
     std::map<session_id, open_link> links_;
     std::uint32_t next_session_ = 1;
     std::map<session_id, sent> sent_;

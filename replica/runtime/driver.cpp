@@ -9,6 +9,7 @@
 #include "replica/primary/elector.hpp"
 #include "replica/runtime/member_services.hpp"
 #include "replica/state/state_release.hpp"
+#include "transport/pieces/packed_link.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -276,6 +277,15 @@ void driver::let_go(const void* work) {
 
 void driver::perform(release_state& what) {
     release_later(parts_.environment.run, std::move(what.old));
+}
+
+void driver::perform(share_dictionaries& what) {
+    if (packed_link* wire = connections_.packer(what.session)) wire->know(std::move(what.known));
+}
+
+void driver::perform(pack_link& what) {
+    packed_link* wire = connections_.packer(what.session);
+    if (wire != nullptr && options_.packed != codec::none) wire->begin_packing(what.shared);
 }
 
 void driver::perform(dial& what) {

@@ -296,6 +296,8 @@ private:
     void perform(dial& what);
     void perform(send_message& what);
     void perform(close_link& what);
+    void perform(share_dictionaries& what);
+    void perform(pack_link& what);
     void perform(notify& what);
     void perform(notify_conflict& what);
     void perform(answer& what);

@@ -1,5 +1,6 @@
 #include "base/check.hpp"
 #include "base/compress.hpp"
+#include "base/frame.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/sim/difference_check.hpp"
@@ -36,6 +37,8 @@ bytes edited_answer(byte_view answer, byte_reader& edits) {
         out.varint(size);
         out.varint(packed.size());
         out.raw(packed);
+        out.u32(crc32c(content));
+        (void)in.u32();
     }
     return out.take();
 }

@@ -1,13 +1,13 @@
 # What reads bytes from outside, under libFuzzer (./dev fuzz) and, for the corpora alone, in every test run.
 fuzz_targets = static_library('fuzz_targets',
   'codecs.cpp', 'http.cpp', 'http_node.cpp', 'logs.cpp', 'nodes.cpp', 'redis.cpp', 'sessions.cpp', 'stores.cpp',
-  'differences.cpp', 'pieces.cpp', 'targets.cpp', 'volumes.cpp',
+  'differences.cpp', 'packed.cpp', 'pieces.cpp', 'targets.cpp', 'volumes.cpp',
   link_with: [sim_world, redis_server, node_parts], dependencies: [weft, tomlplusplus], include_directories: root)
 
 if get_option('fuzzers')
   foreach target : ['frame', 'message', 'run', 'unpack', 'segment', 'snapshot', 'identity', 'value', 'control',
       'import', 'records', 'session', 'config', 'audit', 'xml', 'object', 'repository', 'ballot', 'text', 'volume',
-      'redis', 'pieces', 'difference']
+      'redis', 'pieces', 'difference', 'packed']
     executable('fuzz_' + target, 'libfuzzer_main.cpp', link_with: fuzz_targets, dependencies: [weft, tomlplusplus],
       cpp_args: '-DWEFT_FUZZ_TARGET=' + target, link_args: '-fsanitize=fuzzer', include_directories: root,
       build_by_default: false)

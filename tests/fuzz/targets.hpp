@@ -31,6 +31,7 @@ void redis(byte_view data);      // what a client sends to the Redis server
 void volume(byte_view data);     // the files of all areas, as raw bytes or as intact records
 void pieces(byte_view data);     // frames about pieces, over links that break
 void difference(byte_view data); // the questions and answers of a difference
+void packed(byte_view data);     // compressed frames of a link
 
 struct target {
     std::string_view name;

@@ -1,5 +1,5 @@
 // Preloaded into a node, it shows another machine: the files of the folder $MACHINE stand for those of its
-// cgroup, and once the file `slept` is there, the machine has slept for a day.
+// cgroup, and once the file `slept` is there, the machine has slept for two days.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -21,9 +21,15 @@ int clock_gettime(clockid_t clock, struct timespec* reading) {
     if (clock != CLOCK_REALTIME && clock != CLOCK_BOOTTIME) return 0;
     char path[PATH_MAX];
     int callers_errno = errno;
-    if (access(in_machine(path, "/slept"), F_OK) == 0) reading->tv_sec += 86400;
+    if (access(in_machine(path, "/slept"), F_OK) == 0) reading->tv_sec += 2 * 86400;
     errno = callers_errno;
     return 0;
+}
+
+time_t time(time_t* into) {
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return into ? *into = now.tv_sec : now.tv_sec;
 }
 
 FILE* fopen64(const char* name, const char* mode) {

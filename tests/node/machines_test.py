@@ -66,6 +66,23 @@ class OtherMachine(Case):
         (self.place / "slept").touch()
         eventually("removed", lambda: node("dbsize") == 0 and node.status()["memory_bytes"] < before + 100_000)
 
+    def test_no_session_is_resumed_once_its_certificate_has_expired(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "1", "-subj", "/CN=a",
+                        "-addext", "subjectAltName=DNS:b", "-keyout", "key", "-out", "cert"],
+                       cwd=self.place, check=True, capture_output=True)
+        keys = ("--tls-cert", self.place / "cert", "--tls-ca", self.place / "cert", "--tls-key", self.place / "key")
+        a = Node(self, "a", *keys, listen="tls://127.0.0.1:0", under=self.under)
+        b = Node(self, "b", *keys, "--peer", a.url, listen=None)
+        for links in (1, 2):
+            eventually("a link", lambda links=links: a.events().count("session.active") == links)
+            b.do("link pause", "a")
+            if links == 2:
+                self.assertNotIn("refused", a.events())
+                (self.place / "slept").touch()
+            b.do("link resume", "a")
+        eventually("the refusal", lambda: "it expired" in b.events())
+        self.assertEqual(a.events().count("session.open"), 2)
+
     def test_a_sleep_ends_the_life_of_a_presence_entry(self):
         node = Node(self, "a", under=self.under)
         node.do("presence put", "mood", "awake", "--expire", "1h")

@@ -77,6 +77,7 @@ void area_world::build() {
             h.is = h.ever ? tenure::held : tenure::none;
             if (h.ever && !h.durable) options.hold.push_back(model_.name(area));
         }
+        options.keep_alive_ms = 8'000; // a world has to settle within a minute
         fresh.machine = &cluster_.add(std::move(options));
         fresh.machine->set_sync_ms(0, drawn_.sync_ms_max);
         fresh.machine->set_skew_ms(random.between(-5'000, 5'000));

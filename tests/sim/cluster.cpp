@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "replica/runtime/driver.hpp"
 #include "transport/message.hpp"
+#include "transport/pieces/packed_link.hpp"
 #include "transport/pieces/piece_frame.hpp"
 
 #include <xxhash.h>
@@ -40,6 +41,7 @@ void cluster::watch_pieces(const std::string& from, const std::string& to, byte_
 }
 
 void cluster::watch(const std::string& from, const std::string& to, byte_view body) {
+    if (is_packed_frame(body)) return;
     if (is_piece_frame(body)) return watch_pieces(from, to, body);
     // The same to each peer: what one has said is looked at once, if it is not long ago.
     std::uint64_t hash =

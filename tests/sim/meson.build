@@ -45,6 +45,7 @@ sim_tests = files(
   'live_copy_test.cpp',
   'differences_test.cpp',
   'joining_test.cpp',
+  'quiet_lines_test.cpp',
   'members_test.cpp',
   'partial_members_test.cpp',
   'network_test.cpp',

@@ -276,6 +276,28 @@ BOOST_AUTO_TEST_CASE(strangers_are_refused_with_a_reason) {
     client.join();
 }
 
+BOOST_AUTO_TEST_CASE(the_next_connection_resumes_the_session) {
+    folder here;
+    socket_rig_of_tls rig;
+    auto keys = keys_of(secret_in(here / "secret"));
+    auto both = make_tls_transport(rig.run, std::make_shared<arrivals>(), keys, nullptr);
+    std::unique_ptr<recorded_link> accepted;
+    auto accepting = both->listen(rig.free_url(), [&](std::unique_ptr<link> fresh) {
+        fresh->send(bytes(1));
+        accepted = std::make_unique<recorded_link>(std::move(fresh));
+        accepted->start();
+    });
+    for (int round = 0; round < 3; ++round) {
+        std::unique_ptr<recorded_link> dialed;
+        both->dial(accepting.value()->url(), patient_ms, [&](result<std::unique_ptr<link>> made) {
+            dialed = std::make_unique<recorded_link>(std::move(made.value()));
+            dialed->start();
+        });
+        turn_until(rig, [&] { return dialed && !dialed->frames.empty(); });
+        BOOST_TEST((SSL_CTX_sess_hits(keys->for_links().get()) >= 2L * round));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(changed_files_count_for_the_next_connection) {
     folder here;
     authority ours("our authority");

@@ -1,0 +1,159 @@
+// Metered links that have nothing to say.
+#include "health/report.hpp"
+#include "tests/sim/archiving_office.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+namespace weft::sim {
+namespace {
+
+struct metered_van : archiving_office {
+    metered_van() {
+        network().on_frame = [this, before = network().on_frame](
+                                 const std::string& from, const std::string& to, byte_view body) {
+            before(from, to, body);
+            if (from != "van" && to != "van") return;
+            ++frames;
+            sent += limits::frame_header_bytes + body.size();
+        };
+        van.options().join = {"sim:hub"};
+        van.options().listen = {};
+        van.options().hold = {"site"};
+        van.options().line = line_kind::metered;
+        start(van);
+        run_ms(5'000);
+        add_in(van, "site");
+        run_ms(70'000);
+    }
+    // Counts only what passes from now on.
+    void count_for(std::int64_t ms) {
+        frames = sent = 0;
+        run_ms(ms);
+    }
+    static std::string warnings_at(host& one) {
+        std::string out;
+        health_facts facts;
+        facts.status = one->status().value();
+        for (const health_finding& found : findings_of(facts)) {
+            if (found.level != health_level::pass) out += found.name + " ";
+        }
+        return out;
+    }
+    void lose_link_unnoticed() {
+        network().silence("van", "hub");
+        network().silence("hub", "van");
+    }
+
+    host& van = add("van", {});
+    std::size_t frames = 0;
+    std::size_t sent = 0;
+};
+
+BOOST_FIXTURE_TEST_SUITE(quiet_lines, metered_van)
+
+BOOST_AUTO_TEST_CASE(one_keep_alive_a_minute_and_changes_at_once) {
+    count_for(300'000);
+    BOOST_TEST(frames == 10U);
+    BOOST_TEST(sent < 500U);
+    BOOST_TEST(warnings_at(hub) + warnings_at(van) == "");
+    BOOST_TEST(peer_of(van, "hub").digest_compared_ms <= 60'000);
+    add_in(hub, "site");
+    add_in(van, "");
+    wait_until([&] { return count_in(van, "site") == 2 && count_in(hub, "") == 1; }, 500);
+}
+
+BOOST_AUTO_TEST_CASE(a_change_without_an_answer_ends_the_link) {
+    for (const char* area : {"", "site"}) {
+        run_ms(10'000);
+        lose_link_unnoticed();
+        add_in(van, area, 10);
+        wait_until([&] { return count_in(hub, area) >= 10; }, 18'000);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(absence_is_no_warning_and_a_changed_network_is_tried_at_once) {
+    cut("van", "hub");
+    add_in(hub, "");
+    run_ms(400'000);
+    BOOST_TEST(linked(hub) + linked(van) + warnings_at(hub) == "");
+    must_be(hub.stop());
+    network().heal_all();
+    run_ms(200'000);
+    start(hub);
+    van->network_changed();
+    wait_until([&] { return count_in(van, "") == 1; }, 500);
+
+    run_ms(10'000);
+    lose_link_unnoticed();
+    add_in(hub, "");
+    van->network_changed();
+    wait_until([&] { return count_in(van, "") == 2; }, 4'000);
+}
+
+BOOST_AUTO_TEST_CASE(expiry_and_the_archive_go_on) {
+    for (const char* area : {"", "site"}) {
+        must_be(van->area(area).lww_register("brief").set(1));
+        must_be(van->area(area).untyped("brief").expire_after(std::chrono::seconds(100)));
+    }
+    run_ms(125'000);
+    for (const char* area : {"", "site"}) {
+        BOOST_TEST(hub->area(area).status()->expired_objects == 0U);
+        BOOST_TEST(!hub->area(area).lww_register("brief").exists().value());
+    }
+    restore_options moment{.when = {now()}};
+    add_in(van, "site");
+    run_ms(5'000);
+    BOOST_TEST(count_in(restored(moment), "site") == 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_link_lists_nothing_that_both_know) {
+    auto relink = [&] {
+        run_ms(3'000);
+        network().cut("van", "hub");
+        count_for(3'000);
+        BOOST_TEST(linked(van) == "hub");
+        return sent;
+    };
+    std::size_t of_two = relink();
+    for (int number = 0; number < 30; ++number)
+        join_partial("shop" + std::to_string(number), "hub");
+    wait_until([&] { return lists_all(32); });
+    BOOST_TEST(relink() < of_two + 300);
+    add_in(hub, "");
+    network().cut("van", "hub");
+    wait_until([&] { return count_in(van, "") == 1; }, 2'000);
+}
+
+BOOST_AUTO_TEST_CASE(usage_is_counted_by_day_and_month_across_restarts) {
+    BOOST_TEST(van->status()->usage.at(0).today_bytes == sent);
+    must_be(van.stop());
+    cut("van", "hub");
+    start(van);
+    std::uint64_t before = van->status()->usage.at(0).month_bytes;
+    BOOST_TEST(before >= sent);
+    van.set_skew_ms(86'400'000);
+    BOOST_TEST(van->status()->usage.at(0).today_bytes == 0U);
+    BOOST_TEST(van->status()->usage.at(0).month_bytes == before);
+    van.set_skew_ms(std::int64_t{31} * 86'400'000);
+    BOOST_TEST(van->status()->usage.empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_metered_member_neither_votes_nor_relays) {
+    host& ship = add("a_ship", {});
+    ship.options().join = {"sim:hub"};
+    ship.options().line = line_kind::metered;
+    start(ship);
+    join("port", "hub");
+    wait_until([&] { return lists_all(4); });
+    for (plan_kind kind : {plan_kind::star, plan_kind::tree}) {
+        set_plan(hub, {.kind = kind});
+        run_ms(1'000);
+        member_status listed = hub->cluster()->members.front();
+        BOOST_TEST((listed.metered && listed.observer && !listed.relays));
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace
+} // namespace weft::sim
