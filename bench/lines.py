@@ -154,7 +154,7 @@ def values(keys: range, times: int = 1) -> Changes:
 
 
 def elements(numbers: range) -> Changes:
-    return in_changes([{"op": "add", "key": "set", "value": f"tag {number}"} for number in numbers])
+    return in_changes([{"op": "add", "key": "set", "members": [f"tag {number}"]} for number in numbers])
 
 
 def row(title: str, sizes: list[float]) -> str:

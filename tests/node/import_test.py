@@ -169,7 +169,8 @@ class Files(Case):
         self.assertEqual(self.node.value("a")["paid"], "$12")
         outcome = self.bring(text, *options)
         self.assertEqual(outcome.returncode, DONE)
-        self.assertRegex(outcome.err, r"^[^\n]*all of column zip is text[^\n]*\n$")
+        self.assertRegex(outcome.err, r"(?s)'paid' has numbers here.*'the total' has numbers here")
+        self.assertRegex(self.bring(text, *options).err, r"^[^\n]*all of column zip is text[^\n]*\n$")
         self.assertEqual(self.node.value("a"),
                          {"id": "a", "name": "Ada", "paid": 12, "the total": 1234.5, "zip": "00123"})
         self.assertEqual(self.node.value("b"),
@@ -179,7 +180,7 @@ class Files(Case):
 
     def test_numbers_in_quotes_are_told_where_all_stands_in_quotes(self):
         self.assertIn("--numbers n,m", self.bring('"id","n","m","name"\n"1","12","-5.5","Ada"\n').err)
-        self.assertEqual(self.bring('id,n,name\n1,"12",Ada\n').err, "")
+        self.assertEqual(self.bring('id,n,name\n1,"12",Ada\n', "--prefix", "other:").err, "")
         self.assertEqual(self.bring('"id","n"\n"1","12"\n', "--types", "text").err, "")
         self.bring('"id","n","m"\n"1","12","-5.5"\n', "--numbers", "n,m")
         self.assertEqual(self.node.value("1"), {"id": "1", "n": 12, "m": -5.5, "name": "Ada"})
