@@ -38,6 +38,10 @@ result<void> differences_out::on_ask(session& s, const difference_message& asked
                     .first;
     }
     given& one = found->second;
+    if (asked.round < one.round && one.asked_on != s.id) {
+        cancel(s); // the taker has forgotten it, and the earlier answers are gone
+        return {};
+    }
     if (asked.round < one.round || (asked.round == one.round && one.asked_on == s.id)) return {};
     if (asked.round > one.round) {
         if (!one.is_judged || one.giver->is_busy())
