@@ -20,7 +20,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import Any, Literal
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 METERED = ("--line", "metered")
@@ -108,6 +108,10 @@ class Pair(contextlib.ExitStack):
         subprocess.run([weft, "secret", "new", f"{self.place}/secret"], check=True, capture_output=True)
         self.office = self.start("office", "--listen", f"{scheme}://127.0.0.1:0")
         self.proxy = Proxy(self.office.ports[0])
+
+    def __exit__(self, *failure: Any) -> Literal[False]:
+        super().__exit__(*failure)
+        return False
 
     def start(self, name: str, *options: str) -> Node:
         node = Node([self.weft, "serve", "--dir", f"{self.place}/{name}", "--name", name,
