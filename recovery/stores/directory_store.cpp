@@ -88,7 +88,8 @@ public:
         std::string folder = path.substr(0, path.rfind('/'));
         auto shared = rights_in(root_);
         for (const std::string& one : {path_of(unfinished_folder), folder}) {
-            if (one == made_) continue;
+            // The archive may have been replaced since.
+            if (one == made_ && ::access(one.c_str(), F_OK) == 0) continue;
             if (auto made = make_folder(one, shared); !made) return fail(made.error());
         }
         made_ = folder;

@@ -169,6 +169,14 @@ BOOST_AUTO_TEST_CASE(root_gives_away_what_it_made_and_no_other_file,
     BOOST_TEST(owner(own.path + "/secret") == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_folder_that_went_is_made_again) {
+    temporary_directory root;
+    auto store = open_directory_store(root.path);
+    BOOST_TEST(store->put("marks/a/1", as_bytes("one")).value());
+    std::filesystem::remove_all(root.path + "/marks");
+    BOOST_TEST(store->put("marks/a/2", as_bytes("two")).value_or(false));
+}
+
 // A link that leads nowhere looks like an object that was removed while its folder was read.
 BOOST_AUTO_TEST_CASE(a_list_leaves_out_what_is_removed_meanwhile) {
     temporary_directory root;
