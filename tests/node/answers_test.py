@@ -66,9 +66,12 @@ class RedisBounds(Case):
             ear("config", "set", "notify-keyspace-events", "Enm")
             ear("psubscribe", "__keyevent@0__:*")
         for command in ("set a 1", "set a 2", "incr b", "incr b", "hset c f 1 g 2", "hset c h 1", "set c 1", "del a",
-                        "sadd a 1 2", "zadd d 1 m", "set e 1 px 1"):
+                        "sadd a 1 2", "zadd d 1 m", "set e 1"):
             self.a(*command.split())
-        eventually("e has expired", lambda: self.a("dbsize") == 4)
+        # A key that has expired on its way is never new at b.
+        eventually("b has e", lambda: b("dbsize") == 5)
+        self.a("pexpire", "e", 1)
+        eventually("e has expired", lambda: self.a("dbsize") == 4 and b("dbsize") == 4)
         self.a("set", "e", 2)
         for ear in ears:
             self.assertEqual([ear.answer()[2:] for _ in range(7)],
