@@ -20,13 +20,16 @@ struct backup_command {
 };
 
 struct backups_command {
-    enum class what : std::uint8_t { list, show, verify, repair, remove, expire };
+    enum class what : std::uint8_t { list, show, verify, repair, remove, expire, timelines };
     what asked = what::list;
     std::string url;
     std::string name; // of a backup
     std::string area; // the command is about that area alone
     store_options store;
-    bool fast = false; // verify: only checksums
+    bool fast = false;     // verify: only checksums
+    std::string export_to; // timelines: a file, or "-"
+    bool drop = false;
+    bool yes = false;
     std::uint64_t keep_days = 0;
     std::uint64_t keep_full = 1;
     bool dry_run = false;

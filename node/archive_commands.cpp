@@ -83,6 +83,15 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
     verify.add_option("NAME", verified.name, "only that backup; else all, and the newest moment");
     verify.add_flag("--fast", verified.fast, "only read every object, and check its checksum");
     add(what::repair, "repair", "have the members upload the changes that the archive lacks", true);
+    auto [timelines, ended] =
+        add(what::timelines, "timelines",
+            "show where forks have ended a timeline, and the changes that only it has", true);
+    timelines
+        .add_option("--export", ended.export_to,
+                    "write those changes as JSON lines; - is the standard output")
+        ->type_name("FILE");
+    timelines.add_flag("--drop", ended.drop, "give those changes up, so that they may expire");
+    timelines.add_flag("--yes", ended.yes, "drop without asking");
     auto [remove, removed] =
         add(what::remove, "delete", "delete a backup that no other one needs", false);
     remove.add_option("NAME", removed.name, "the backup")->required();

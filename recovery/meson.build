@@ -85,4 +85,10 @@ recovery_sources = files(
   'archive/parcel_store.cpp',
   'archive/run_order.cpp',
   'archive/revert_request.cpp',
+  'archive/archive_reader_forks.cpp',
+  'archive/branch_check.cpp',
+  'archive/ended_changes.cpp',
+  'archive/run_tree.cpp',
+  'archive/timeline.cpp',
+  'archive/timeline_claim.cpp',
 )

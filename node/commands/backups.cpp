@@ -2,6 +2,7 @@
 #include "clock/time_text.hpp"
 #include "json/values.hpp"
 #include "node/commands.hpp"
+#include "node/commands/timelines.hpp"
 #include "node/http/archive_json.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
@@ -77,9 +78,14 @@ int list(const backups_command& args, object_store& whole, object_store& store) 
     if (!members) return complain(members.error());
     auto areas = archived_areas(store);
     if (!areas) return complain(areas.error());
+    auto timelines = timelines_of(*archive);
+    if (!timelines) return complain(timelines.error());
     if (args.json) {
         json::array backups;
-        for (const listed_backup& one : archive->backups()) backups.push_back(json_of(one));
+        for (const listed_backup& one : archive->backups()) {
+            backups.push_back(json_of(one));
+            backups.back().as_object()["ended"] = archive->is_ended(one.what.moment);
+        }
         json::array times;
         for (const time_range& one : *ranges)
             times.push_back(json::object{{"first", time_or_null(one.first_ms)},
@@ -90,6 +96,7 @@ int list(const backups_command& args, object_store& whole, object_store& store) 
                                            {"areas", json::array(areas->begin(), areas->end())},
                                            {"backups", std::move(backups)},
                                            {"restorable", std::move(times)},
+                                           {"timelines", std::move(*timelines)},
                                            {"archived_until", std::move(archived)}}));
         return done;
     }
@@ -110,6 +117,7 @@ int list(const backups_command& args, object_store& whole, object_store& store) 
         print_table(table, 5);
     }
     for (const error& why : archive->damaged()) print_line("damaged: " + why.detail);
+    print_timelines(*timelines);
     for (const time_range& one : *ranges)
         print_line("every moment from " + time_text(one.first_ms) + " to " +
                    time_text(one.last_ms) + " can be restored");
@@ -357,6 +365,7 @@ int run(const backups_command& args) {
         case what::list: return list(args, **store, chosen);
         case what::show: return show(args, chosen);
         case what::verify: return verify(args, chosen, waiting);
+        case what::timelines: return run_timelines(args, **store);
         case what::repair: return repair(args, **store, waiting);
         case what::remove: {
             auto gone = delete_backup(**store, args.name, time.wall_ms(), args.area);

@@ -44,6 +44,10 @@ void print(const restore_command& args, const restore_report& r) {
             " later operations, for others before them are missing; 'weft backups repair' has "
             "members bring them");
     }
+    if (r.ended_changes > 0) {
+        print_line("left out   " + counted(r.ended_changes, "change") +
+                   " of a timeline that has ended; see 'weft backups timelines'");
+    }
     for (const std::string& area : r.unknown_areas) print_line("left out   area " + area);
     for (const std::string& change : r.torn_changes) print_line("only       " + change);
     std::string writers;
@@ -91,6 +95,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
             {"open", json::array(r.open.begin(), r.open.end())},
             {"by_own_clock", json::array(r.by_own_clock.begin(), r.by_own_clock.end())},
             {"left_out_operations", r.left_out_operations},
+            {"ended_changes", r.ended_changes},
             {"replica_ids", std::move(writers)},
             {"readable_ms", r.readable_ms},
             {"writable_ms", r.writable_ms}};

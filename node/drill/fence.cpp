@@ -86,7 +86,9 @@ struct confinement {
     std::optional<int> operator()(backups_command& asked) const {
         using what = backups_command::what;
         if (auto lost = check_left(asked.url)) return lost;
-        if (asked.asked == what::list || asked.asked == what::show || asked.asked == what::verify)
+        bool only_shows = asked.asked == what::timelines && !asked.drop && asked.export_to.empty();
+        if (asked.asked == what::list || asked.asked == what::show || asked.asked == what::verify ||
+            only_shows)
             return std::nullopt;
         return leave_out("it would change the real archive");
     }

@@ -26,7 +26,25 @@ json::object json_of_reset(const reset_options& asked, const reset_summary& summ
             {"lost_operations", summary.lost_operations}};
 }
 
-// The change's effect on each key has the same form as in a watch.
+void list_void(replica& area, const http_request& request,
+               const std::function<void(http_response)>& reply) {
+    constexpr std::size_t void_page_max = 1'000;
+    auto limit = page_limit(request, void_page_max);
+    if (!limit) return reply(refusal(limit.error()));
+    auto skip = number<std::int64_t>(request, "skip", 0);
+    if (!skip) return reply(refusal(skip.error()));
+    area.void_changes([reply, most = *limit, first = static_cast<std::size_t>(*skip)](
+                          const result<std::vector<void_change>>& all) {
+        if (!all) return reply(refusal(all.error()));
+        json::array page;
+        for (std::size_t i = first; i < all->size() && page.size() < most; ++i)
+            page.push_back(json_of_void((*all)[i]));
+        reply(ok(json::object{{"count", all->size()}, {"changes", std::move(page)}}));
+    });
+}
+
+} // namespace
+
 json::object json_of_void(const void_change& change) {
     change_event event;
     event.objects = object_changes(change.objects);
@@ -49,25 +67,6 @@ json::object json_of_void(const void_change& change) {
             {"why", change.why},
             {"keys", std::move(keys)}};
 }
-
-void list_void(replica& area, const http_request& request,
-               const std::function<void(http_response)>& reply) {
-    constexpr std::size_t void_page_max = 1'000;
-    auto limit = page_limit(request, void_page_max);
-    if (!limit) return reply(refusal(limit.error()));
-    auto skip = number<std::int64_t>(request, "skip", 0);
-    if (!skip) return reply(refusal(skip.error()));
-    area.void_changes([reply, most = *limit, first = static_cast<std::size_t>(*skip)](
-                          const result<std::vector<void_change>>& all) {
-        if (!all) return reply(refusal(all.error()));
-        json::array page;
-        for (std::size_t i = first; i < all->size() && page.size() < most; ++i)
-            page.push_back(json_of_void((*all)[i]));
-        reply(ok(json::object{{"count", all->size()}, {"changes", std::move(page)}}));
-    });
-}
-
-} // namespace
 
 void answer_reset(replica& area, const http_request& request,
                   const std::function<void(http_response)>& reply) {

@@ -1,6 +1,5 @@
 #include "recovery/archive/archive_check.hpp"
 
-#include "base/reserved_key.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/backup.hpp"
 #include "replica/afresh/fork_notes.hpp"
@@ -18,6 +17,7 @@ constexpr std::int64_t full_check_intervals = 8'640;
 constexpr std::int64_t recheck_ms = 3'000; // what is on its way has come by then
 constexpr int check_doublings_max = 7;
 constexpr std::int64_t absent_peer_ms = 60'000; // so long it is left to a peer to bring changes
+constexpr std::int64_t open_fork_intervals = 6; // so long it is left to the links to settle a fork
 constexpr std::size_t findings_reported_max = 10;
 
 std::string area_text(const std::string& area) {
@@ -28,18 +28,6 @@ bool is_within(const missing_runs& one, const std::vector<missing_runs>& all) {
     return std::ranges::any_of(all, [&](const missing_runs& other) {
         return other.origin == one.origin && other.first <= one.first && one.end <= other.end;
     });
-}
-
-// Whether a fork has healed that the full backup with these origins does not know of. The archive may have
-// runs of the side that gave way, and a restore has to begin behind them.
-bool has_healed_since(const keyspace& state, const std::vector<image_origin>& saved) {
-    const object* notes = state.find({&forks_key, 1}, {type_kind::map});
-    if (notes == nullptr) return false;
-    version_vector covered;
-    for (const image_origin& one : saved) covered.advance(one.id, one.counter);
-    bool out = false;
-    notes->for_each_dot([&](dot one) { out = out || !covered.covers(one); });
-    return out;
 }
 
 // A replica that finds more of its own id in `archived` takes a new one.
@@ -53,11 +41,6 @@ applied_runs bring(engine_port& area, std::vector<shared_bytes> runs,
     if (archived.at(own) > 0) brought.has.advance(own, archived.at(own));
     if (brought.runs.empty() && brought.has.empty()) return {};
     return area.apply_runs(std::move(brought));
-}
-
-bool is_archiving(engine_port& area) {
-    auto archived = area.archived();
-    return archived && archived->status.error.empty();
 }
 
 // Peers are quicker than the archive, and have what it has let expire.
@@ -78,14 +61,17 @@ archive_check::archive_check(const std::shared_ptr<engine_port>& member)
     : archive_(member, member->options().archive.url, member->options().archive.store),
       interval_ms_(member->options().archive.interval_ms), answer_ms_(2 * interval_ms_ + 1'000) {}
 
-void archive_check::request_check(const std::string& area) {
+void archive_check::request_check(const std::string& area, const found_forks& forks) {
     inquiry& there = open_[area];
+    there.forks = forks;
     there.due = {};
     there.backed_up = false;
     there.bridged.clear();
+    there.awaits_drop = false;
 }
 
-void archive_check::tick(engine_port& member) {
+void archive_check::tick(engine_port& member, const std::set<std::string>& silent) {
+    silent_ = silent;
     if (busy_ || member.finishing()) return;
     busy_ = true;
     if (member.now() >= next_common_) {
@@ -100,7 +86,10 @@ void archive_check::tick(engine_port& member) {
 void archive_check::take_areas(engine_port& member, const result<names>& archived) {
     if (archived) {
         next_all_ = member.now().after_ms(full_check_intervals * interval_ms_);
-        for (const std::string& area : *archived) open_[area].bridged.clear();
+        for (const std::string& area : *archived) {
+            open_[area].bridged.clear();
+            open_[area].awaits_drop = false;
+        }
         for (const std::string& area : member.held_areas()) open_.try_emplace(area);
     }
     send_request(member);
@@ -135,18 +124,23 @@ void archive_check::go_on(engine_port& member) {
     if (!busy_) return;
     area_ = next->first;
     next->second.due = instant::never();
-    if (!area_.empty() && next->second.bridged.empty() &&
+    if (!area_.empty() && next->second.bridged.empty() && !next->second.awaits_drop &&
         (next->second.checks > 0 || !member.hash_of_closed_area(area_)))
         kept_ = member.open_area(area_).value_or(nullptr);
     version_vector archived;
-    std::optional<version_vector> applied;
+    std::optional<timeline_claim> claim;
     if (area_.empty() || kept_) {
-        applied = area_of(member).position().applied;
+        claim = claim_of(area_of(member));
         if (auto part = area_of(member).archived()) archived = std::move(part->upto);
     }
     archive_.run<archive_survey>(
-        [area = area_, archived, applied](repository& in) {
-            return survey_archive(in.store(), area, archived, applied);
+        [area = area_, archived, claim,
+         forks = next->second.forks](repository& in) -> result<archive_survey> {
+            if (!claim) return survey_archive(in.store(), area, archived, {}, {});
+            auto begun = begin_timeline(*open_area_objects(in.store(), area), *claim);
+            if (!begun) return fail(begun.error());
+            return survey_archive(in.store(), area, archived, claim->state.applied,
+                                  *begun == 0 ? forks : found_forks());
         },
         *this, &archive_check::take_survey);
 }
@@ -162,6 +156,8 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
             findings_[area_].missing = {in_area(area_, found.error()).detail};
         return end_check(member, true);
     }
+    findings_[area_].ended_changes = found->ended_changes;
+    if (here.awaits_drop) return end_check(member, false);
     if (!here.bridged.empty()) {
         if (here.bridged != found->holes.missing) request_check(area_);
         return end_check(member, true);
@@ -170,17 +166,63 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
         auto hash = member.hash_of_closed_area(area_);
         bool is_equal = hash && found->hashes.contains(*hash) && found->holes.missing.empty() &&
                         found->holes.gaps.empty();
-        if (is_equal) findings_.erase(area_);
+        if (is_equal) findings_[area_] = {{}, {}, {}, found->ended_changes};
         bool has_stopped = here.checks > 0; // the status says so
         if (!is_equal && !has_stopped) here.due = {};
         return end_check(member, false);
     }
     engine_port& area = area_of(member);
+    std::uint64_t before = std::exchange(here.timeline, found->timeline);
+    if (!found->forks.empty() && (before == 0 || before == found->timeline))
+        return settle_fork(member, area, *found);
+    here.forks.clear(); // the next round names those that a new timeline has left
+    here.forked_since.reset();
+    if (!found->forks.empty()) return end_check(member, true);
     judge_holes(member, area, *found);
     if (begin_fetching(member, area, *found)) return fetch();
     bool awaits_answer = !found->holes.gaps.empty() && member.now() < here.answered;
     bool lacks = !found->holes.missing.empty() || !findings_[area_].missing.empty();
     end_check(member, lacks || awaits_answer || here.lacks_since);
+}
+
+// No verdict is here, or go_on would have begun the timeline. Links bring one if a peer has the other branch.
+void archive_check::settle_fork(engine_port& member, engine_port& area,
+                                const archive_survey& found) {
+    inquiry& here = open_[area_];
+    replica_id own = area.identity().id;
+    if (found.newest.at(own) > area.position().seen.at(own))
+        (void)bring(area, {}, found.newest); // before it uses more counters twice
+    if (!here.forked_since) here.forked_since = member.now();
+    bool is_early = member.has_other_members() &&
+                    member.now().ms_since(*here.forked_since) < open_fork_intervals * interval_ms_;
+    std::set<std::string> opposed = found.on_its_branch;
+    for (const peer_session& s : area.sessions()) opposed.erase(s.name); // a link would show it
+    bool is_opposed = std::ranges::any_of(opposed, [&](const std::string& name) {
+        return name != member.options().name && !silent_.contains(name) &&
+               !member.was_removed(name);
+    });
+    if (is_early || is_opposed || area.has_open_fork()) return end_check(member, true);
+    archive_.run<std::uint64_t>(
+        [name = area_, claim = claim_of(area, found.forks)](repository& in) {
+            return begin_timeline(*open_area_objects(in.store(), name), claim);
+        },
+        *this, &archive_check::take_timeline);
+}
+
+void archive_check::take_timeline(engine_port& member, const result<std::uint64_t>& number) {
+    if (number && *number != 0) {
+        inquiry& here = open_[area_];
+        here.forks.clear();
+        here.forked_since.reset();
+        here.checks = 1;
+        member.environment().events.on(
+            {severity::warning, "archive.timeline",
+             archive_.place() + " has another branch of " + area_text(area_) +
+                 ", which no member has brought. Timeline " + std::to_string(*number) +
+                 " begins with what this member has; 'weft backups timelines' shows what has "
+                 "ended"});
+    }
+    end_check(member, true);
 }
 
 void archive_check::judge_holes(engine_port& member, engine_port& area,
@@ -206,9 +248,7 @@ void archive_check::judge_holes(engine_port& member, engine_port& area,
         }
     }
     bool has_hole = !reported.missing.empty();
-    bool has_healed = area.with_state([&](locked_state& locked) {
-        return has_healed_since(locked.objects(), found.newest_state);
-    });
+    bool has_healed = has_healed_since(area, found.newest_state);
     if (has_healed) {
         reported.missing.push_back("a full backup of " + area_text(area_) +
                                    " from after its fork, without which a restore may be refused");
@@ -276,6 +316,11 @@ bool archive_check::begin_fetching(engine_port& member, engine_port& area,
     (void)bring(area, {}, lacked); // at once, before it writes over a tail that it has lost
     if (!here.lacks_since) here.lacks_since = member.now();
     if (is_first || peers_may_bring(member, area, *here.lacks_since)) return false;
+    if (found.has_open_fork) {
+        findings_[area_].only_there = {"changes of " + area_text(area_) +
+                                       ", which are not fetched while it has two branches"};
+        return false;
+    }
     for (const origin_state& one : heads) order.heads[one.origin] = one.last;
     area.with_state([&](locked_state& locked) {
         for (const auto& e : lacked.entries()) {
@@ -285,7 +330,6 @@ bool archive_check::begin_fetching(engine_port& member, engine_port& area,
     });
     order.upto = std::move(lacked);
     fetching_ = std::make_shared<run_order>(std::move(order));
-    newest_state_ = found.newest_state;
     fetched_changes_ = 0;
     return true;
 }
@@ -318,19 +362,8 @@ void archive_check::end_fetching(engine_port& member, const std::string& why_not
     }
     auto order = std::exchange(fetching_, nullptr);
     version_vector has = area_of(member).position().applied;
-    for (replica_id origin : order->forked) { // links report forks, and settle them
+    for (replica_id origin : order->forked) // void runs, or a fork that the next check settles
         has.advance(origin, order->upto.at(origin));
-        auto saved = std::ranges::find(newest_state_, origin, &image_origin::id);
-        if ((saved == newest_state_.end() ? run_hash{} : saved->last) == order->heads[origin])
-            continue;
-        if (is_archiving(area_of(member)))
-            back_up(member, area_of(member)); // else it is on the doubted side
-        events.on(
-            {severity::warning, "archive.other_history",
-             archive_.place() + " has changes of replica id " + to_string(origin) + " in " +
-                 area_text(area_) +
-                 " that do not continue those here; moments since the fork may not be restorable"});
-    }
     std::uint64_t left = order->upto.operations_beyond(has);
     std::vector<std::string>& reported = findings_[area_].only_there;
     bool is_news = reported.empty();
@@ -349,6 +382,10 @@ void archive_check::end_fetching(engine_port& member, const std::string& why_not
 void archive_check::end_check(engine_port& member, bool again) {
     kept_.reset();
     inquiry& here = open_[area_];
+    if (!again && here.due == instant::never() && findings_[area_].ended_changes > 0) {
+        here.awaits_drop = !area_.empty();
+        again = true;
+    }
     if (again) {
         std::int64_t wait_ms = recheck_ms << std::clamp(here.checks - 4, 0, check_doublings_max);
         here.due = std::min(here.due, member.now().after_ms(wait_ms));
@@ -356,7 +393,8 @@ void archive_check::end_check(engine_port& member, bool again) {
     ++here.checks;
     if (here.due == instant::never()) open_.erase(area_);
     const findings& reported = findings_[area_];
-    if (reported.missing.empty() && reported.gaps.empty() && reported.only_there.empty())
+    if (reported.missing.empty() && reported.gaps.empty() && reported.only_there.empty() &&
+        reported.ended_changes == 0)
         findings_.erase(area_);
     go_on(member);
 }
@@ -376,6 +414,13 @@ void archive_check::describe(archive_status& out) const {
     out.missing = gather(&findings::missing);
     out.gaps = gather(&findings::gaps);
     out.only_there = gather(&findings::only_there);
+    for (const auto& [area, found] : findings_) {
+        if (found.ended_changes == 0 || out.only_there.size() > findings_reported_max) continue;
+        out.only_there.push_back(std::to_string(found.ended_changes) + " changes of " +
+                                 area_text(area) +
+                                 " on a timeline that has ended: 'weft backups timelines' names "
+                                 "them, to be exported or dropped");
+    }
 }
 
 } // namespace weft

@@ -20,7 +20,9 @@ class replica;
 //                            later moments whole, and the status names the hole
 //   the archive has more     and no peer brings it, as after a lost disk: the runs are applied here. The
 //                            status names what the archive has only as a state, or behind a hole
-//   another history          stays there. A full backup lets restores begin behind the fork
+//   another branch           a verdict begins a new timeline at once, with a full backup. Without one, the
+//                            member's branch stays if no link settles the fork for a while, and no member
+//                            archives the other one. The status names what only the ended timeline has
 //   when                     all areas at the start and once a day, the common one once an hour, and any area
 //                            whose log has not had all of its runs. A closed area that equals its newest
 //                            mark stays closed
@@ -31,9 +33,9 @@ public:
     explicit archive_check(const std::shared_ptr<engine_port>& member);
 
     // The empty name is the common area.
-    void request_check(const std::string& area);
-    // After each round that succeeded.
-    void tick(engine_port& member);
+    void request_check(const std::string& area, const found_forks& forks = {});
+    // After each round that succeeded, or found a fork. `silent` members have archived nothing lately.
+    void tick(engine_port& member, const std::set<std::string>& silent);
     // Fills in `missing`, `gaps` and `only_there`.
     void describe(archive_status& out) const;
 
@@ -48,11 +50,16 @@ private:
         std::vector<missing_runs> bridged;
         version_vector awaited; // what the archive had at the last check
         std::optional<instant> lacks_since;
+        bool awaits_drop = false; // of ended changes, and nothing else: the area stays closed
+        found_forks forks;        // that keep the area from being archived
+        std::optional<instant> forked_since;
+        std::uint64_t timeline = 0; // its number at the last check
     };
     struct findings {
         std::vector<std::string> missing;
         std::vector<std::string> gaps;
         std::vector<std::string> only_there;
+        std::uint64_t ended_changes = 0;
     };
     using names = std::vector<std::string>;
 
@@ -61,6 +68,8 @@ private:
     void take_request(engine_port& member, const result<void>& sent);
     void go_on(engine_port& member);
     void take_survey(engine_port& member, const result<archive_survey>& found);
+    void settle_fork(engine_port& member, engine_port& area, const archive_survey& found);
+    void take_timeline(engine_port& member, const result<std::uint64_t>& number);
     void judge_holes(engine_port& member, engine_port& area, const archive_survey& found);
     [[nodiscard]] bool begin_fetching(engine_port& member, engine_port& area,
                                       const archive_survey& found);
@@ -80,14 +89,14 @@ private:
     std::map<std::string, findings> findings_; // by area; only of those that have some
     std::vector<missing_runs> wanted_;         // for the next request
     std::set<replica_id> reported_removed_; // ids of removed members of which the archive has more
-    instant request_ends_;                  // an earlier process may have left one
+    std::set<std::string> silent_;
+    instant request_ends_; // an earlier process may have left one
 
     // Of the check that is in progress.
     bool busy_ = false;
     std::string area_;
     std::shared_ptr<replica> kept_; // the area, unless it is the common one or stays closed
     std::shared_ptr<run_order> fetching_;
-    std::vector<image_origin> newest_state_; // as in archive_survey
     std::uint64_t fetched_changes_ = 0;
 };
 

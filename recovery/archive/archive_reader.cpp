@@ -4,7 +4,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
-#include "recovery/archive/void_check.hpp"
+#include "recovery/archive/timeline.hpp"
 
 #include <algorithm>
 
@@ -68,26 +68,8 @@ result<archive_reader> archive_reader::open(object_store& store) {
     for (const stored_object& one : *packs) {
         if (auto name = parse_pack_name(one.name)) out.runs_.add(*name);
     }
-    out.find_void_backups();
+    if (auto followed = out.follow_timeline(); !followed) return fail(followed.error());
     return out;
-}
-
-// The newest state is read only in the rare case that an earlier backup has more of some replica id. If it
-// cannot be read, a restore finds that out.
-void archive_reader::find_void_backups() {
-    auto newest = std::find_if(backups_.rbegin(), backups_.rend(),
-                               [](const listed_backup& one) { return one.what.state.has_value(); });
-    if (newest == backups_.rend()) return;
-    version_vector has = newest->what.moment.vector();
-    auto is_covered = [&](const listed_backup& one) {
-        return has.covers(one.what.moment.vector());
-    };
-    if (std::all_of(newest, backups_.rend(), is_covered)) return;
-    auto notes =
-        load_state(newest->what, [](std::string_view key) { return key == forks_key; }, {});
-    for (auto one = newest; notes && one != backups_.rend(); ++one) {
-        if (is_of_void_side(one->what.moment, *notes)) void_backups_.insert(one->name);
-    }
 }
 
 std::string archive_reader::missing_part(const listed_backup& of) const {
@@ -107,11 +89,11 @@ std::vector<std::string> archive_reader::objects_for(const backup_manifest& mani
     for (const state_part& part : manifest.parts)
         add(name_of(part), parts_.contains(name_of(part)));
     for (const pack_name& pack : manifest.packs) {
-        if (!runs_.has(pack.origin, pack.first, pack.end)) {
+        if (!stored_runs().has(pack.origin, pack.first, pack.end)) {
             add(to_string(pack), false);
             continue;
         }
-        for (const pack_name& now : runs_.cover(pack.origin, pack.first - 1, pack.end - 1))
+        for (const pack_name& now : stored_runs().cover(pack.origin, pack.first - 1, pack.end - 1))
             add(to_string(now), true);
     }
     return out;
@@ -179,18 +161,21 @@ result<bytes> archive_reader::read_merged(const mark_batch_name& name) {
 
 // Marks by a clock that most others doubt do not count. Batches overlap for a while after a merge.
 result<std::optional<time_mark>> archive_reader::newest_mark(std::vector<batch_place>& of,
-                                                             std::uint64_t wall_ms) {
+                                                             std::uint64_t wall_ms,
+                                                             bool of_any_branch) {
     const time_mark* best = nullptr;
     for (auto at = of.rbegin(); at != of.rend(); ++at) {
         if (at->name.last_ms == 0 || (best != nullptr && at->name.last_ms < best->wall_ms)) break;
         if (at->name.first_ms > wall_ms) continue;
         auto batch = read(*at);
         if (!batch) return fail(batch.error());
-        for (const time_mark& mark : (*batch)->marks) {
-            if (mark.clock_doubted || mark.wall_ms > wall_ms) continue;
-            if (best == nullptr ||
-                std::pair(mark.wall_ms, mark.at) > std::pair(best->wall_ms, best->at))
-                best = &mark;
+        const std::vector<time_mark>& marks = (*batch)->marks;
+        for (auto mark = marks.rbegin(); mark != marks.rend(); ++mark) {
+            if (mark->clock_doubted || mark->wall_ms > wall_ms) continue;
+            if (best != nullptr &&
+                std::pair(mark->wall_ms, mark->at) <= std::pair(best->wall_ms, best->at))
+                continue;
+            if (of_any_branch ? timeline_->counts(*mark, wall_ms) : !is_ended(*mark)) best = &*mark;
         }
     }
     return best == nullptr ? std::optional<time_mark>() : *best;
@@ -204,7 +189,8 @@ result<moment> archive_reader::at_time(std::uint64_t wall_ms) {
         if (*mark) out.marks.push_back(std::move(**mark));
     }
     for (const listed_backup& one : backups_) {
-        if (one.what.moment.wall_ms <= wall_ms && !one.what.moment.clock_doubted && !is_void(one))
+        if (one.what.moment.wall_ms <= wall_ms && !one.what.moment.clock_doubted &&
+            !is_ended(one.what.moment))
             out.marks.push_back(one.what.moment);
     }
     for (const time_mark& mark : out.marks) out.upto.join(mark.vector());
@@ -239,6 +225,9 @@ result<void> moment::add_late(const run_header& header, const shared_bytes& run,
 }
 
 result<moment> archive_reader::at_exactly(std::uint64_t wall_ms) {
+    auto ended = on_ended_branch(wall_ms);
+    if (!ended) return fail(ended.error());
+    if (*ended) return std::move(**ended);
     auto out = at_time(wall_ms);
     if (!out) return out;
     auto known = contacts();
@@ -278,10 +267,6 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
                 auto header = read_run_header((**run).view);
                 if (!header) return fail(header.error());
                 if (header->oldest.ms() > wall_ms) break;
-                // A change that was written again has the stamp of the void one.
-                auto repeats = may_repeat_void_changes(**run, run_source(), out->marks);
-                if (!repeats) unread[origin] = repeats.error().detail;
-                if (repeats.value_or(true)) break;
                 if (!trusts.contains(origin)) {
                     auto trust = trust_at(origin, wall_ms, known);
                     if (!trust) return fail(trust.error());
@@ -374,7 +359,7 @@ result<std::uint64_t> archive_reader::complete_until(const version_vector& upto)
 version_vector archive_reader::furthest() const {
     version_vector out = runs_.reach({});
     for (const listed_backup& one : backups_) {
-        if (!one.what.state || is_void(one)) continue;
+        if (!one.what.state || is_ended(one.what.moment)) continue;
         version_vector reached = runs_.reach(one.what.state->vector());
         if (reached.operations_beyond({}) > out.operations_beyond({})) out = std::move(reached);
     }
@@ -392,8 +377,10 @@ result<moment> archive_reader::latest() {
         if (areas->empty() || !runs_.all().empty())
             return fail(errc::not_found, store_->place() + ": neither a backup nor runs are there");
     }
-    std::erase_if(out->marks,
-                  [&](const time_mark& mark) { return !out->upto.covers(mark.vector()); });
+    auto beyond = std::ranges::stable_partition(
+        out->marks, [&](const time_mark& mark) { return out->upto.covers(mark.vector()); });
+    if (auto one = check_one_branch(beyond); !one) return fail(one.error());
+    out->marks.erase(beyond.begin(), beyond.end());
     return out;
 }
 
@@ -466,12 +453,8 @@ moment archive_reader::at_backup(const listed_backup& which) {
 result<const listed_backup*> archive_reader::base_for(const version_vector& upto) const {
     const listed_backup* best = nullptr;
     std::uint64_t least = runs_.cover({}, upto) ? upto.operations_beyond({}) : UINT64_MAX;
-    bool wants_void = std::ranges::any_of(backups_, [&](const listed_backup& one) {
-        return is_void(one) && one.what.moment.vector() == upto;
-    });
     for (const listed_backup& one : backups_) {
-        if (!one.what.state || !missing_part(one).empty() || (is_void(one) && !wants_void))
-            continue;
+        if (!one.what.state || !missing_part(one).empty() || is_ended(one.what.moment)) continue;
         version_vector has = one.what.state->vector();
         if (!upto.covers(has) || !runs_.cover(has, upto)) continue;
         std::uint64_t left = upto.operations_beyond(has);
@@ -483,7 +466,7 @@ result<const listed_backup*> archive_reader::base_for(const version_vector& upto
     // The place where the runs behind the closest state end.
     version_vector reached = runs_.reach({});
     for (const listed_backup& one : backups_) {
-        if (one.what.state && upto.covers(one.what.state->vector()))
+        if (one.what.state && !is_ended(one.what.moment) && upto.covers(one.what.state->vector()))
             reached.join(runs_.reach(one.what.state->vector()));
     }
     auto lacks = upto.above(reached);
@@ -543,6 +526,16 @@ std::vector<std::uint64_t> archive_reader::times() const {
     return out;
 }
 
+result<std::map<std::string, time_mark>> archive_reader::newest_marks() {
+    std::map<std::string, time_mark> out;
+    for (auto& [member, batches] : marks_) {
+        auto mark = newest_mark(batches, UINT64_MAX);
+        if (!mark) return fail(mark.error());
+        if (*mark) out[member] = std::move(**mark);
+    }
+    return out;
+}
+
 result<version_vector> archive_reader::marked(std::uint64_t wall_ms) {
     version_vector out;
     for (auto& [member, batches] : marks_) {
@@ -558,7 +551,7 @@ result<std::vector<time_range>> archive_reader::ranges() {
     if (marks_.empty()) return out;
     std::vector<version_vector> bases = {{}};
     for (const listed_backup& one : backups_) {
-        if (one.what.state && !is_void(one)) bases.push_back(one.what.state->vector());
+        if (one.what.state && !is_ended(one.what.moment)) bases.push_back(one.what.state->vector());
     }
     version_vector reached;
     for (const version_vector& base : bases) {
@@ -570,7 +563,7 @@ result<std::vector<time_range>> archive_reader::ranges() {
         if (!end) return fail(end.error());
         if (*begin < *end) out.push_back({*begin, *end - 1});
     }
-    return out;
+    return apart_from_forks(std::move(out));
 }
 
 // Where the marks begin, an older state stands for the runs before it: those may have expired. Without such
@@ -587,7 +580,7 @@ result<archive_reader::expected_runs> archive_reader::expected() {
     version_vector oldest;
     const listed_backup* base = nullptr;
     for (const listed_backup& one : backups_) { // the oldest is the first
-        if (!one.what.state) continue;
+        if (!one.what.state || is_ended(one.what.moment)) continue;
         if (oldest.empty()) oldest = one.what.state->vector();
         if (one.what.moment.wall_ms <= begin_ms) base = &one;
     }
@@ -608,19 +601,20 @@ result<archive_reader::expected_runs> archive_reader::expected() {
 
 // If the pack was merged with others since it was listed, gives the one that has `wanted` now.
 result<std::vector<shared_bytes>> archive_reader::read_pack(const pack_name& name, dot wanted) {
-    auto content = store_->get(to_string(name), 0, UINT32_MAX);
-    if (content) return unpack(name, std::move(*content));
-    if (content.error().code != errc::not_found) return fail(content.error());
-    auto now = store_->list(std::string(runs_prefix) + to_string(name.origin) + '/',
-                            packs_after(name.origin, wanted.counter));
-    if (!now) return fail(now.error());
-    for (const stored_object& one : *now) {
-        auto wider = parse_pack_name(one.name);
-        if (!wider || wider->first > wanted.counter) continue;
-        auto merged = store_->get(one.name, 0, one.size_bytes);
-        if (merged) return unpack(*wider, std::move(*merged));
+    auto out = runs_in_pack(*store_, runs_.object_of(name));
+    if (!out && out.error().code == errc::not_found) {
+        auto now = list_packs(*store_, name.origin, wanted.counter - 1);
+        if (!now) return fail(now.error());
+        for (auto wider = now->begin(); wider != now->end() && !out; ++wider) {
+            if (wider->first > wanted.counter) continue;
+            auto merged = runs_in_pack(*store_, *wider);
+            if (merged || merged.error().code != errc::not_found) out = std::move(merged);
+        }
     }
-    return fail(content.error());
+    // The rest may be of another branch.
+    while (out && !out->empty() && read_run_header(out->back().view)->first >= name.end)
+        out->pop_back();
+    return out;
 }
 
 past::run_source archive_reader::run_source() {

@@ -53,23 +53,41 @@ struct time_range {
     bool operator==(const time_range&) const = default;
 };
 
+// A time in which some member was on a branch that has ended.
+struct fork_span {
+    // Whether its moments can be restored.
+    enum class kind : std::uint8_t {
+        ended, // all members were on that branch, and a restore reads it
+        mixed, // members were on several branches, and a restore is refused
+    };
+    time_range when;
+    kind what{};
+};
+
+class timeline;
+
 // Reads a repository in order to go back in time. `open` reads its listings; marks and runs are read when
-// they are needed. Calls block, as the store's do.
+// they are needed. Calls block, as the store's do. After a fork it reads the current timeline, except where
+// a comment says otherwise.
 class archive_reader {
 public:
     // not_found: there is no repository. `store` must outlive the reader.
     [[nodiscard]] static result<archive_reader> open(object_store& store);
 
+    // The repository's objects, also those in parcels.
+    [[nodiscard]] object_store& store() const { return *store_; }
     // The cluster that the repository belongs to.
     [[nodiscard]] const repository_about& about() const { return about_; }
-    // The readable backups, oldest first.
+    // The readable backups of all timelines, oldest first.
     [[nodiscard]] const std::vector<listed_backup>& backups() const { return backups_; }
-    // Whether the backup was made on the side of a fork that gave way. It is restored only by its name.
-    [[nodiscard]] bool is_void(const listed_backup& which) const {
-        return void_backups_.contains(which.name);
-    }
+    // The notes with which the timelines after the first began, oldest first.
+    [[nodiscard]] const std::vector<timeline_note>& timelines() const;
+    // Whether the mark, or the moment of a backup, is on a branch that has ended.
+    [[nodiscard]] bool is_ended(const time_mark& mark) const;
     // The runs that the repository has.
     [[nodiscard]] const run_index& runs() const { return runs_; }
+    // The runs of all timelines.
+    [[nodiscard]] const run_index& stored_runs() const { return stored_ ? *stored_ : runs_; }
     // One error for each backup that cannot be read.
     [[nodiscard]] const std::vector<error>& damaged() const { return damaged_; }
     // The name of the first missing part of the backup's state; empty if none is missing.
@@ -87,7 +105,8 @@ public:
 
     // The moment made of each member's newest mark up to that time. Members write one mark a second.
     [[nodiscard]] result<moment> at_time(std::uint64_t wall_ms);
-    // Like at_time, plus the changes after those marks that are stamped up to that time.
+    // Like at_time, plus the changes after those marks that are stamped up to that time. In the time of a
+    // fork it is on_ended_branch.
     [[nodiscard]] result<moment> at_exactly(std::uint64_t wall_ms);
     // Adds to `marked` the later changes that are stamped up to `wall_ms`, as far as `known` lets one believe
     // their stamps.
@@ -109,11 +128,15 @@ public:
 
     // The times at which backups and marks were made. Those of doubted clocks are left out.
     [[nodiscard]] std::vector<std::uint64_t> times() const;
+    // The newest mark of each member that has one.
+    [[nodiscard]] result<std::map<std::string, time_mark>> newest_marks();
     // The join of each member's newest mark up to that time; empty if there are no such marks.
     [[nodiscard]] result<version_vector> marked(std::uint64_t wall_ms);
 
     // The spans of time that can be restored.
     [[nodiscard]] result<std::vector<time_range>> ranges();
+    // The spans of time in which members were on branches that have ended, oldest first.
+    [[nodiscard]] result<std::vector<fork_span>> fork_spans();
     // The time of each member's newest mark; 0 for a member without marks.
     [[nodiscard]] result<std::map<std::string, std::uint64_t>> members();
     // The time up to which `upto` covers everything that members did, including what they may archive later.
@@ -138,6 +161,22 @@ public:
     load_state(const backup_manifest& full, const key_filter& wanted,
                const std::function<void(std::uint64_t)>& on_bytes);
 
+    // The moment at that time if it is on an ended branch, else nothing. dot_reused if members were on
+    // several branches; the error names the nearest moments that can be restored.
+    [[nodiscard]] result<std::optional<moment>> on_ended_branch(std::uint64_t wall_ms);
+    // A reader of the ended branch that the moment is on; nothing if it is on the current timeline.
+    [[nodiscard]] std::optional<archive_reader> for_ended_branch(const moment& when) const;
+    // One of these runs that the repository, or another of them, has under another hash.
+    [[nodiscard]] result<std::optional<origin_state>>
+    find_other_branch(std::span<const origin_state> heads);
+    // dot_reused, with both branches, unless the marks, the backup's state and the runs are of one branch.
+    [[nodiscard]] result<void> check_one_branch(std::span<const time_mark> marks,
+                                                const listed_backup* base = nullptr);
+    // For the library's own use: what decides which runs belong.
+    [[nodiscard]] const timeline& current_timeline() const { return *timeline_; }
+    // Replica ids whose later runs may build on an ended branch, each with its last valid op counter.
+    [[nodiscard]] const std::map<replica_id, std::uint64_t>& cut_at() const { return cut_at_; }
+
 private:
     explicit archive_reader(object_store& store);
 
@@ -145,14 +184,17 @@ private:
         mark_batch_name name;
         std::shared_ptr<const mark_batch> content; // once it was read
     };
-    void find_void_backups();
+    result<void> follow_timeline();
+    result<version_vector> proved_runs();
+    result<std::vector<time_range>> apart_from_forks(std::vector<time_range> all);
+    result<void> cut_unproved_runs(const version_vector& proved);
     result<const mark_batch*> read(batch_place& which);
     result<bytes> read_merged(const mark_batch_name& name);
     result<std::vector<shared_bytes>> read_pack(const pack_name& name, dot wanted);
     result<stamp_trust> trust_at(replica_id origin, std::uint64_t wall_ms,
                                  std::span<const contact> known);
     result<std::optional<time_mark>> newest_mark(std::vector<batch_place>& of,
-                                                 std::uint64_t wall_ms);
+                                                 std::uint64_t wall_ms, bool of_any_branch = false);
     result<std::vector<std::string>> still_open(std::uint64_t wall_ms);
     // The first time whose vector satisfies `fulfils`; a time after the newest mark if there is none.
     result<std::uint64_t> first_time(const std::function<bool(const version_vector&)>& fulfils);
@@ -164,7 +206,10 @@ private:
     std::vector<listed_backup> backups_;
     std::vector<error> damaged_;
     std::set<std::string> parts_; // of states
-    std::set<std::string> void_backups_;
+    std::shared_ptr<const timeline> timeline_;
+    std::vector<time_mark> branch_; // of the moment, if this reads an ended branch
+    std::map<replica_id, std::uint64_t> cut_at_;
+    std::shared_ptr<const run_index> stored_; // null if it equals `runs_`
     run_index runs_;
     std::map<std::string, std::vector<batch_place>> marks_; // of each member, oldest first
 };

@@ -1,6 +1,7 @@
 #pragma once
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/run_order.hpp"
+#include "recovery/archive/timeline_claim.hpp"
 
 #include <map>
 #include <memory>
@@ -16,17 +17,23 @@ struct archive_survey {
     version_vector newest;     // of each origin, also behind a hole
     // The area_hash of a member that has just what the archive has; empty if no mark says it.
     std::set<std::uint64_t> hashes;
-    std::vector<image_origin> newest_state; // the origins of the newest full backup
+    version_vector newest_state; // of the newest full backup
+    std::uint64_t timeline = 1;  // the number of the current one
+    found_forks forks;           // the archive's timeline is another branch than the member's
+    bool has_open_fork = false;  // the archive has two branches, and no note says which one stays
+    // With forks: the members whose newest mark is on the archive's branch.
+    std::set<std::string> on_its_branch;
+    std::uint64_t ended_changes = 0; // that only an ended timeline has
     // Whose the origins are of which the archive has more than the member.
     std::map<replica_id, std::string> members;
     // Reads the area's runs, for as long as `whole` lives. Empty if the area has no repository.
     past::run_source runs;
 };
 
-// `archived` is what the member takes the archive to have, and `applied` what it has itself; nothing if the
-// area is closed. Blocks, as the store's calls do.
-[[nodiscard]] result<archive_survey> survey_archive(object_store& whole, const std::string& area,
-                                                    const version_vector& archived,
-                                                    const std::optional<version_vector>& applied);
+// `archived` is what the member takes the archive to have, and `heads` what it has itself; nothing if the
+// area is closed. `doubted` are the forks that it knows of. Blocks, as the store's calls do.
+[[nodiscard]] result<archive_survey>
+survey_archive(object_store& whole, const std::string& area, const version_vector& archived,
+               const std::optional<std::vector<origin_state>>& heads, const found_forks& doubted);
 
 } // namespace weft

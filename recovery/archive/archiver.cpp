@@ -60,7 +60,9 @@ public:
           merger_(std::make_shared<archive_merger>(from)), doubt_(*from), started_(from->now()) {
         repository_->write_through(parcels_);
         areas_->begin(started_, parcels_,
-                      [this](const std::string& area) { check_->request_check(area); });
+                      [this](const std::string& area, const found_forks& forks) {
+                          check_->request_check(area, forks);
+                      });
         archived_.status.place = repository_->store().place();
         gap_ = std::make_shared<gap_backup>(from, runs_, archived_.status.place);
         areas_->use(known_archive(from->files(), archived_.status.place));
@@ -289,7 +291,7 @@ private:
         areas_->confirm();
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        check_->tick(*engine);
+        check_->tick(*engine, silent_);
         // Of the members that archive, the first one by name merges.
         std::vector<std::string> others = engine->other_full_members();
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
@@ -335,8 +337,10 @@ private:
             status.failing_since_ms = engine->wall_ms();
         }
         if (!outcome) runs_->rescan_archive();
-        if (!outcome && outcome.error().code == errc::dot_reused)
-            check_->tick(*engine); // it may mend that
+        if (!outcome && !runs_->forks().empty()) {
+            check_->request_check("", runs_->forks());
+            check_->tick(*engine, silent_);
+        }
         if (was_failing != !outcome) {
             report(*engine, outcome ? severity::info : severity::warning,
                    outcome ? "archive.works_again" : "archive.failed",

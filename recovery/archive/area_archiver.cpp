@@ -90,6 +90,7 @@ public:
         opened_ = false; // its repository may be lost as well
     }
     [[nodiscard]] bool take_jumped() { return runs_ && runs_->take_jumped(); }
+    [[nodiscard]] found_forks forks() const { return runs_ ? runs_->forks() : found_forks(); }
 
     [[nodiscard]] bool is_doubted(instant started) {
         bool lasts = doubt_.lasts(*engine_.lock(), started);
@@ -317,7 +318,7 @@ bool area_rounds::waiting() {
 void area_rounds::confirm() {
     for (const auto& weak : std::vector(areas_)) { // one may close, and the member with it
         auto one = weak.lock();
-        if (one && one->take_jumped()) check_(one->area());
+        if (one && (one->take_jumped() || !one->forks().empty())) check_(one->area(), one->forks());
         if (one) one->confirm();
     }
 }
@@ -412,7 +413,7 @@ void area_rounds::end_waits() {
 
 void area_rounds::stop() {
     lanes_.clear();
-    check_ = [](const std::string&) {};
+    check_ = [](const std::string&, const found_forks&) {};
     opened_.clear();
     done_ = nullptr;
 }

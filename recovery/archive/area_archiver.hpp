@@ -1,6 +1,7 @@
 #pragma once
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/repair_archive.hpp"
+#include "recovery/archive/timeline_claim.hpp"
 
 #include <deque>
 #include <functional>
@@ -22,9 +23,10 @@ public:
     // From now on the area takes part in the rounds, as long as it is open.
     void add(const std::shared_ptr<engine_port>& area);
 
-    // All areas write through `parcels`. `check` is called with areas whose repository may have a hole.
-    void begin(instant now, std::shared_ptr<parcel_writer> parcels,
-               std::function<void(const std::string&)> check) {
+    // All areas write through `parcels`. `check` is called with areas whose repository may have a hole, or
+    // another branch.
+    using check_function = std::function<void(const std::string& area, const found_forks&)>;
+    void begin(instant now, std::shared_ptr<parcel_writer> parcels, check_function check) {
         started_ = now;
         parcels_ = std::move(parcels);
         check_ = std::move(check);
@@ -66,7 +68,7 @@ private:
     std::vector<std::weak_ptr<area_archiver>> areas_;
     instant started_;
     std::shared_ptr<parcel_writer> parcels_;
-    std::function<void(const std::string&)> check_;
+    check_function check_;
     bool others_archive_ = false; // there are other full members
     std::size_t added_ = 0;
     std::size_t tidy_at_ = 0; // closed areas are taken out of `areas_` when it has so many

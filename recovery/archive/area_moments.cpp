@@ -53,6 +53,11 @@ result<archived_past> read_past(object_store& whole, const std::string& area,
         when = part ? find_in_area(whole, area, *archive, to, now_ms)
                     : find_moment(*archive, to, now_ms);
     if (!when) return fail(when.error());
+    if (archive->for_ended_branch(*when)) {
+        return fail(errc::dot_reused,
+                    "that moment is on a timeline that has ended, so the cluster cannot go back to "
+                    "it. Restore it into a new directory, and export what you need from there");
+    }
     auto built = rebuild(*archive, *when, false, wanted);
     if (!built) return fail(built.error());
     return archived_past{std::move(*when), std::move(built->image.objects)};
@@ -132,6 +137,9 @@ result<area_moments::found> area_moments::in_backup(const std::string& area,
 }
 
 result<area_moments::found> area_moments::at_wall_time(archive_reader& from) const {
+    auto ended = from.on_ended_branch(wall_ms_);
+    if (!ended) return fail(ended.error());
+    if (*ended) return found{std::move(**ended), {}};
     auto marked = from.at_time(wall_ms_);
     if (!marked && marked.error().code != errc::not_found) return fail(marked.error());
     if (!marked && !has_first_changes(from)) {

@@ -7,6 +7,7 @@
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/store_patience.hpp"
+#include "recovery/archive/timeline_claim.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "replica/runtime/engine_port.hpp"
@@ -50,6 +51,13 @@ result<void> check_not_expired(object_store& store, const backup_manifest& manif
                             " expired while the backup relied on it; make it again");
     }
     return {};
+}
+
+std::vector<origin_state> heads_in(const image_header& header) {
+    std::vector<origin_state> out;
+    out.reserve(header.origins.size());
+    for (const image_origin& o : header.origins) out.push_back({o.id, o.counter, o.last});
+    return out;
 }
 
 struct packed_part {    // of a state, on its way
@@ -165,8 +173,11 @@ public:
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;
         on_worker<there>(
-            [who](repository& into) -> result<there> {
+            [who, claim = claim_of(*engine)](repository& into) -> result<there> {
                 if (auto opened = into.open(who); !opened) return fail(opened.error());
+                if (auto begun = begin_timeline(into.store(), claim); !begun)
+                    return fail(begun.error());
+                if (auto read = into.read_timeline(); !read) return fail(read.error());
                 auto backups = into.backups();
                 if (!backups) return fail(backups.error());
                 auto parts = parts_in(into.store());
@@ -193,9 +204,9 @@ private:
         for (const listed_backup& one : all) { // the newest is the last
             if (options_.kind == backup_kind::differential && one.what.kind != backup_kind::full)
                 continue;
-            if (end_ && one.name != end_->base) continue;
+            if (end_ ? one.name != end_->base : !repository_->is_current(one.what.moment)) continue;
             manifest_.base = one.name;
-            base_ = one.what.moment.vector();
+            base_ = one.what.moment.applied;
             base_backup_ = one;
         }
         if (end_ && manifest_.base == end_->base) return go_on_to(end_->moment);
@@ -209,7 +220,7 @@ private:
     }
 
     void go_on_to(const time_mark& moment) {
-        if (!moment.vector().covers(base_))
+        if (!moment.vector().covers(vector_of(base_)))
             return fall_back_to_full("this member has not yet all of backup '" + manifest_.base +
                                      "'");
         manifest_.moment = moment;
@@ -223,6 +234,9 @@ private:
         if (!engine) return;
         if (!runs_) runs_ = std::make_shared<run_shipper>(engine, *worker_, repository_, 0, base_);
         runs_->ship([this](const result<void>& shipped) {
+            if (has_healed_since(*engine_.lock(), vector_of(base_)))
+                return fall_back_to_full("a fork has healed since backup '" + manifest_.base + "'");
+            if (!runs_->forks().empty()) return leave_other_branch(shipped.error());
             if (!shipped) return retry_or_fail(shipped.error(), [this] { ship(); });
             patience_.forget_failures();
             if (!status_.error.empty()) {
@@ -236,10 +250,25 @@ private:
         });
     }
 
+    // A state needs none of the runs that are there. Where the member archives, archive_check decides whether
+    // its branch stays. Anywhere else, whoever makes the backup does.
+    void leave_other_branch(const error& why) {
+        auto engine = engine_.lock();
+        auto archived = engine->member()->archived();
+        const std::string note = "the backups before it are of another branch";
+        if (archived && archived->status.place == repository_->whole_place())
+            return manifest_.state ? finish(fail(why)) : fall_back_to_full(note);
+        on_worker<std::uint64_t>(
+            [claim = claim_of(*engine, runs_->forks())](repository& into) {
+                return begin_timeline(into.store(), claim);
+            },
+            [this, note](std::uint64_t) { fall_back_to_full(note); });
+    }
+
     void name_packs() {
         using packs = std::optional<repository::chosen_packs>;
         on_worker<packs>(
-            [after = base_, upto = manifest_.moment.vector()](repository& into) {
+            [after = vector_of(base_), upto = manifest_.moment.vector()](repository& into) {
                 return into.packs_between(after, upto);
             },
             [this](packs found) {
@@ -337,9 +366,7 @@ private:
 
     // The first mark that has all of the state says when that was.
     time_mark moment_of(const image_header& header, engine_port& engine) {
-        time_mark out{engine.wall_ms(), clock_doubted_, header.at, {}, header.digest};
-        for (const image_origin& o : header.origins)
-            out.applied.push_back({o.id, o.counter, o.last});
+        time_mark out{engine.wall_ms(), clock_doubted_, header.at, heads_in(header), header.digest};
         auto marks = engine.marks().read(header.at, 1);
         if (marks && !marks->empty()) {
             out.wall_ms = marks->front().wall_ms;
@@ -457,8 +484,8 @@ private:
         has_ended_areas_ = true;
         ending_ = false;
         if (is_resumed_) status_.note = "it goes on with the backup that was interrupted";
-        if (std::exchange(manifest_.moment, end).vector() == end.vector()) return put_manifest();
-        if (manifest_.state) base_ = manifest_.state->vector();
+        if (std::exchange(manifest_.moment, end).applied == end.applied) return put_manifest();
+        if (manifest_.state) base_ = heads_in(*manifest_.state);
         runs_.reset();
         publish_status("copying changes");
         go_on_to(end);
@@ -635,7 +662,7 @@ private:
     bool is_resumed_ = false;    // after an interruption
     bool clock_doubted_ = false; // when the snapshot was taken
 
-    version_vector base_; // of the backup that this one builds on
+    std::vector<origin_state> base_; // of the backup that this one builds on
     std::optional<listed_backup> base_backup_;
     std::shared_ptr<run_shipper> runs_;
 

@@ -5,6 +5,7 @@
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/timeline.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
 #include <algorithm>
@@ -165,14 +166,16 @@ bool has_lost_origin(const listed_backup& older, const version_vector& newer) {
 }
 
 // Takes the backups that are to go out of `all`. Those in `kept` stay.
-std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, std::uint64_t keep_from_ms,
-                                        std::uint64_t keep_full, std::set<std::string> kept) {
+std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, const timeline& current,
+                                        std::uint64_t keep_from_ms, std::uint64_t keep_full,
+                                        std::set<std::string> kept) {
     std::uint64_t full = 0;
     bool before_window = false; // the state on which the oldest moments build was found
     version_vector in_kept;     // in the states that stay
     for (auto one = all.rbegin(); one != all.rend(); ++one) { // the newest first
         if (has_lost_origin(*one, in_kept)) kept.insert(one->name);
-        bool is_full = one->what.kind == backup_kind::full;
+        if (current.keeps(one->what.moment)) kept.insert(one->name);
+        bool is_full = one->what.kind == backup_kind::full && current.has(one->what.moment);
         bool is_recent = one->what.moment.wall_ms >= keep_from_ms;
         bool is_base = is_full && !is_recent && !before_window;
         before_window = before_window || is_base;
@@ -244,7 +247,9 @@ result<expiry_report> delete_one(object_store& store, const std::string& name,
 // dated by a wrong clock.
 result<bool> begins_window(const listed_backup& state, archive_reader& archive,
                            const std::vector<listed_backup>& all, std::uint64_t keep_from_ms) {
-    if (!state.what.state || state.what.moment.wall_ms > keep_from_ms) return false;
+    if (!state.what.state || state.what.moment.wall_ms > keep_from_ms ||
+        archive.is_ended(state.what.moment))
+        return false;
     version_vector has = state.what.state->vector();
     for (const listed_backup& one : all) {
         if (one.what.moment.wall_ms > keep_from_ms && !one.what.moment.vector().covers(has))
@@ -253,6 +258,19 @@ result<bool> begins_window(const listed_backup& state, archive_reader& archive,
     auto then = archive.marked(keep_from_ms);
     if (!then) return fail(then.error());
     return then->empty() || then->covers(has);
+}
+
+// An ended branch may be longer than the one that stays. Its runs go once the window has passed its end.
+void pass_ended_runs(const archive_reader& archive, std::uint64_t keep_from_ms,
+                     version_vector& runs_from) {
+    if (archive.timelines().empty() || archive.timelines().back().begin.wall_ms > keep_from_ms)
+        return;
+    for (const archived_fork& one : archive.timelines().back().forks) {
+        auto valid = archive.runs().all().find(one.stays.origin);
+        if (valid == archive.runs().all().end() ||
+            valid->second.back().end - 1 <= runs_from.at(one.stays.origin))
+            runs_from.advance(one.stays.origin, one.last);
+    }
 }
 
 struct expiry_rule {
@@ -273,10 +291,12 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
                         "backups delete' removes it");
     }
     std::vector<listed_backup> all = archive.backups();
-    std::vector<listed_backup> gone =
-        take_expired(all, rule.keep_from_ms, rule.keep_full, std::move(kept));
+    std::vector<listed_backup> gone = take_expired(
+        all, archive.current_timeline(), rule.keep_from_ms, rule.keep_full, std::move(kept));
     if (auto whole = check_synced(store, archive, all); !whole) return fail(whole.error());
     needed stays = needed_by(all);
+    for (const auto& [pack, runs] : archive.current_timeline().kept_runs())
+        stays.runs.insert({pack.origin, {pack.first, pack.end}});
     for (auto one = all.rbegin(); one != all.rend() && stays.all_runs; ++one) { // the newest first
         auto begins = begins_window(*one, archive, all, rule.keep_from_ms);
         if (!begins) return fail(begins.error());
@@ -285,6 +305,7 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
         stays.runs_from = one->what.state->vector();
         stays.marks_from = one->what.moment.wall_ms;
     }
+    pass_ended_runs(archive, rule.keep_from_ms, stays.runs_from);
     out.keeps_from_ms = std::max(out.keeps_from_ms, stays.marks_from);
     std::reverse(gone.begin(), gone.end()); // each before the one that it builds on
     for (const listed_backup& one : gone) {

@@ -27,6 +27,7 @@ void note_joint_part(byte_view run, rebuilt_state& into) {
 } // namespace
 
 result<std::uint64_t> listed_time(archive_reader& in, std::uint64_t wall_ms) {
+    if (auto branch = in.on_ended_branch(wall_ms); !branch) return fail(branch.error());
     auto ranges = in.ranges();
     if (!ranges) return fail(ranges.error());
     std::string others;
@@ -96,8 +97,11 @@ result<moment> find_moment(archive_reader& in, const wanted_moment& wanted, std:
 
 result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool latest,
                               const key_filter& wanted, const progress_function& progress) {
+    if (auto ended = from.for_ended_branch(when))
+        return rebuild(*ended, when, latest, wanted, progress);
     auto base = from.base_for(when.upto);
     if (!base) return fail(base.error());
+    if (auto one = from.check_one_branch(when.marks, *base); !one) return fail(one.error());
     key_filter built_keys; // the notes on forks say which runs are void
     if (wanted) built_keys = [&](std::string_view key) { return key == forks_key || wanted(key); };
     rebuilt_state out;

@@ -62,7 +62,8 @@ struct rebuilt_state {
 // Builds the state of a moment from the archive, and compares its digest with what members had.
 //
 //   wanted      only these keys; then no digest is compared
-//   errors      not_found: what is missing. log_damaged: an object of the repository, or the digest
+//   errors      not_found: what is missing. log_damaged: an object of the repository, or the digest.
+//               dot_reused: the moment has two branches of a fork
 [[nodiscard]] result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool latest,
                                             const key_filter& wanted = {},
                                             const progress_function& progress = {});

@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/timeline.hpp"
 #include "recovery/disk/envelope.hpp"
 
 #include <xxhash.h>
@@ -115,13 +116,15 @@ result<archive_holes> holes_in(archive_reader& archive, object_store& store) {
     version_vector restorable = archive.furthest();
     archive_holes out;
     for (const missing_runs& one : absent) {
-        bool is_gap = noted.has(one.origin, one.first, one.end) &&
-                      restorable.covers({one.origin, one.end - 1});
+        // Where another branch had their counters, nobody has noted that they never came.
+        bool never_came = noted.has(one.origin, one.first, one.end) ||
+                          archive.current_timeline().is_disputed({one.origin, one.first});
+        bool is_gap = never_came && restorable.covers({one.origin, one.end - 1});
         (is_gap ? out.gaps : out.missing).push_back(one);
     }
     for (const listed_backup& one : archive.backups()) {
         for (const pack_name& pack : one.what.packs)
-            add_missing_runs(archive.runs(), pack.origin, pack.first - 1, pack.end - 1,
+            add_missing_runs(archive.stored_runs(), pack.origin, pack.first - 1, pack.end - 1,
                              out.missing);
     }
     std::ranges::sort(out.missing);

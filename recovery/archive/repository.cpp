@@ -4,6 +4,7 @@
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
+#include "recovery/archive/timeline.hpp"
 #include "replica/api/area_status.hpp"
 
 #include <algorithm>
@@ -247,6 +248,22 @@ result<void> repository::check_there() {
     return {};
 }
 
+result<void> repository::read_timeline() {
+    auto notes = read_timeline_notes(*store_);
+    if (!notes) return fail(notes.error());
+    timeline_.reset();
+    if (notes->all.empty()) return {};
+    auto all = backups();
+    auto line = all ? timeline::read(*store_, std::move(*notes), *all) : fail(all.error());
+    if (!line) return fail(line.error());
+    timeline_ = std::make_shared<const timeline>(std::move(*line));
+    return {};
+}
+
+bool repository::is_current(const time_mark& moment) const {
+    return !timeline_ || timeline_->has(moment);
+}
+
 result<run_index> repository::packs_of(replica_id origin, std::uint64_t after,
                                        std::map<pack_name, std::uint64_t>* sizes) {
     std::string prefix = std::string(runs_prefix) + to_string(origin) + '/';
@@ -259,12 +276,22 @@ result<run_index> repository::packs_of(replica_id origin, std::uint64_t after,
         out.add(*pack);
         if (sizes != nullptr) sizes->emplace(*pack, one.size_bytes);
     }
-    return out;
+    if (!timeline_ || out.all().empty()) return out;
+    if (std::ranges::any_of(out.all().at(origin),
+                            [&](const pack_name& one) { return timeline_->lacks(one); })) {
+        if (auto read = read_timeline(); !read) return fail(read.error());
+    }
+    return timeline_ ? timeline_->runs_of(out, {}, origin) : out;
 }
 
 result<repository::coverage> repository::covered(const version_vector& from,
                                                  const version_vector& upto, bool notes_gaps) {
+    if (auto read = read_timeline(); !read) return fail(read.error());
     coverage out;
+    if (timeline_) {
+        for (const archived_fork& one : timeline_->notes().all.back().forks)
+            out.stays.push_back(one.stays);
+    }
     for (const auto& e : upto.entries()) {
         std::uint64_t floor = std::min(from.at(e.replica), e.counter);
         std::uint64_t before = floor == 0 ? 0 : floor - 1; // so that the last of them must be there
@@ -273,13 +300,15 @@ result<repository::coverage> repository::covered(const version_vector& from,
         std::uint64_t reached = packs->reach({{e.replica, before}}).at(e.replica);
         out.upto.advance(e.replica, std::max(reached, floor));
         for (const auto& [origin, some] : packs->all()) {
-            for (const pack_name& one : some) out.packs.add(one);
+            for (const pack_name& one : some)
+                out.packs.add_part(packs->object_of(one), one.end - 1, one.last);
         }
         if (reached < floor) out.lacking.advance(e.replica, floor);
     }
     if (out.lacking.empty()) return out;
     auto all = backups();
     if (!all) return fail(all.error());
+    std::erase_if(*all, [this](const listed_backup& one) { return !is_current(one.what.moment); });
     if (notes_gaps) {
         if (auto noted = note_gaps_before(out.lacking, *all); !noted) return fail(noted.error());
     }
@@ -356,7 +385,7 @@ repository::packs_between(const version_vector& after, const version_vector& upt
         if (!packs) return fail(packs.error());
         auto some = packs->cover(e.replica, from, e.counter);
         if (some.empty() || some.back().end <= e.counter) return std::nullopt;
-        for (const pack_name& one : some) out.bytes += sizes.at(one);
+        for (const pack_name& one : some) out.bytes += sizes[packs->object_of(one)];
         out.names.insert(out.names.end(), some.begin(), some.end());
     }
     return out;

@@ -38,6 +38,7 @@ struct repository_user {
 
 class engine_port;
 class parcel_writer;
+class timeline;
 // Describes the member that `any_area` belongs to. `place` is that of the common repository. On the loop.
 [[nodiscard]] repository_user user_of(engine_port& any_area, const std::string& place);
 
@@ -85,9 +86,10 @@ public:
     struct coverage {
         version_vector upto;
         version_vector lacking;
-        run_index packs = {}; // from `from` on
+        run_index packs = {};                 // from `from` on
+        std::vector<origin_state> stays = {}; // of each fork, a run of the branch that stays
     };
-    // Lists the packs of these origins: see `coverage`.
+    // Lists the packs of these origins: see `coverage`. Those of ended timelines do not count.
     [[nodiscard]] result<coverage> covered(const version_vector& from, const version_vector& upto,
                                            bool notes_gaps = false);
     // Looks again for runs of these origins, behind those that are known to be there.
@@ -111,6 +113,10 @@ public:
                                                                     const version_vector& upto);
     // The readable backups, oldest moment first.
     [[nodiscard]] result<std::vector<listed_backup>> backups() { return list_backups(*store_); }
+    // Reads the notes of timelines again.
+    [[nodiscard]] result<void> read_timeline();
+    // Whether the moment belongs to the current timeline, as it was last read.
+    [[nodiscard]] bool is_current(const time_mark& moment) const;
     // The store of this repository.
     [[nodiscard]] object_store& store() { return *store_; }
 
@@ -134,7 +140,8 @@ private:
     std::string area_;
     std::unique_ptr<repository> common_; // null if this is the common one
     std::shared_ptr<object_store> store_;
-    std::shared_ptr<parcel_writer> parcels_; // null: each object is written by itself
+    std::shared_ptr<parcel_writer> parcels_;   // null: each object is written by itself
+    std::shared_ptr<const timeline> timeline_; // null: the first
     std::uint64_t id_ = 0;
     std::string cluster_;
     bool settled_ = true;

@@ -20,6 +20,7 @@ constexpr std::string_view pack_magic = "weft-rs\n";
 constexpr std::string_view mark_batch_magic = "weft-ms\n";
 constexpr std::string_view part_magic = "weft-st\n";
 constexpr std::string_view manifest_magic = "weft-bk\n";
+constexpr std::string_view timeline_magic = "weft-tl\n";
 constexpr std::uint32_t repository_version = 1; // of each of them
 constexpr std::size_t packs_max = 10'000'000;   // in one manifest
 constexpr std::size_t members_max = 100'000;
@@ -412,6 +413,53 @@ result<void> check_backup_name(std::string_view name) {
                 "a backup's name must have 1 to " + std::to_string(limits::name_bytes_max) +
                     " letters, digits and '-', '_', '.', and not begin with a dot; not '" +
                     std::string(name) + "'");
+}
+
+// ---- timelines
+
+std::string timeline_object(std::uint64_t number) {
+    return std::string(timelines_prefix) + to_hex(number);
+}
+
+bytes encode(const timeline_note& note) {
+    byte_writer out;
+    out.varint(note.number);
+    out.text(note.member);
+    mark_series().write(out, note.begin);
+    out.varint(note.forks.size());
+    for (const archived_fork& one : note.forks) {
+        out.u64(static_cast<std::uint64_t>(one.stays.origin));
+        out.varint(one.stays.counter);
+        out.u64(static_cast<std::uint64_t>(one.stays.last));
+        for (std::uint64_t field : {one.common, one.last, one.timeline, one.without_verdict})
+            out.varint(field);
+        out.varint(one.void_runs.size());
+        for (run_hash hash : one.void_runs) out.u64(static_cast<std::uint64_t>(hash));
+    }
+    return wrap(timeline_magic, repository_version, out.view());
+}
+
+result<timeline_note> decode_timeline_note(byte_view content) {
+    constexpr std::string_view what = "the note of a timeline";
+    auto body = open_object(timeline_magic, what, content);
+    if (!body) return fail(body.error());
+    byte_reader in(*body);
+    timeline_note out;
+    out.number = in.varint();
+    out.member = in.text(limits::name_bytes_max);
+    out.begin = mark_series().read(in);
+    for (std::size_t left = in.count(22); left > 0 && in.good(); --left) {
+        archived_fork one{{replica_id{in.u64()}, in.varint(), run_hash{in.u64()}},
+                          in.varint(),
+                          in.varint(),
+                          in.varint(),
+                          in.varint()};
+        for (std::size_t hashes = in.count(8); hashes > 0 && in.good(); --hashes)
+            one.void_runs.push_back(run_hash{in.u64()});
+        out.forks.push_back(std::move(one));
+    }
+    if (auto good = finished(in, what); !good) return fail(good.error());
+    return out;
 }
 
 } // namespace weft

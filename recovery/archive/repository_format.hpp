@@ -34,6 +34,8 @@ inline constexpr std::string_view states_prefix = "states/";
 inline constexpr std::string_view backups_prefix = "backups/";
 // The prefix of the notes about runs that the repository never got.
 inline constexpr std::string_view gaps_prefix = "gaps/";
+// The prefix of the notes that begin timelines.
+inline constexpr std::string_view timelines_prefix = "timelines/";
 
 // Names the cluster that a repository belongs to. The first member that opens the repository writes it.
 struct repository_about {
@@ -184,6 +186,37 @@ struct backup_manifest {
 [[nodiscard]] result<backup_manifest> decode_manifest(byte_view content);
 // invalid_argument unless a backup may have that name.
 [[nodiscard]] result<void> check_backup_name(std::string_view name);
+
+// A replica id that has several branches, and the one that stays.
+struct archived_fork {
+    origin_state stays;         // a run of that branch
+    std::uint64_t common = 0;   // the operations up to here are on all branches
+    std::uint64_t last = 0;     // behind this op counter there is only one branch
+    std::uint64_t timeline = 0; // the number of the timeline that began with it
+    // The number of the last timeline that ended a branch without a verdict; else 0. No member has the
+    // changes of such a branch.
+    std::uint64_t without_verdict = 0;
+    std::vector<run_hash> void_runs = {}; // that verdicts name
+
+    // Compares all fields.
+    bool operator==(const archived_fork&) const = default;
+};
+// Begins a timeline of one area, and so ends the one before. A repository without a note has timeline 1.
+struct timeline_note {
+    std::uint64_t number = 0;
+    std::string member;               // that wrote the note
+    time_mark begin;                  // what that member had then, without the digest
+    std::vector<archived_fork> forks; // all so far
+
+    // Compares all fields.
+    bool operator==(const timeline_note&) const = default;
+};
+// The name of the note's object.
+[[nodiscard]] std::string timeline_object(std::uint64_t number);
+// The content of a note's object.
+[[nodiscard]] bytes encode(const timeline_note& note);
+// Reads the content of a note's object.
+[[nodiscard]] result<timeline_note> decode_timeline_note(byte_view content);
 
 // Whether as_name escapes capital letters, too.
 enum class capitals : std::uint8_t { kept, escaped };

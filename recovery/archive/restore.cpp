@@ -6,6 +6,7 @@
 #include "clock/hlc.hpp"
 #include "clock/system_time.hpp"
 #include "recovery/archive/area_moments.hpp"
+#include "recovery/archive/ended_changes.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
@@ -343,8 +344,7 @@ private:
     }
 
     // Counts a rebuilt state, and makes it that of the member or of the new cluster.
-    result<restored> take(const std::string& area, const archive_reader& archive,
-                          rebuilt_state built) {
+    result<restored> take(const std::string& area, archive_reader& archive, rebuilt_state built) {
         torn_.add(area, built);
         restored out{std::move(built.image), {}, !options_.replace.empty()};
         image_header& header = out.image.header;
@@ -352,8 +352,12 @@ private:
         report_.newest_ms = std::max(report_.newest_ms, header.newest.ms());
         report_.compared = report_.compared || built.compared;
         report_.unchecked += built.unchecked;
-        if (options_.when.is_latest() && (with_common_ || !area.empty()))
+        if (options_.when.is_latest() && (with_common_ || !area.empty())) {
             report_.left_out_operations += operations_beyond(archive, header.vector());
+            auto counted = for_each_ended_change(
+                archive, [this](const void_change&) { ++report_.ended_changes; });
+            if (!counted) return fail(counted.error());
+        }
         for (const image_origin& o : header.origins) writers_.insert(o.who.member);
 
         identity& who = out.who;

@@ -59,6 +59,8 @@ struct restore_report {
     // For a time: members with restored changes that no other member had then. If the clock of such a member
     // was behind, it made them later.
     std::vector<std::string> by_own_clock = {};
+    // When the latest state is restored: changes that are left out because only an ended timeline has them.
+    std::uint64_t ended_changes = 0;
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

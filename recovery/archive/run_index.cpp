@@ -19,6 +19,28 @@ const pack_name* next_pack(const std::vector<pack_name>& by_end, std::uint64_t d
 
 } // namespace
 
+void run_index::add_part(const pack_name& whole, std::uint64_t last, run_hash hash) {
+    pack_name part{whole.origin, last + 1, whole.first, hash};
+    if (part != whole) wholes_.emplace(part, whole);
+    std::vector<pack_name>& all = packs_[part.origin];
+    all.insert(std::ranges::upper_bound(all, part), part);
+}
+
+void run_index::cut(replica_id origin, std::uint64_t last, run_hash hash) {
+    auto all = packs_.extract(origin);
+    if (!all) return;
+    for (const pack_name& one : all.mapped()) {
+        if (one.first > last) continue;
+        bool is_whole = one.end - 1 <= last;
+        add_part(object_of(one), is_whole ? one.end - 1 : last, is_whole ? one.last : hash);
+    }
+}
+
+const pack_name& run_index::object_of(const pack_name& pack) const {
+    auto whole = wholes_.find(pack);
+    return whole == wholes_.end() ? pack : whole->second;
+}
+
 std::vector<pack_name> run_index::cover(replica_id origin, std::uint64_t after,
                                         std::uint64_t last) const {
     std::vector<pack_name> out;

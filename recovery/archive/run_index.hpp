@@ -13,6 +13,12 @@ class run_index {
 public:
     // Notes a pack.
     void add(const pack_name& pack) { packs_[pack.origin].push_back(pack); }
+    // Notes the runs of a pack up to the one that ends at the op counter `last`, under a name of their own.
+    void add_part(const pack_name& whole, std::uint64_t last, run_hash hash);
+    // Forgets the runs of `origin` behind the one that ends at the op counter `last`.
+    void cut(replica_id origin, std::uint64_t last, run_hash hash);
+    // The pack that has to be read for one of this index. It may have more runs at its end.
+    [[nodiscard]] const pack_name& object_of(const pack_name& pack) const;
 
     // For each origin, how far its runs continue `from` without a gap.
     [[nodiscard]] version_vector reach(const version_vector& from) const;
@@ -32,6 +38,7 @@ public:
 
 private:
     std::map<replica_id, std::vector<pack_name>> packs_; // of each origin, ascending by their ends
+    std::map<pack_name, pack_name> wholes_;              // of parts
 };
 
 } // namespace weft

@@ -23,31 +23,6 @@ std::size_t consecutive(std::span<const shared_bytes> runs) {
     return runs.size();
 }
 
-// The log of a directory that was put back may end inside a pack, whose name then proves nothing. Such a
-// pack of one of `ids` is read, and each of its runs is named as a pack.
-result<run_index> split_at_log_end(repository& there, const run_index& packs,
-                                   const std::vector<replica_id>& ids,
-                                   const version_vector& applied) {
-    std::set<pack_name> names;
-    for (const auto& [origin, some] : packs.all()) {
-        std::uint64_t last = std::ranges::count(ids, origin) > 0 ? applied.at(origin) : 0;
-        for (const pack_name& one : some) {
-            names.insert(one);
-            if (last < one.first || last + 1 >= one.end) continue;
-            auto content = there.store().get(to_string(one), 0, UINT32_MAX);
-            auto runs = content ? unpack(one, std::move(*content)) : fail(content.error());
-            if (!runs) return fail(runs.error());
-            for (const shared_bytes& run : *runs) {
-                run_header header = *read_run_header(run.view);
-                names.insert({origin, header.end, header.first, hash_of(run.view)});
-            }
-        }
-    }
-    run_index out;
-    for (const pack_name& one : names) out.add(one);
-    return out;
-}
-
 } // namespace
 
 template <class Outcome>
@@ -101,31 +76,21 @@ void run_shipper::read_coverage() {
     history_position here = engine->position();
     floor.join(here.floor);
     version_vector applied = std::move(here.applied);
-    applied_at_scan_ = applied;
     log_index first = engine->log().first();
-    // Void runs in the archive may cover the counters of valid ones, which are not copied then.
+    // A fork that has healed needs a timeline, and a full backup.
     jumped_ = jumped_ || engine->with_state(
                              [](locked_state& locked) { return has_fork_notes(locked.objects()); });
     on_worker<repository::coverage>(
-        [floor, applied, whole = needless_.empty(), earlier = engine->identity().earlier.ids](
-            repository& there) -> result<repository::coverage> {
-            auto found = there.covered(floor, applied, whole);
-            if (!found) return found;
-            auto packs = split_at_log_end(there, found->packs, earlier, applied);
-            if (!packs) return fail(packs.error());
-            found->packs = std::move(*packs);
-            return found;
+        [floor, applied, whole = needless_.empty()](repository& there) {
+            return there.covered(floor, applied, whole);
         },
         [this, first](repository::coverage found) {
             covered_ = std::move(found.upto);
-            covered_.join(needless_);
+            covered_.join(vector_of(needless_));
             lacking_ = std::move(found.lacking);
             jumped_ = jumped_ || !lacking_.empty();
-            replica_identity self = engine_.lock()->identity();
-            own_packs_ = found.packs.all();
-            std::erase_if(own_packs_, [&](const auto& one) {
-                return one.first != self.id && std::ranges::count(self.earlier.ids, one.first) == 0;
-            });
+            jumped_ = jumped_ || !forks().empty();
+            branch_ = branch_check(std::move(found.packs), found.stays, needless_);
             next_ = first;
             foreign_.clear();
             coverage_known_ = true;
@@ -168,21 +133,33 @@ void run_shipper::gather() {
     auto engine = engine_.lock();
     if (!engine || engine->closed()) return;
     if (auto read = read_some(*engine); !read) return finish(fail(read.error()));
-    if (auto id = std::exchange(forked_, {})) {
-        return finish(
-            fail(errc::dot_reused,
-                 "the archive has changes of this member's replica id " + to_string(*id) +
-                     " that its log lacks: the machine may have been rolled back. If this "
-                     "stays, use 'weft restore --replace', or give the cluster a new archive"));
+    if (!forks().empty()) {
+        replica_id id = forks().begin()->first;
+        return finish(fail(errc::dot_reused,
+                           "the archive has another branch of the changes of '" +
+                               engine->member_of(id) + "' (replica id " + to_string(id) +
+                               ") than this member: that machine may have been rolled back. The "
+                               "archive goes on with a new timeline once the fork is settled"));
     }
+    bool at_end = next_ >= engine->log().durable_end();
+    if ((at_end || waiting_bytes_ >= pack_bytes) && branch_.has_doubts()) return prove_branch();
     if (waiting_bytes_ >= pack_bytes) return send();
-    if (next_ >= engine->log().durable_end()) {
+    if (at_end) {
         asked_.clear();
         return waiting_.empty() ? finish({}) : send();
     }
     engine->run().post([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->gather();
     });
+}
+
+void run_shipper::prove_branch() {
+    on_worker<found_forks>([doubts = branch_.take_doubts()](
+                               repository& there) { return settle_doubts(there.store(), doubts); },
+                           [this](const found_forks& found) {
+                               branch_.add(found);
+                               gather();
+                           });
 }
 
 result<void> run_shipper::read_some(engine_port& engine) {
@@ -224,7 +201,7 @@ void run_shipper::copy_again(std::vector<missing_runs> which) {
 
 void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t first,
                        std::uint64_t end, instant now) {
-    compare(run, origin, first, end);
+    branch_.compare(run, origin, first, end);
     bool is_asked = std::any_of(asked_.begin(), asked_.end(), [&](const missing_runs& gap) {
         return gap.origin == origin && first < gap.end && gap.first < end;
     });
@@ -237,20 +214,6 @@ void run_shipper::take(const shared_bytes& run, replica_id origin, std::uint64_t
     }
     waiting_[origin].push_back(run);
     waiting_bytes_ += run.view.size();
-}
-
-// Packs end where runs end, and their names have the hash there.
-void run_shipper::compare(const shared_bytes& run, replica_id origin, std::uint64_t first,
-                          std::uint64_t end) {
-    auto packs = own_packs_.find(origin);
-    if (packs == own_packs_.end()) return;
-    auto next = std::ranges::upper_bound(packs->second, first, {}, &pack_name::end);
-    if (next == packs->second.end()) return;
-    bool differs = next->end < end || (next->end == end && next->last != hash_of(run.view));
-    // With a pack that ends behind the log, the names cannot tell.
-    bool is_ahead =
-        next->end - 1 > applied_at_scan_.at(origin) && end - 1 <= applied_at_scan_.at(origin);
-    if (differs || is_ahead) forked_ = origin;
 }
 
 void run_shipper::send() {

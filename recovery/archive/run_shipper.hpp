@@ -1,4 +1,5 @@
 #pragma once
+#include "recovery/archive/branch_check.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
@@ -19,10 +20,10 @@ namespace weft {
 class run_shipper : public std::enable_shared_from_this<run_shipper> {
 public:
     // `patience_ms`: how long to wait for other members to bring their runs; 0: all are copied at once.
-    // `needless`: runs up to there are not copied.
+    // `needless`: runs up to these are not copied.
     run_shipper(const std::shared_ptr<engine_port>& from, worker& work,
                 std::shared_ptr<repository> into, std::int64_t patience_ms,
-                version_vector needless = {})
+                std::vector<origin_state> needless = {})
         : engine_(from), worker_(work), repository_(std::move(into)), patience_ms_(patience_ms),
           needless_(std::move(needless)) {}
 
@@ -30,8 +31,8 @@ public:
     // Copies what is durable by now, or as much of it as is due; `done` is called once, unless this or the
     // replica goes before. One at a time.
     //
-    //   dot_reused   the repository has another history of an id of this directory, or more of it than the
-    //                log, as after a machine was rolled back. Nothing is copied, so it keeps one history
+    //   dot_reused   the repository's timeline is another branch than the log, as after a machine was rolled
+    //                back. Nothing is copied until a new timeline begins
     void ship(callback done);
 
     // What the repository has of what was applied here.
@@ -46,9 +47,11 @@ public:
     void scan_before_copying(bool on) { scans_first_ = on; }
     // These full members do not archive. Like partial ones, they are not waited for.
     void take_all_of(std::set<std::string> members) { never_archive_ = std::move(members); }
-    // Whether some runs were never in the log since the last call, or a fork has healed. The repository
+    // Whether some runs were never in the log since the last call, or a fork may have ended. The repository
     // may have a hole then.
     [[nodiscard]] bool take_jumped() { return std::exchange(jumped_, false); }
+    // The fork for which the last `ship` has failed, if any.
+    [[nodiscard]] const found_forks& forks() const { return branch_.forks(); }
     // The next `ship` lists the repository again.
     void rescan_archive() { coverage_known_ = false; }
 
@@ -66,8 +69,7 @@ private:
     [[nodiscard]] bool take_newest(engine_port& engine);
     void take(const shared_bytes& run, replica_id origin, std::uint64_t first, std::uint64_t end,
               instant now);
-    void compare(const shared_bytes& run, replica_id origin, std::uint64_t first,
-                 std::uint64_t end);
+    void prove_branch();
     void send();
     void ask_for_others();
     void finish(result<void> outcome);
@@ -80,7 +82,7 @@ private:
     worker& worker_;
     std::shared_ptr<repository> repository_;
     std::int64_t patience_ms_;
-    version_vector needless_;
+    std::vector<origin_state> needless_;
     callback done_;
 
     bool scans_first_ = false;
@@ -90,10 +92,7 @@ private:
     bool jumped_ = false;
     std::set<std::string> never_archive_;
     std::set<replica_id> own_;
-    std::map<replica_id, std::vector<pack_name>>
-        own_packs_; // of this directory's ids, at the last check
-    version_vector applied_at_scan_;
-    std::optional<replica_id> forked_;
+    branch_check branch_;
     std::set<replica_id> unawaited_; // of members that never archive
     log_index next_{};               // the runs before it are handled
     log_index take_all_{};           // before it, runs of other members are copied, too

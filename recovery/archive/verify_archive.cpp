@@ -42,6 +42,8 @@ result<void> check_object(const std::string& whole_name, bytes content) {
     if (name.starts_with(area_backups_prefix)) return checked(decode_area_backups(content));
     if (name.starts_with(states_prefix)) return checked(check_part(name, content));
     if (name.starts_with(contacts_prefix)) return checked(decode_contacts(content));
+    if (name.starts_with(timelines_prefix) && !content.empty())
+        return checked(decode_timeline_note(content));
     if (!name.starts_with(parcels_prefix)) return {};
     auto inside = open_parcel(whole_name, content);
     if (!inside) return fail(inside.error());

@@ -3,7 +3,6 @@
 #include "replica/afresh/fork_notes.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace weft {
 namespace {
@@ -36,17 +35,12 @@ error has_void_changes(const void_span& span) {
                 "before the fork"};
 }
 
-// A mark beyond the fork is on the side that stays only if its newest run is one of those in `runs`.
+// A backup beyond the fork is on the side that stays only if its newest run is one of those in `runs`.
 result<bool> may_have(const void_span& span, const past::run_source& runs,
-                      std::span<const time_mark> marks) {
-    for (const time_mark& mark : marks) {
-        auto head = std::ranges::find(mark.applied, span.origin, &origin_state::origin);
-        if (head == mark.applied.end() || head->counter < span.first) continue;
-        auto same = gives_run(runs, {span.origin, head->last, head->counter, head->counter});
-        if (!same) return same;
-        if (!*same) return true;
-    }
-    return gives_run(runs, span);
+                      const origin_state& head) {
+    auto same = gives_run(runs, {span.origin, head.last, head.counter, head.counter});
+    if (!same) return same;
+    return *same ? gives_run(runs, span) : true;
 }
 
 } // namespace
@@ -76,39 +70,17 @@ result<void> check_no_void_runs(const state_image& built, const version_vector& 
     return {};
 }
 
-bool is_of_void_side(const time_mark& backup, const state_image& later) {
-    version_vector valid = later.header.vector();
-    return std::ranges::any_of(backup.applied, [&](const origin_state& head) {
-        return head.counter > valid.at(head.origin) &&
-               std::ranges::any_of(all_void_spans(later.objects, head.origin),
-                                   [&](const void_span& one) { return one.first <= head.counter; });
-    });
-}
-
 result<void> check_valid_base(const time_mark& backup, const keyspace& built,
                               const version_vector& checked, const past::run_source& runs) {
     for (const origin_state& head : backup.applied) {
         for (const void_span& span : void_spans_of(built, head.origin, checked)) {
             if (head.counter < span.first) continue;
-            auto has = may_have(span, runs, {&backup, 1});
+            auto has = may_have(span, runs, head);
             if (!has) return fail(has.error());
             if (*has) return fail(has_void_changes(span));
         }
     }
     return {};
-}
-
-result<bool> may_repeat_void_changes(const shared_bytes& run, const past::run_source& runs,
-                                     std::span<const time_mark> marks) {
-    auto decoded = decode_run(run.view);
-    if (!decoded) return fail(decoded.error());
-    std::set<run_hash> branches;
-    for (const operation& op : (*decoded)->operations) {
-        auto span = void_span_in(op);
-        if (!span || !branches.insert(span->hash).second) continue;
-        if (auto has = may_have(*span, runs, marks); !has || *has) return has;
-    }
-    return false;
 }
 
 } // namespace weft

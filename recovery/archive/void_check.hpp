@@ -2,10 +2,8 @@
 #include "recovery/archive/past.hpp"
 #include "replica/runtime/mark_store.hpp"
 
-#include <span>
-
-// The archive keeps the runs of a fork's losing side. Their changes were written again, so a restore that
-// takes both would count them twice.
+// Void changes were written again, so a restore that takes both would count them twice. A timeline leaves
+// them out. These checks refuse the restore where no note has begun one yet.
 namespace weft {
 
 // dot_reused if the state's notes on forks say that this run, which it lacks, is void.
@@ -18,18 +16,10 @@ namespace weft {
                                               const version_vector& applied,
                                               const past::run_source& runs);
 
-// Whether a backup has more of a forked replica id than a later state, whose notes say that the fork healed.
-[[nodiscard]] bool is_of_void_side(const time_mark& backup, const state_image& later);
-
 // dot_reused unless the backup from which `built` was made is proved to lack the void changes that were
 // written again beyond `checked`.
 [[nodiscard]] result<void> check_valid_base(const time_mark& backup, const keyspace& built,
                                             const version_vector& checked,
                                             const past::run_source& runs);
-
-// Whether the run writes void changes again that a state built from `runs` or from one of `marks` may have.
-[[nodiscard]] result<bool> may_repeat_void_changes(const shared_bytes& run,
-                                                   const past::run_source& runs,
-                                                   std::span<const time_mark> marks);
 
 } // namespace weft

@@ -50,6 +50,19 @@ bool has_fork_notes(const keyspace& state) {
     return state.find_record({&forks_key, 1}, {type_kind::map}) != nullptr;
 }
 
+std::set<replica_id> forked_origins(const keyspace& state) {
+    std::set<replica_id> out;
+    for (std::string_view field : {verdicts_field, spans_field}) {
+        const object* all = state.find(std::array{forks_key, field}, {type_kind::map});
+        if (all == nullptr) continue;
+        for (const auto& one : all->as<map_store>().children()) {
+            std::string_view name = one.key.name();
+            if (auto id = parse_replica_id(name.substr(0, name.find('-')))) out.insert(*id);
+        }
+    }
+    return out;
+}
+
 std::uint64_t verdict_on(const keyspace& state, replica_id origin) {
     std::int64_t out = 0;
     for_each_note(state, verdicts_field, to_string(origin),

@@ -4,6 +4,7 @@
 #include "replica/state/keyspace.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,8 @@
 namespace weft {
 
 [[nodiscard]] bool has_fork_notes(const keyspace& state);
+// The replica ids that have void runs.
+[[nodiscard]] std::set<replica_id> forked_origins(const keyspace& state);
 
 // A verdict says that a run is void, and so all later ones of that side. It is written on top of the side
 // that stays, so whoever has it is on that side. Of two sides that both have one, the higher number stays.

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
+#include "replica/afresh/described.hpp"
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/api/object_content.hpp"
 #include "replica/state/object_path.hpp"
@@ -65,19 +66,6 @@ std::string name_again(const set_aside& all, const std::string& list, std::strin
         return object_name(type_in_object_name(name), {author_of(replica_id{hash}), item.clock});
     }
     return std::string(name);
-}
-
-std::vector<object_change> described(std::span<const operation> all, bool of_removed_member) {
-    std::vector<object_change> out;
-    for (const operation& op : all) {
-        if (!matters(op, of_removed_member) || op.path.front() == forks_key) continue;
-        if (!is_reserved(op.path.front())) {
-            out.push_back(describe(op));
-        } else if (out.empty()) { // its content may be secret
-            out.push_back({std::string(op.path.front().substr(1)), {}, op.type, "setting", {}});
-        }
-    }
-    return out;
 }
 
 } // namespace

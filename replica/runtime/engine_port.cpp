@@ -270,6 +270,15 @@ bool engine_port::is_catching_up(std::int64_t quiet_ms) {
     });
 }
 
+bool engine_port::has_open_fork() {
+    return driver_.with_core([](core& c) {
+        for (const auto& [id, s] : c.links.sessions) {
+            if (s.open && s.stands_still()) return true;
+        }
+        return false;
+    });
+}
+
 bool engine_port::has_other_members() {
     return driver_.with_core([](core& c) { return !c.links.peers.other_members().empty(); });
 }

@@ -230,6 +230,8 @@ public:
     [[nodiscard]] std::vector<peer_session> sessions();
     // Whether a state is arriving, or a peer that is still catching us up sent a run in the last `quiet_ms`.
     [[nodiscard]] bool is_catching_up(std::int64_t quiet_ms);
+    // Whether a link has shown a fork that is not settled yet.
+    [[nodiscard]] bool has_open_fork();
     // The remaining calls of this group are for the port of the common area.
     [[nodiscard]] bool has_other_members();
     // The other members that can archive and make backups, sorted.

@@ -115,7 +115,7 @@ void repository(byte_view data) {
         auto again = decode(encode(*read));
         WEFT_CHECK(again.has_value() && *again == *read);
     };
-    switch (std::to_integer<unsigned>(data[0]) % 6) {
+    switch (std::to_integer<unsigned>(data[0]) % 7) {
         case 0: same(decode_about(wrap("weft-rp\n", 1, body)), decode_about); break;
         case 1: same(decode_mark_batch(wrap("weft-ms\n", 1, body)), decode_mark_batch); break;
         case 2: same(decode_manifest(wrap("weft-bk\n", 1, body)), decode_manifest); break;
@@ -132,6 +132,7 @@ void repository(byte_view data) {
                        }).has_value());
             break;
         }
+        case 6: same(decode_timeline_note(wrap("weft-tl\n", 1, body)), decode_timeline_note); break;
         default: {
             std::string_view name = as_text(body);
             if (auto pack = parse_pack_name(name))

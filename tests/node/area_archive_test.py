@@ -6,6 +6,7 @@ import json
 
 import s3_service
 from program import DATA, DONE, Case, Node, eventually, main, run
+from rollback import files_of, restore_in_place
 
 
 class Areas(Case):
@@ -51,6 +52,46 @@ class Areas(Case):
         self.assertIn("area Site:1", self.weft("backups", "verify", url, status=DATA))
         self.assertIn("--without-area", self.weft("restore", url, "--dir", self.place / "rest", status=DATA))
         self.assertEqual(self.restored(url, "rest", "--without-area", "Site:1")[1]["areas"], 1)
+
+    def test_the_only_holder_is_rolled_back_and_writes(self):
+        url = self.place / "archive"
+        hub = Node(self, "hub", "--archive", url, "--archive-interval", "0.2")
+
+        def archive():
+            return hub.status()["archive"]
+
+        hub.do("incr", "sold", "--area", "shop")
+        hub.stop()
+        snapshot = files_of(hub)
+        hub.start()
+        hub.do("set", "order:1", "tea", "--area", "shop")
+        hub.do("incr", "sold", "10", "--area", "shop")
+        hub.do("backup", url, "--name", "lost")
+        hub.stop()
+        restore_in_place(hub, snapshot)
+        url.rename(self.place / "unplugged")  # so that it writes before it learns of the rest
+        hub.start()
+        hub.do("incr", "sold", "100", "--area", "shop")
+        eventually("the archive is missed", lambda: archive()["error"])
+        (self.place / "unplugged").rename(url)
+
+        eventually("the lost changes are named", lambda: "2 changes of area 'shop'" in str(archive()["only_there"]))
+        eventually("the archive goes on", lambda: not archive()["error"] and archive()["complete_until"])
+        until = archive()["complete_until"]
+        eventually("its time moves", lambda: hub.do("incr", "clock") and archive()["complete_until"] > until)
+        self.assertIn("timeline 1 ended", self.weft("backups", "list", url, "--area", "shop"))
+        self.assertIn("1 of 1 area: good", self.weft("backups", "verify", url))
+        latest, told = self.restored(url, "latest")
+        self.assertEqual((latest.value("sold", "--area", "shop"), told["ended_changes"]), (101, 2))
+        self.assertEqual(self.restored(url, "lost", "--at", "lost")[0].value("sold", "--area", "shop"), 11)
+
+        self.assertIn("order:1", self.weft("backups", "timelines", url, "--export", self.place / "lost.jsonl"))
+        changes = [json.loads(line) for line in (self.place / "lost.jsonl").read_text().splitlines()]
+        self.assertEqual([(one["area"], one["origin"], one["keys"][0]["key"]) for one in changes],
+                         [("shop", "hub", "order:1"), ("shop", "hub", "sold")])
+        self.assertIn("tea", str(changes[0]))
+        self.assertEqual(self.told("backups", "timelines", url, "--drop")["dropped"], 2)
+        eventually("nothing is left to warn of", lambda: not archive()["only_there"])
 
     def test_a_revert_that_finds_no_past_says_why_for_the_log_and_for_the_archive(self):
         url = self.place / "backups"

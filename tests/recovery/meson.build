@@ -25,4 +25,5 @@ recovery_tests = files(
   'application_loop_test.cpp',
   'archive_upkeep_test.cpp',
   'parcel_test.cpp',
+  'timelines_test.cpp',
 )

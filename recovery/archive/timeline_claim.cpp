@@ -1,0 +1,130 @@
+#include "recovery/archive/timeline_claim.hpp"
+
+#include "base/reserved_key.hpp"
+#include "recovery/archive/timeline.hpp"
+#include "replica/afresh/fork_notes.hpp"
+#include "replica/runtime/engine_port.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+origin_state head_of(const time_mark& mark, replica_id origin) {
+    auto head = std::ranges::find(mark.applied, origin, &origin_state::origin);
+    return head == mark.applied.end() ? origin_state{origin, 0, {}} : *head;
+}
+
+// The claim's forks that no note has, one for each replica id.
+std::map<replica_id, archived_fork> new_forks(const timeline_claim& claim,
+                                              const std::vector<archived_fork>& noted,
+                                              std::uint64_t number) {
+    std::map<replica_id, archived_fork> out;
+    auto add = [&](replica_id origin, std::uint64_t common) -> archived_fork& {
+        origin_state head = head_of(claim.state, origin);
+        archived_fork& one =
+            out.try_emplace(origin, archived_fork{head, head.counter, 0, number}).first->second;
+        one.common = std::min(one.common, common);
+        return one;
+    };
+    for (const timeline_claim::void_run& run : claim.verdicts) {
+        auto names_it = [&](const archived_fork& one) {
+            return std::ranges::count(one.void_runs, run.hash) > 0;
+        };
+        if (std::ranges::any_of(noted, names_it)) continue;
+        archived_fork& one = add(run.origin, run.common);
+        if (!names_it(one)) one.void_runs.push_back(run.hash);
+    }
+    for (const auto& [origin, common] : claim.without_verdict)
+        add(origin, common).without_verdict = number;
+    return out;
+}
+
+// The highest counter of the fork's replica id in the repository; 0 if nothing there can be disputed.
+result<std::uint64_t> last_disputed(object_store& store, const archived_fork& fork,
+                                    const std::vector<listed_backup>& backups) {
+    auto packs = list_packs(store, fork.stays.origin, fork.common);
+    if (!packs) return fail(packs.error());
+    std::uint64_t out = packs->empty() ? 0 : packs->back().end - 1;
+    for (const listed_backup& one : backups) {
+        origin_state head = head_of(one.what.moment, fork.stays.origin);
+        if (head.counter > fork.common && head != fork.stays) out = std::max(out, head.counter);
+    }
+    return out == 0 ? 0 : std::max(out, fork.stays.counter);
+}
+
+// A fork takes in the earlier ones that it overlaps, so one branch stays for each counter. False if it adds
+// nothing to them.
+bool add_fork(std::vector<archived_fork>& all, archived_fork fork) {
+    auto overlaps = [&](const archived_fork& one) {
+        return one.stays.origin == fork.stays.origin && fork.common < one.last;
+    };
+    if (fork.void_runs.empty() && std::ranges::any_of(all, [&](const archived_fork& one) {
+            return one.stays == fork.stays && one.common <= fork.common && fork.last <= one.last;
+        }))
+        return false;
+    for (auto one = std::ranges::find_if(all, overlaps); one != all.end();
+         one = std::ranges::find_if(all, overlaps)) {
+        fork.common = std::min(fork.common, one->common);
+        fork.last = std::max(fork.last, one->last);
+        fork.without_verdict = std::max(fork.without_verdict, one->without_verdict);
+        fork.void_runs.insert(fork.void_runs.end(), one->void_runs.begin(), one->void_runs.end());
+        all.erase(one);
+    }
+    all.push_back(std::move(fork));
+    return true;
+}
+
+} // namespace
+
+timeline_claim claim_of(engine_port& area, found_forks without_verdict) {
+    timeline_claim out{area.options().name, {}, {}, std::move(without_verdict)};
+    area.with_state([&](locked_state& locked) {
+        for (replica_id origin : forked_origins(locked.objects())) {
+            for (const origin_state& run : void_runs_of(locked.objects(), origin))
+                out.verdicts.push_back({origin, run.counter - 1, run.last});
+            for (const void_span& span : void_spans_of(locked.objects(), origin)) {
+                if (span.hash != run_hash{})
+                    out.verdicts.push_back({origin, span.first - 1, span.hash});
+            }
+        }
+    });
+    out.state.wall_ms = area.wall_ms();
+    out.state.applied = area.heads();
+    return out;
+}
+
+result<std::uint64_t> begin_timeline(object_store& store, const timeline_claim& claim) {
+    if (claim.verdicts.empty() && claim.without_verdict.empty()) return 0;
+    auto notes = read_timeline_notes(store);
+    if (!notes) return fail(notes.error());
+    timeline_note note{notes->newest + 1, claim.member, claim.state, {}};
+    if (!notes->all.empty()) note.forks = notes->all.back().forks;
+    auto fresh = new_forks(claim, note.forks, note.number);
+    if (fresh.empty()) return 0;
+    auto backups = list_backups(store);
+    if (!backups) return fail(backups.error());
+    bool is_news = false;
+    for (auto& [origin, fork] : fresh) {
+        auto last = last_disputed(store, fork, *backups);
+        if (!last) return last;
+        fork.last = *last;
+        if (*last > 0 && add_fork(note.forks, std::move(fork))) is_news = true;
+    }
+    if (!is_news) return 0;
+    auto put = store.put(timeline_object(note.number), encode(note));
+    if (!put) return fail(put.error());
+    return *put ? note.number : 0; // else another member was first
+}
+
+bool has_healed_since(engine_port& area, const version_vector& saved) {
+    return area.with_state([&](locked_state& locked) {
+        const object* notes = locked.objects().find({&forks_key, 1}, {type_kind::map});
+        bool out = false;
+        if (notes != nullptr)
+            notes->for_each_dot([&](dot one) { out = out || !saved.covers(one); });
+        return out;
+    });
+}
+
+} // namespace weft
