@@ -159,7 +159,8 @@ private:
                                                       const restore_options& how);
     void check_archive();
     void check_only_archived(const write_set& archived);
-    [[nodiscard]] write_set all_writes();                // that the members have
+    [[nodiscard]] write_set all_writes(); // that the members have
+    [[nodiscard]] bool may_be_refused(const restore_point& point, const error& why) const;
     write_set check_restore(const restore_point& point); // returns what was restored
 
     // area_world_checks.cpp
@@ -223,7 +224,7 @@ private:
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
-    bool fork_archived_ = false; // an office was on the wrong side: restores may be refused
+    std::vector<time_bounds> forks_; // from each rollback until it had healed, by wall_ms
     instant begin_; // the times of steps count from here; it moves on by what steps take
     std::vector<std::int64_t> written_ms_; // of each write, by wall_ms
     std::set<std::size_t> with_setting_;   // areas

@@ -15,6 +15,7 @@ constexpr std::int64_t moment_error_ms = 7'000;
 // More than any absence. A clock that is behind by less, and is set before the link is back, cannot be seen.
 constexpr std::int64_t slow_clock_ms = 3 * std::int64_t{3'600'000};
 constexpr std::int64_t archived_ms_max = 300'000;
+constexpr std::int64_t timeline_begun_ms = 30'000; // after a fork has healed
 
 } // namespace
 
@@ -126,7 +127,6 @@ void area_world::check_archive() {
     for (const restore_point& point : restore_points_) {
         if (problems_.empty()) check_restore(point);
     }
-    if (fork_archived_) return;
     sim_time time(cluster_.timeline(), 0, 0);
     auto verified = verify_archive(*store_->open(), time, "");
     if (!verified) return problem("the archive cannot be verified: " + to_string(verified.error()));
@@ -158,7 +158,15 @@ void area_world::check_only_archived(const write_set& archived) {
         problem("only the archive has the writes " + tell_writes(left) + ", and nobody says so");
 }
 
-// A time may be refused, because the archive may have a gap there. It must not be restored wrongly.
+// The archive may have a gap at a time, and members may have been on two branches then.
+bool area_world::may_be_refused(const restore_point& point, const error& why) const {
+    if (why.code != errc::dot_reused) return point.wall_ms != 0;
+    return std::ranges::any_of(forks_, [&](const time_bounds& open) {
+        return open.earliest_ms - moment_error_ms <= point.wall_ms &&
+               point.wall_ms <= open.latest_ms + moment_error_ms + timeline_begun_ms;
+    });
+}
+
 write_set area_world::check_restore(const restore_point& point) {
     std::string what = "the restore of " + point.name;
     auto wrong_at = [this](std::string text) {
@@ -170,7 +178,7 @@ write_set area_world::check_restore(const restore_point& point) {
     copy.set_skew_ms(cluster_.now_ms());
     auto report = restore_into(copy.directory(),
                                {.when = {point.name}, .as_cluster = "copy", .name = "copy"});
-    if (!report && (point.wall_ms != 0 || (fork_archived_ && point.name != "latest"))) {
+    if (!report && may_be_refused(point, report.error())) {
         note(what + " is refused: " + to_string(report.error()));
         return {};
     }

@@ -292,7 +292,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
         });
     }
     if (spreads) side.push_back(follower);
-    fork_archived_ = spreads || members_[index].full;
+    std::int64_t forked_ms = wall_ms();
     rolled_back_.insert(side.begin(), side.end());
     std::int64_t apart_ms = spreads ? 6'000 : 2'000;
     cut_off(side, apart_ms);
@@ -309,6 +309,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     if (spreads) reset(index, keeper);
     await_equal(true);
     rolled_back_.clear();
+    forks_.push_back({forked_ms, wall_ms()});
     for (std::string& one : check_reports(cluster_.all())) {
         if (one.find("digest.mismatch") == std::string::npos) fork_reports_.insert(std::move(one));
     }
