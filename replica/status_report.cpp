@@ -12,6 +12,13 @@
 namespace weft {
 namespace {
 
+// Whoever answers at such a peer's address is not just away, whatever its line was.
+bool is_refused(const peer_entry& p) {
+    constexpr std::array refusals{errc::wrong_cluster, errc::duplicate_replica, errc::incompatible,
+                                  errc::dot_reused,    errc::unauthenticated,   errc::forbidden};
+    return !p.session && p.last_error && std::ranges::count(refusals, p.last_error->code) > 0;
+}
+
 // What a member without a link is taken to have. Other members vouch for it only about this replica's own
 // changes. It gets all other changes from the members that wrote them.
 version_vector confirmed_unlinked(const peer_entry& p, const version_vector& here, replica_id own) {
@@ -205,7 +212,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         if (p.listed && !p.plan.should_link && !p.session) continue; // linked through others
         if (!out.area.empty() && !p.session && !p.blocked)
             continue; // a channel is there only when needed
-        if (p.metered) out.metered_peers.push_back(p.name);
+        if (p.metered && !is_refused(p)) out.metered_peers.push_back(p.name);
         out.peers.push_back(status_of(p, data, links, now));
     }
     return out;

@@ -124,7 +124,9 @@ result<void> planned_world::all_joined() {
         },
         patience_ms_);
     if (done) return {};
-    return fail(errc::timed_out, "'" + world_.all()[joined_]->name() + "' did not join");
+    return fail(errc::timed_out,
+                "'" + world_.all()[joined_]->name() +
+                    "' did not join; its line may be too slow for a Hello, or break too often");
 }
 
 result<void> planned_world::list_all(host& first) {

@@ -178,8 +178,7 @@ std::vector<std::string> notes_on_types(replica& into, const import_batch& batch
                                         const std::vector<record>& records) {
     type_changes found;
     for (const record& one : records) {
-        if (!one.is_object && !found.has_enough())
-            found.add_imported(batch.prefix + one.key, one.fields);
+        if (!one.is_object) found.add_imported(batch.prefix + one.key, one.fields);
     }
     (void)into.read([&](const keyspace& state) { found.add_stored(state, batch.prefix); });
     return found.notes();

@@ -75,7 +75,9 @@ void local_moment::refuse_before_state(engine_port& engine) {
     done_ = [done = std::move(done_), area = engine.area(),
              came = engine.position().floor](result<moment> found) {
         if (!found || found->upto.covers(came)) return done(std::move(found));
-        done(fail(errc::not_found, "this member got area '" + area + "' only after that moment"));
+        done(fail(errc::not_found, "this member got area '" + area +
+                                       "' only after that moment, or has since taken a state or a "
+                                       "difference in place of its changes"));
     };
 }
 

@@ -299,7 +299,7 @@ void neighbours::find_links() {
         bool used = !p.listed || p.plan.should_link || p.given || p.paused || p.dialing.connecting;
         if (!used && !p.session) p = {};
     }
-    choose_join_addresses(peers_, membership_.listed(), alone, step_.now);
+    choose_join_addresses(peers_, membership_.listed(), options_.line, alone, step_.now);
 }
 
 void neighbours::trust_again() {

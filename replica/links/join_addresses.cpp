@@ -22,7 +22,8 @@ bool is_unexplored(const peer_entry& address, const catalogue& listed) {
 
 } // namespace
 
-void choose_join_addresses(peer_table& all, const catalogue& listed, bool alone, instant now) {
+void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind line, bool alone,
+                           instant now) {
     auto is_missed = [](const peer_entry& p) {
         return p.listed && p.plan.should_link && !p.session && !p.paused;
     };
@@ -39,7 +40,12 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, bool alone,
         bool led_to_missed = std::ranges::any_of(
             all, [&](const peer_entry& p) { return is_missed(p) && p.name == how.led_to; });
         bool is_urgent = alone || led_to_missed;
-        bool may_help = std::ranges::any_of(all, [&](const peer_entry& p) {
+        // The address may lead to another member next time. A metered line does not pay to find out.
+        bool is_known =
+            line == line_kind::metered && std::ranges::any_of(all, [&](const peer_entry& p) {
+                return p.session && p.name == how.led_to;
+            });
+        bool may_help = !is_known && std::ranges::any_of(all, [&](const peer_entry& p) {
             return is_missed(p) && p.plan.dialable && p.plan.away;
         });
         how.dials = !has_twin && (is_urgent || may_help || is_unexplored(address, listed));

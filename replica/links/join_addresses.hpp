@@ -12,7 +12,8 @@
 namespace weft {
 
 // Decides which of these addresses are dialed. `alone`: no link is open.
-void choose_join_addresses(peer_table& all, const catalogue& listed, bool alone, instant now);
+void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind line, bool alone,
+                           instant now);
 
 // As in replica_status.
 [[nodiscard]] std::vector<std::string> join_warnings(const peer_table& all,

@@ -301,6 +301,11 @@ class Words(Case):
         self.assertEqual(notes("id,zip,n\n4,10115,1.5\n", "--types", "text", "--numbers", "id,n"), "")
         self.assertIn("'zip' has numbers here, and text in", notes("id,zip,n\n5,10115,1\n"))
         self.assertIn("'n' has text here, and numbers in", notes('{"id":1,"n":"7"}\n'))
+        notes('{"id":6,"at":{"zip":"01"}}\n')
+        self.assertIn("'at.zip' has numbers", notes('{"id":7,"at":{"zip":1}}\n'))
+        empty = "".join(f"a{i},\n" for i in range(300))
+        notes(f"id,rare\n{empty}z,01\n")
+        self.assertIn("'rare' has numbers", notes(f"id,rare\n{empty}y,1\n"))
 
     def test_a_column_has_one_type(self):
         table = ("id,zip,price\n1,00501,10\n2,10001,#DIV/0!\n\ufeffid,zip,price\n3,60601,30\nTotal,,40\n")

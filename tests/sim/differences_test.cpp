@@ -1,4 +1,5 @@
 // Only what differs travels.
+#include "simulator/store.hpp"
 #include "tests/sim/difference_check.hpp"
 #include "tests/sim/story.hpp"
 #include "tests/sim/workload.hpp"
@@ -213,6 +214,13 @@ BOOST_AUTO_TEST_CASE(options_say_who_gets_every_change) {
     BOOST_TEST(takes([](auto& s) {
         s.gateway.options().line = line_kind::unmetered;
         s.gateway.options().catch_up = catch_up_policy::difference;
+    }));
+    BOOST_TEST(!takes([](auto& s) {
+        auto store = std::make_shared<store_contents>(s.timeline(), 1);
+        archive_environment archive = store->environment();
+        archive.open = [store, open = archive.open](auto&&... how) { return open(how...); };
+        s.gateway.set_archive(archive);
+        s.gateway.options().archive.url = "sim";
     }));
     BOOST_TEST(!takes([](auto& s) { // a relay
         s.add("behind", {});

@@ -90,6 +90,40 @@ BOOST_AUTO_TEST_CASE(absence_is_no_warning_and_a_changed_network_is_tried_at_onc
     wait_until([&] { return count_in(van, "") == 2; }, 4'000);
 }
 
+BOOST_AUTO_TEST_CASE(another_cluster_at_its_address_is_a_warning) {
+    must_be(van.stop());
+    van.options().listen = {"sim:van"};
+    start(van);
+    run_ms(10'000);
+    van.kill(true);
+    van.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    van.options().cluster = "other";
+    start(van);
+    run_ms(130'000);
+    BOOST_TEST(warnings_at(hub).find("peer:van") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(no_second_link_is_tried_for_an_office_that_stops) {
+    must_be(van.stop());
+    must_be(hub.stop());
+    hub.options().listen = {"sim:hub", "sim:outer"}; // as a forwarded port
+    van.options().join = {"sim:outer"};
+    start(hub);
+    start(van);
+    host& second = join("second", "hub");
+    run_ms(200'000);
+    must_be(second.stop());
+    std::size_t hellos = 0;
+    network().on_frame = [&](const std::string& from, const std::string& to, byte_view body) {
+        auto message = decode_message(shared_bytes(bytes(body.begin(), body.end())));
+        hellos += from == "van" && to == "hub" && message &&
+                  std::holds_alternative<hello_message>(*message);
+    };
+    run_ms(60'000);
+    network().on_frame = nullptr;
+    BOOST_TEST(hellos == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(expiry_and_the_archive_go_on) {
     for (const char* area : {"", "site"}) {
         must_be(van->area(area).lww_register("brief").set(1));
