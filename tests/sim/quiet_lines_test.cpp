@@ -91,16 +91,20 @@ BOOST_AUTO_TEST_CASE(absence_is_no_warning_and_a_changed_network_is_tried_at_onc
 }
 
 BOOST_AUTO_TEST_CASE(another_cluster_at_its_address_is_a_warning) {
-    must_be(van.stop());
-    van.options().listen = {"sim:van"};
-    start(van);
+    host& ship = add("ship", {});
+    ship.options().join = {"sim:hub"};
+    ship.options().line = line_kind::metered;
+    start(ship);
     run_ms(10'000);
-    van.kill(true);
-    van.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
-    van.options().cluster = "other";
-    start(van);
+    ship.kill(true);
+    run_ms(10'000);
+    BOOST_TEST(warnings_at(hub) == "");
+    ship.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    ship.options().cluster = "other";
+    ship.options().join = {};
+    start(ship);
     run_ms(130'000);
-    BOOST_TEST(warnings_at(hub).find("peer:van") != std::string::npos);
+    BOOST_TEST(warnings_at(hub) == "peer:ship ");
 }
 
 BOOST_AUTO_TEST_CASE(no_second_link_is_tried_for_an_office_that_stops) {
