@@ -91,4 +91,5 @@ recovery_sources = files(
   'archive/run_tree.cpp',
   'archive/timeline.cpp',
   'archive/timeline_claim.cpp',
+  'archive/base_state.cpp',
 )

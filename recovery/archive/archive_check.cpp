@@ -4,6 +4,7 @@
 #include "recovery/archive/backup.hpp"
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/areas/held_area.hpp"
 #include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
@@ -67,7 +68,7 @@ void archive_check::request_check(const std::string& area, const found_forks& fo
     there.due = {};
     there.backed_up = false;
     there.bridged.clear();
-    there.awaits_drop = false;
+    there.rests_at.reset();
 }
 
 void archive_check::tick(engine_port& member, const std::set<std::string>& silent) {
@@ -88,7 +89,7 @@ void archive_check::take_areas(engine_port& member, const result<names>& archive
         next_all_ = member.now().after_ms(full_check_intervals * interval_ms_);
         for (const std::string& area : *archived) {
             open_[area].bridged.clear();
-            open_[area].awaits_drop = false;
+            open_[area].rests_at.reset();
         }
         for (const std::string& area : member.held_areas()) open_.try_emplace(area);
     }
@@ -124,7 +125,9 @@ void archive_check::go_on(engine_port& member) {
     if (!busy_) return;
     area_ = next->first;
     next->second.due = instant::never();
-    if (!area_.empty() && next->second.bridged.empty() && !next->second.awaits_drop &&
+    if (next->second.rests_at && next->second.rests_at != member.hash_of_closed_area(area_))
+        next->second.rests_at.reset();
+    if (!area_.empty() && next->second.bridged.empty() && !next->second.rests_at &&
         (next->second.checks > 0 || !member.hash_of_closed_area(area_)))
         kept_ = member.open_area(area_).value_or(nullptr);
     version_vector archived;
@@ -157,7 +160,7 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
         return end_check(member, true);
     }
     findings_[area_].ended_changes = found->ended_changes;
-    if (here.awaits_drop) return end_check(member, false);
+    if (here.rests_at) return end_check(member, !findings_[area_].only_there.empty());
     if (!here.bridged.empty()) {
         if (here.bridged != found->holes.missing) request_check(area_);
         return end_check(member, true);
@@ -233,11 +236,15 @@ void archive_check::judge_holes(engine_port& member, engine_port& area,
     reported.missing.clear();
     reported.gaps.clear();
     bool needs_state = false;
+    bool can_bridge = false;
+    version_vector applied = area.position().applied;
     for (const missing_runs& one : found.holes.gaps) reported.gaps.push_back(to_string(one));
     for (const missing_runs& one : found.holes.missing) {
         if (!is_within(one, here.asked) || member.now() < here.answered) continue;
         reported.missing.push_back(to_string(one));
-        needs_state = needs_state || !found.restorable.covers({one.origin, one.end - 1});
+        dot last{one.origin, one.end - 1};
+        needs_state = needs_state || !found.restorable.covers(last);
+        can_bridge = can_bridge || (!found.restorable.covers(last) && applied.covers(last));
     }
     for (const auto* all : {&found.holes.missing, &found.holes.gaps}) {
         for (const missing_runs& one : *all) {
@@ -259,8 +266,8 @@ void archive_check::judge_holes(engine_port& member, engine_port& area,
                                         archive_.place() + " lacks " + reported.missing.front() +
                                             ", and no member that archives has them in its log"});
     }
-    bool has_all = area.position().applied.covers(found.newest);
-    if (needs_state && has_all) back_up(member, area);
+    bool has_all = applied.covers(found.newest);
+    if (can_bridge || (needs_state && has_all)) back_up(member, area);
     if (!area_.empty() && has_all && !needs_state && !has_healed && member.now() >= here.answered)
         here.bridged = found.holes.missing;
 }
@@ -274,6 +281,7 @@ void archive_check::back_up(engine_port& member, engine_port& area) {
                      if (!self) return;
                      inquiry& again = self->open_[name];
                      again.backed_up = made.has_value();
+                     again.rests_at.reset();
                      if (made) again.due = {};
                  });
 }
@@ -376,16 +384,28 @@ void archive_check::end_fetching(engine_port& member, const std::string& why_not
                        archive_.place() + " has what this member lacks, " + reported.front()});
         }
     }
+    if (left > 0 && fetched_changes_ == 0 && member.now() >= open_[area_].answered)
+        let_rest(member);
     end_check(member, left > 0 || !open_[area_].asked.empty());
 }
 
+void archive_check::let_rest(engine_port& member) {
+    if (area_.empty()) return;
+    bool is_open = kept_ && !area_of(member).closed();
+    open_[area_].rests_at = !is_open
+                                ? member.hash_of_closed_area(area_)
+                                : area_of(member).with_state([](locked_state& locked) {
+                                      return area_hash(locked.seen(), locked.objects().digest());
+                                  });
+}
+
 void archive_check::end_check(engine_port& member, bool again) {
-    kept_.reset();
     inquiry& here = open_[area_];
     if (!again && here.due == instant::never() && findings_[area_].ended_changes > 0) {
-        here.awaits_drop = !area_.empty();
+        let_rest(member);
         again = true;
     }
+    kept_.reset();
     if (again) {
         std::int64_t wait_ms = recheck_ms << std::clamp(here.checks - 4, 0, check_doublings_max);
         here.due = std::min(here.due, member.now().after_ms(wait_ms));

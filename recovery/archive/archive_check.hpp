@@ -50,8 +50,9 @@ private:
         std::vector<missing_runs> bridged;
         version_vector awaited; // what the archive had at the last check
         std::optional<instant> lacks_since;
-        bool awaits_drop = false; // of ended changes, and nothing else: the area stays closed
-        found_forks forks;        // that keep the area from being archived
+        // Set if the findings wait for an operator. While the closed area has this hash, it is not opened.
+        std::optional<std::uint64_t> rests_at;
+        found_forks forks; // that keep the area from being archived
         std::optional<instant> forked_since;
         std::uint64_t timeline = 0; // its number at the last check
     };
@@ -77,6 +78,7 @@ private:
     void fetch();
     void take_runs(engine_port& member, const result<std::vector<shared_bytes>>& runs);
     void end_fetching(engine_port& member, const std::string& why_not_all);
+    void let_rest(engine_port& member);
     void end_check(engine_port& member, bool again);
     [[nodiscard]] engine_port& area_of(engine_port& member) const;
 

@@ -363,6 +363,13 @@ version_vector archive_reader::furthest() const {
         version_vector reached = runs_.reach(one.what.state->vector());
         if (reached.operations_beyond({}) > out.operations_beyond({})) out = std::move(reached);
     }
+    for (const listed_backup& one : backups_) { // see bases_for
+        if (!one.what.state || is_ended(one.what.moment) || !missing_part(one).empty() ||
+            out.covers(one.what.state->vector()))
+            continue;
+        out.join(one.what.state->vector());
+        out = runs_.reach(out);
+    }
     return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
+#include "recovery/archive/base_state.hpp"
 #include "recovery/archive/void_check.hpp"
 
 #include <algorithm>
@@ -99,29 +100,17 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
                               const key_filter& wanted, const progress_function& progress) {
     if (auto ended = from.for_ended_branch(when))
         return rebuild(*ended, when, latest, wanted, progress);
-    auto base = from.base_for(when.upto);
-    if (!base) return fail(base.error());
-    if (auto one = from.check_one_branch(when.marks, *base); !one) return fail(one.error());
+    auto bases = bases_for(from, when.upto, latest);
+    if (!bases) return fail(bases.error());
+    const listed_backup* newest = bases->empty() ? nullptr : bases->front();
+    if (auto one = from.check_one_branch(when.marks, newest); !one) return fail(one.error());
     key_filter built_keys; // the notes on forks say which runs are void
     if (wanted) built_keys = [&](std::string_view key) { return key == forks_key || wanted(key); };
     rebuilt_state out;
-    state_image start;
-    if (*base != nullptr) {
-        const backup_manifest& full = (*base)->what;
-        out.from = (*base)->name;
-        std::uint64_t all = 0;
-        for (const state_part& part : full.parts) all += part.raw_bytes;
-        auto loaded = from.load_state(full, built_keys, [&](std::uint64_t read_bytes) {
-            out.state_bytes += read_bytes;
-            if (progress) progress("bytes of state", out.state_bytes, all);
-        });
-        if (!loaded) return fail(loaded.error());
-        start = std::move(*loaded);
-        out.state_ms = start.header.newest.ms();
-        out.compared = !wanted && full.moment.digest == start.header.digest;
-    }
+    auto start = load_bases(from, *bases, built_keys, progress, out);
+    if (!start) return fail(start.error());
 
-    past built(std::move(start), built_keys);
+    past built(std::move(*start), built_keys);
     std::uint64_t first = built.applied().operations_beyond({});
     std::uint64_t all = when.upto.operations_beyond({}) - first;
     auto runs = [&, next = from.run_source()](dot operation) {
@@ -158,9 +147,12 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     }
     auto went = built.go_to(sure, runs);
     if (went) went = built.go_towards(when.upto, runs);
-    if (went && *base != nullptr)
-        went = check_valid_base((*base)->what.moment, built.objects(), checked_upto,
-                                from.run_source());
+    for (const listed_backup* base : *bases) {
+        if (!went) break;
+        if (bases->size() > 1) checked_upto = base->what.state->vector();
+        went =
+            check_valid_base(base->what.moment, built.objects(), checked_upto, from.run_source());
+    }
     if (!went) return fail(went.error());
     std::erase_if(out.joint_parts,
                   [&](const auto& one) { return !built.applied().covers(one.first); });

@@ -216,6 +216,25 @@ BOOST_AUTO_TEST_CASE(what_the_archive_has_only_as_a_state_is_named_and_does_not_
     BOOST_TEST(s.count_in(s.restored({}), "billing") == 8);
 }
 
+BOOST_AUTO_TEST_CASE(backups_from_before_and_after_a_lost_disk_are_joined) {
+    archiving_office s;
+    s.gateway("gw", "site");
+    for (int turn = 0; turn < 2; ++turn) {
+        s.run_ms(20'000);
+        s.add_in(s.hub, "billing", turn == 0 ? 7 : 100);
+        must_be(s.backup(s.hub, {}));
+        s.run_ms(2'000);
+        must_be(s.hub.stop());
+        s.unpack_parcels();
+        for (const std::string& name : s.objects_at("areas/billing/runs/"))
+            s.store.objects.erase(name);
+        if (turn == 1) break;
+        s.hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+        s.start(s.hub);
+    }
+    BOOST_TEST(s.count_in(s.restored({}), "billing") == 107);
+}
+
 // By so many seconds the gateway's clock is behind while it is away, and when it is back.
 BOOST_DATA_TEST_CASE(a_slow_clock_does_not_put_a_later_change_into_an_earlier_moment,
                      boost::unit_test::data::make({600, 600, 30, 0}) ^
