@@ -9,10 +9,10 @@ const { LoroDoc } = require('loro-crdt');
 function perform(doc, operations) {
   const values = doc.getMap('values');
   const set = doc.getMap('set');
-  for (const { op, key, value } of operations) {
+  for (const { op, key, value, members } of operations) {
     if (op === 'set') values.set(key, value);
     if (op === 'delete') values.delete(key);
-    if (op === 'add') set.set(value, true);
+    if (op === 'add') members.forEach((member) => set.set(member, true));
   }
 }
 
