@@ -44,6 +44,10 @@ void print(const restore_command& args, const restore_report& r) {
             " later operations, for others before them are missing; 'weft backups repair' has "
             "members bring them");
     }
+    for (const std::string& area : r.on_ended_timeline) {
+        print_line("timeline   " + (area.empty() ? "the common area" : "area '" + area + "'") +
+                   " is on a timeline that has ended; the cluster went on without it");
+    }
     if (r.ended_changes > 0) {
         print_line("left out   " + counted(r.ended_changes, "change") +
                    " of a timeline that has ended; see 'weft backups timelines'");
@@ -79,26 +83,28 @@ void print(const restore_command& args, const restore_report& r) {
 json::object json_of(const restore_report& r, const std::string& dir) {
     json::object writers;
     for (const auto& [member, ids] : r.writers) writers[member] = ids;
-    return {{"cluster", r.cluster},
-            {"dir", dir},
-            {"from", r.from},
-            {"objects", r.objects},
-            {"areas", r.areas},
-            {"areas_left_out", json::array(r.unknown_areas.begin(), r.unknown_areas.end())},
-            {"torn_changes", json::array(r.torn_changes.begin(), r.torn_changes.end())},
-            {"changes_replayed", r.changes},
-            {"newest_change", time_or_null(r.newest_ms)},
-            {"complete_until", time_or_null(r.complete_ms)},
-            {"digest_compared", r.compared},
-            {"changes_since_compared", r.unchecked},
-            {"version_vector", json_of(r.upto)},
-            {"open", json::array(r.open.begin(), r.open.end())},
-            {"by_own_clock", json::array(r.by_own_clock.begin(), r.by_own_clock.end())},
-            {"left_out_operations", r.left_out_operations},
-            {"ended_changes", r.ended_changes},
-            {"replica_ids", std::move(writers)},
-            {"readable_ms", r.readable_ms},
-            {"writable_ms", r.writable_ms}};
+    return {
+        {"cluster", r.cluster},
+        {"dir", dir},
+        {"from", r.from},
+        {"objects", r.objects},
+        {"areas", r.areas},
+        {"areas_left_out", json::array(r.unknown_areas.begin(), r.unknown_areas.end())},
+        {"torn_changes", json::array(r.torn_changes.begin(), r.torn_changes.end())},
+        {"changes_replayed", r.changes},
+        {"newest_change", time_or_null(r.newest_ms)},
+        {"complete_until", time_or_null(r.complete_ms)},
+        {"digest_compared", r.compared},
+        {"changes_since_compared", r.unchecked},
+        {"version_vector", json_of(r.upto)},
+        {"open", json::array(r.open.begin(), r.open.end())},
+        {"by_own_clock", json::array(r.by_own_clock.begin(), r.by_own_clock.end())},
+        {"left_out_operations", r.left_out_operations},
+        {"on_ended_timeline", json::array(r.on_ended_timeline.begin(), r.on_ended_timeline.end())},
+        {"ended_changes", r.ended_changes},
+        {"replica_ids", std::move(writers)},
+        {"readable_ms", r.readable_ms},
+        {"writable_ms", r.writable_ms}};
 }
 
 } // namespace

@@ -26,6 +26,7 @@ result<json::object> describe_area(object_store& store, const std::string& area,
     auto archive = archive_reader::open(store);
     auto out = archive ? timelines_of(*archive) : fail(archive.error());
     if (!out) return out;
+    if (const auto& why = archive->current_timeline().notes().damaged) return fail(*why);
     json::array first;
     std::uint64_t count = 0;
     auto read = for_each_ended_change(*archive, [&](const void_change& change) {
@@ -46,6 +47,9 @@ void print_area(const json::object& one) {
     std::string area = plain(one.at("area"));
     print_line(area.empty() ? "the common area" : "area '" + area + "'");
     print_timelines(one);
+    if (!one.at("kept_backups").as_array().empty())
+        print_line("such a backup may have changes that cannot be listed or exported: restore it "
+                   "to see all");
     auto count = one.at("ended_changes").to_number<std::uint64_t>();
     if (count == 0) return;
     print_line("only the ended timeline has " + counted(count, "change") +
@@ -71,7 +75,7 @@ result<std::vector<std::string>> forked_areas(object_store& whole, const std::st
     for (const std::string& area : *areas) {
         auto notes = read_timeline_notes(*open_area_objects(whole, area));
         if (!notes) return fail(in_area(area, notes.error()));
-        if (!notes->all.empty()) out.push_back(area);
+        if (!notes->all.empty() || notes->damaged) out.push_back(area);
     }
     return out;
 }
@@ -101,16 +105,20 @@ result<json::object> timelines_of(archive_reader& archive) {
     for (const fork_span& one : *spans) {
         times.push_back(json::object{{"first", time_or_null(one.when.first_ms)},
                                      {"last", time_or_null(one.when.last_ms)},
-                                     {"restorable", one.what == fork_span::kind::ended}});
+                                     {"restorable", one.what == fork_span::kind::ended},
+                                     {"mixed", one.what == fork_span::kind::mixed}});
     }
     json::array backups;
+    json::array kept;
     for (const listed_backup& one : archive.backups()) {
         if (archive.is_ended(one.what.moment)) backups.emplace_back(one.name);
+        if (archive.current_timeline().keeps(one.what.moment)) kept.emplace_back(one.name);
     }
     return json::object{{"current", archive.current_timeline().notes().newest},
                         {"ended", std::move(ended)},
                         {"fork_times", std::move(times)},
-                        {"ended_backups", std::move(backups)}};
+                        {"ended_backups", std::move(backups)},
+                        {"kept_backups", std::move(kept)}};
 }
 
 void print_timelines(const json::object& timelines) {
@@ -121,14 +129,15 @@ void print_timelines(const json::object& timelines) {
             print_line("  the changes of " + plain(fork.at("member")) + " fork behind " +
                        plain(fork.at("replica_id")) + ":" + plain(fork.at("common")) +
                        (fork.at("verdict").as_bool() ? "; a verdict made one branch void"
-                                                     : "; no member has the other branch"));
+                                                     : "; no member brought the other branch"));
         }
     }
     for (const json::value& one : timelines.at("fork_times").as_array()) {
         print_line("moments from " + plain(one.at("first")) + " to " + plain(one.at("last")) +
-                   (one.at("restorable").as_bool()
-                        ? " restore a branch that has ended"
-                        : " cannot be restored: the members were on two branches"));
+                   (one.at("restorable").as_bool() ? " restore a branch that has ended"
+                    : one.at("mixed").as_bool()
+                        ? " cannot be restored: the members were on two branches"
+                        : " cannot be restored: their branch has ended, and has expired"));
     }
     for (const json::value& name : timelines.at("ended_backups").as_array())
         print_line("backup " + plain(name) + " restores a branch that has ended");
@@ -146,6 +155,7 @@ int run_timelines(const backups_command& args, object_store& whole) {
     if (to_file) file.open(args.export_to);
     if (!file) return unwritten();
     json::array all;
+    bool keeps_backups = false;
     std::uint64_t count = 0;
     for (const std::string& area : *areas) {
         auto one =
@@ -155,18 +165,20 @@ int run_timelines(const backups_command& args, object_store& whole) {
                 if (args.export_to == "-") print_content(line);
             });
         if (!one) return complain(in_area(area, one.error()));
+        keeps_backups = keeps_backups || !one->at("kept_backups").as_array().empty();
         all.push_back(std::move(*one));
     }
     if (to_file) file.close();
     if (!file) return unwritten();
+    flush_output(); // nothing is dropped after an export that failed
     bool speaks = !args.json && args.export_to != "-";
     if (speaks) {
         for (const json::value& one : all) print_area(one.as_object());
         if (all.empty()) print_line("one timeline: no fork has been settled there");
         if (to_file) print_line(counted(count, "change") + " written to " + args.export_to);
-        if (count > 0 && !args.drop)
+        if ((count > 0 || keeps_backups) && !args.drop)
             print_line("they stay until --drop gives them up" +
-                       std::string(to_file ? "" : "; --export FILE saves them"));
+                       std::string(to_file || count == 0 ? "" : "; --export FILE saves them"));
     }
     if (args.drop && !args.yes && !args.json &&
         !confirm("Dropped changes are lost for good when they expire. Go on?")) {

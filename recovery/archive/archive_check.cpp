@@ -142,7 +142,7 @@ void archive_check::go_on(engine_port& member) {
             if (!claim) return survey_archive(in.store(), area, archived, {}, {});
             auto begun = begin_timeline(*open_area_objects(in.store(), area), *claim);
             if (!begun) return fail(begun.error());
-            return survey_archive(in.store(), area, archived, claim->state.applied,
+            return survey_archive(in.store(), area, archived, claim,
                                   *begun == 0 ? forks : found_forks());
         },
         *this, &archive_check::take_survey);
@@ -159,7 +159,7 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
             findings_[area_].missing = {in_area(area_, found.error()).detail};
         return end_check(member, true);
     }
-    findings_[area_].ended_changes = found->ended_changes;
+    findings_[area_].ended = found->ended;
     if (here.rests_at) return end_check(member, !findings_[area_].only_there.empty());
     if (!here.bridged.empty()) {
         if (here.bridged != found->holes.missing) request_check(area_);
@@ -169,7 +169,7 @@ void archive_check::take_survey(engine_port& member, const result<archive_survey
         auto hash = member.hash_of_closed_area(area_);
         bool is_equal = hash && found->hashes.contains(*hash) && found->holes.missing.empty() &&
                         found->holes.gaps.empty();
-        if (is_equal) findings_[area_] = {{}, {}, {}, found->ended_changes};
+        if (is_equal) findings_[area_] = {{}, {}, {}, found->ended};
         bool has_stopped = here.checks > 0; // the status says so
         if (!is_equal && !has_stopped) here.due = {};
         return end_check(member, false);
@@ -401,7 +401,7 @@ void archive_check::let_rest(engine_port& member) {
 
 void archive_check::end_check(engine_port& member, bool again) {
     inquiry& here = open_[area_];
-    if (!again && here.due == instant::never() && findings_[area_].ended_changes > 0) {
+    if (!again && here.due == instant::never() && !findings_[area_].ended.empty()) {
         let_rest(member);
         again = true;
     }
@@ -414,7 +414,7 @@ void archive_check::end_check(engine_port& member, bool again) {
     if (here.due == instant::never()) open_.erase(area_);
     const findings& reported = findings_[area_];
     if (reported.missing.empty() && reported.gaps.empty() && reported.only_there.empty() &&
-        reported.ended_changes == 0)
+        reported.ended.empty())
         findings_.erase(area_);
     go_on(member);
 }
@@ -435,9 +435,8 @@ void archive_check::describe(archive_status& out) const {
     out.gaps = gather(&findings::gaps);
     out.only_there = gather(&findings::only_there);
     for (const auto& [area, found] : findings_) {
-        if (found.ended_changes == 0 || out.only_there.size() > findings_reported_max) continue;
-        out.only_there.push_back(std::to_string(found.ended_changes) + " changes of " +
-                                 area_text(area) +
+        if (found.ended.empty() || out.only_there.size() > findings_reported_max) continue;
+        out.only_there.push_back(found.ended + " of " + area_text(area) +
                                  " on a timeline that has ended: 'weft backups timelines' names "
                                  "them, to be exported or dropped");
     }

@@ -60,7 +60,7 @@ private:
         std::vector<std::string> missing;
         std::vector<std::string> gaps;
         std::vector<std::string> only_there;
-        std::uint64_t ended_changes = 0;
+        std::string ended; // as in archive_survey
     };
     using names = std::vector<std::string>;
 

@@ -57,8 +57,9 @@ struct time_range {
 struct fork_span {
     // Whether its moments can be restored.
     enum class kind : std::uint8_t {
-        ended, // all members were on that branch, and a restore reads it
-        mixed, // members were on several branches, and a restore is refused
+        ended,   // all members were on that branch, and a restore reads it
+        mixed,   // members were on several branches, and a restore is refused
+        expired, // as `ended`, but the archive lacks the branch's runs or base
     };
     time_range when;
     kind what{};
@@ -88,7 +89,7 @@ public:
     [[nodiscard]] const run_index& runs() const { return runs_; }
     // The runs of all timelines.
     [[nodiscard]] const run_index& stored_runs() const { return stored_ ? *stored_ : runs_; }
-    // One error for each backup that cannot be read.
+    // One error for each backup that cannot be read, and one if the current timeline's note cannot.
     [[nodiscard]] const std::vector<error>& damaged() const { return damaged_; }
     // The name of the first missing part of the backup's state; empty if none is missing.
     [[nodiscard]] std::string missing_part(const listed_backup& of) const;
@@ -186,6 +187,7 @@ private:
     };
     result<void> follow_timeline();
     result<version_vector> proved_runs();
+    result<moment> marked_on_any_branch(std::uint64_t wall_ms);
     result<std::vector<time_range>> apart_from_forks(std::vector<time_range> all);
     result<void> cut_unproved_runs(const version_vector& proved);
     result<const mark_batch*> read(batch_place& which);

@@ -8,6 +8,10 @@
 namespace weft {
 namespace {
 
+constexpr std::string_view fork_remedy =
+    ". A restore reads only one. Let the members settle the fork ('weft status' says how), or "
+    "restore a backup by its name, or a time before the fork";
+
 // `marks` has the newest one of each member. Nothing if all of them are on the current timeline.
 std::optional<fork_span::kind> kind_of(const timeline& line,
                                        const std::vector<const time_mark*>& marks) {
@@ -52,6 +56,7 @@ result<void> archive_reader::follow_timeline() {
     auto line = notes ? timeline::read(*store_, std::move(*notes), backups_) : fail(notes.error());
     if (!line) return fail(line.error());
     timeline_ = std::make_shared<const timeline>(std::move(*line));
+    if (const auto& why = timeline_->notes().damaged) damaged_.push_back(*why);
     if (timeline_->is_first()) return {};
     stored_ = std::make_shared<const run_index>(std::move(runs_));
     runs_ = timeline_->runs_of(*stored_);
@@ -179,6 +184,15 @@ result<std::vector<fork_span>> archive_reader::fork_spans() {
             out.push_back({{now.wall_ms, 0}, *kind});
         out.back().when.last_ms = steps[i + 1].wall_ms - 1;
     }
+    for (fork_span& one : out) {
+        for (std::uint64_t wall_ms : {one.when.first_ms, one.when.last_ms}) {
+            if (one.what != fork_span::kind::ended) break;
+            auto then = marked_on_any_branch(wall_ms);
+            if (!then) return fail(then.error());
+            auto branch = for_ended_branch(*then);
+            if (branch && !branch->base_for(then->upto)) one.what = fork_span::kind::expired;
+        }
+    }
     return out;
 }
 
@@ -208,12 +222,18 @@ result<std::optional<moment>> archive_reader::on_ended_branch(std::uint64_t wall
                         time_text((span->when.first_ms - 1) / 1000 * 1000) + " and " +
                         time_text((span->when.last_ms / 1000 + 1) * 1000));
     }
-    moment out{{}, {}, {"the members (this moment is on a timeline that has ended)"}, 0};
+    return marked_on_any_branch(wall_ms);
+}
+
+// No late changes belong to it, because only marks say on which branch a change lies.
+result<moment> archive_reader::marked_on_any_branch(std::uint64_t wall_ms) {
+    moment out{{}, {}, {}, 0};
     for (auto& [member, batches] : marks_) {
         auto mark = newest_mark(batches, wall_ms, true);
         if (!mark) return fail(mark.error());
         if (!*mark) continue;
         out.upto.join((*mark)->vector());
+        out.wall_ms = std::max(out.wall_ms, (*mark)->wall_ms);
         out.marks.push_back(std::move(**mark));
     }
     return out;
@@ -250,6 +270,8 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
     const backup_manifest& from = base == nullptr ? none : base->what;
     version_vector has = from.state->vector();
     std::vector<origin_state> heads;
+    std::optional<origin_state> too_new;
+    auto run_at = run_source();
     for (const time_mark& mark : marks) {
         if (mark.wall_ms <= from.moment.wall_ms && has.covers(mark.vector())) continue;
         for (const origin_state& head : mark.applied) {
@@ -257,11 +279,25 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
             bool is_saved = head.counter <= has.at(head.origin);
             if (is_saved && saved->last == head.last) continue;
             heads.push_back(head);
-            if (is_saved) heads.push_back({saved->id, saved->counter, saved->last});
+            if (!is_saved) continue;
+            heads.push_back({saved->id, saved->counter, saved->last});
+            // The runs that would show it by hashes may have expired.
+            auto run = run_at({head.origin, head.counter});
+            hlc stamp = run && *run ? read_run_header((**run).view)->oldest : hlc{};
+            if (from.state->newest < stamp && stamp.ms() <= mark.wall_ms + clocks_differ_ms)
+                too_new = head;
         }
     }
     auto other = find_other_branch(heads);
     if (!other) return fail(other.error());
+    if (!*other && too_new) {
+        return fail(errc::dot_reused,
+                    "the archive has two branches of the changes of member '" +
+                        member_of(too_new->origin).value_or("") + "': its change " +
+                        to_string(dot{too_new->origin, too_new->counter}) +
+                        " is newer than backup '" + base->name + "', which has another one there" +
+                        std::string(fork_remedy));
+    }
     if (!*other) return {};
     dot at{(*other)->origin, (*other)->counter};
     run_hash archived{};
@@ -271,13 +307,11 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
             archived = head.last;
     }
     auto hex = [](run_hash hash) { return to_hex(static_cast<std::uint64_t>(hash)); };
-    return fail(errc::dot_reused,
-                "the archive has two branches of the changes of member '" +
-                    member_of(at.replica).value_or("") + "': at " + to_string(at) +
-                    " one has the hash " + hex((*other)->last) + ", and the other " +
-                    hex(archived) +
-                    ". A restore reads only one. Let the members settle the fork ('weft status' "
-                    "says how), or restore a backup by its name, or a time before the fork");
+    return fail(errc::dot_reused, "the archive has two branches of the changes of member '" +
+                                      member_of(at.replica).value_or("") + "': at " +
+                                      to_string(at) + " one has the hash " + hex((*other)->last) +
+                                      ", and the other " + hex(archived) +
+                                      std::string(fork_remedy));
 }
 
 } // namespace weft

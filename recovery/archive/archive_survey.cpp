@@ -2,6 +2,7 @@
 
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/ended_changes.hpp"
+#include "recovery/archive/timeline.hpp"
 #include "replica/areas/held_area.hpp"
 
 #include <algorithm>
@@ -9,8 +10,25 @@
 namespace weft {
 namespace {
 
-result<void> survey_branches(archive_reader& archive, const std::vector<origin_state>& heads,
+result<void> survey_ended(archive_reader& archive, const version_vector& applied,
+                          archive_survey& out) {
+    std::uint64_t changes = 0;
+    auto counted = for_each_ended_change(archive, [&](const void_change&) { ++changes; }, applied);
+    auto backups = std::ranges::count_if(archive.backups(), [&](const listed_backup& one) {
+        return archive.current_timeline().keeps(one.what.moment);
+    });
+    if (backups > 0) out.ended = std::to_string(backups) + (backups == 1 ? " backup" : " backups");
+    if (changes > 0) {
+        out.ended += (backups > 0 ? " and " : "") + std::to_string(changes) +
+                     (changes == 1 ? " change" : " changes");
+    }
+    return counted;
+}
+
+result<void> survey_branches(archive_reader& archive, const timeline_claim& claim,
                              const moment& latest, archive_survey& out) {
+    const std::vector<origin_state>& heads = claim.state.applied;
+    if (auto done = find_forks_in_backups(archive, claim, out.forks); !done) return done;
     if (!vector_of(heads).covers(out.newest)) { // the member may fetch something
         auto other = archive.find_other_branch(heads);
         if (!other) return fail(other.error());
@@ -42,8 +60,7 @@ result<void> survey_branches(archive_reader& archive, const std::vector<origin_s
 }
 
 result<void> survey_repository(archive_reader& archive, object_store& store,
-                               const std::optional<std::vector<origin_state>>& heads,
-                               archive_survey& out) {
+                               const std::optional<timeline_claim>& claim, archive_survey& out) {
     auto holes = holes_in(archive, store);
     if (!holes) return fail(holes.error());
     out.holes = std::move(*holes);
@@ -61,23 +78,22 @@ result<void> survey_repository(archive_reader& archive, object_store& store,
     for (const time_mark& mark : latest.value_or(moment{}).marks) {
         if (mark.vector() == out.newest) out.hashes.insert(area_hash(out.newest, mark.digest));
     }
-    version_vector applied = heads ? vector_of(*heads) : out.newest;
+    version_vector applied = claim ? claim->state.vector() : out.newest;
     for (const auto& e : out.newest.above(applied)) {
         auto member = archive.member_of(e.replica);
         if (!member) return fail(member.error());
         out.members[e.replica] = std::move(*member);
     }
-    auto counted =
-        for_each_ended_change(archive, [&](const void_change&) { ++out.ended_changes; }, applied);
-    if (!counted || !heads) return counted;
-    return survey_branches(archive, *heads, latest.value_or(moment{}), out);
+    auto counted = survey_ended(archive, applied, out);
+    if (!counted || !claim) return counted;
+    return survey_branches(archive, *claim, latest.value_or(moment{}), out);
 }
 
 } // namespace
 
 result<archive_survey> survey_archive(object_store& whole, const std::string& area,
                                       const version_vector& archived,
-                                      const std::optional<std::vector<origin_state>>& heads,
+                                      const std::optional<timeline_claim>& claim,
                                       const found_forks& doubted) {
     archive_survey out;
     out.forks = doubted;
@@ -87,7 +103,7 @@ result<archive_survey> survey_archive(object_store& whole, const std::string& ar
         return fail(opened.error());
     if (opened) {
         auto archive = std::make_shared<archive_reader>(std::move(*opened));
-        if (auto done = survey_repository(*archive, *store, heads, out); !done)
+        if (auto done = survey_repository(*archive, *store, claim, out); !done)
             return fail(done.error());
         out.runs = [store, archive, next = archive->run_source()](dot at) { return next(at); };
     }

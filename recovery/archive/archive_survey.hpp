@@ -23,17 +23,18 @@ struct archive_survey {
     bool has_open_fork = false;  // the archive has two branches, and no note says which one stays
     // With forks: the members whose newest mark is on the archive's branch.
     std::set<std::string> on_its_branch;
-    std::uint64_t ended_changes = 0; // that only an ended timeline has
+    std::string ended; // what only an ended timeline has, for people; empty if there is nothing
     // Whose the origins are of which the archive has more than the member.
     std::map<replica_id, std::string> members;
     // Reads the area's runs, for as long as `whole` lives. Empty if the area has no repository.
     past::run_source runs;
 };
 
-// `archived` is what the member takes the archive to have, and `heads` what it has itself; nothing if the
+// `archived` is what the member takes the archive to have, and `claim` what it has itself; nothing if the
 // area is closed. `doubted` are the forks that it knows of. Blocks, as the store's calls do.
-[[nodiscard]] result<archive_survey>
-survey_archive(object_store& whole, const std::string& area, const version_vector& archived,
-               const std::optional<std::vector<origin_state>>& heads, const found_forks& doubted);
+[[nodiscard]] result<archive_survey> survey_archive(object_store& whole, const std::string& area,
+                                                    const version_vector& archived,
+                                                    const std::optional<timeline_claim>& claim,
+                                                    const found_forks& doubted);
 
 } // namespace weft

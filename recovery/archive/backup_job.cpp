@@ -173,13 +173,13 @@ public:
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;
         on_worker<there>(
-            [who, claim = claim_of(*engine)](repository& into) -> result<there> {
+            [who, claim = claim_of(*engine),
+             decides = !archives_here(*engine)](repository& into) -> result<there> {
                 if (auto opened = into.open(who); !opened) return fail(opened.error());
-                if (auto begun = begin_timeline(into.store(), claim); !begun)
-                    return fail(begun.error());
-                if (auto read = into.read_timeline(); !read) return fail(read.error());
                 auto backups = into.backups();
                 if (!backups) return fail(backups.error());
+                if (auto followed = follow_member(into, claim, *backups, decides); !followed)
+                    return fail(followed.error());
                 auto parts = parts_in(into.store());
                 if (!parts) return fail(parts.error());
                 return there{std::move(*backups), std::move(*parts)};
@@ -250,13 +250,18 @@ private:
         });
     }
 
-    // A state needs none of the runs that are there. Where the member archives, archive_check decides whether
-    // its branch stays. Anywhere else, whoever makes the backup does.
+    // Where the member archives, archive_check decides whether its branch stays. Anywhere else, whoever makes
+    // the backup does.
+    bool archives_here(engine_port& engine) const {
+        auto archived = engine.member()->archived();
+        return archived && archived->status.place == repository_->whole_place();
+    }
+
+    // A state needs none of the runs that are there.
     void leave_other_branch(const error& why) {
         auto engine = engine_.lock();
-        auto archived = engine->member()->archived();
         const std::string note = "the backups before it are of another branch";
-        if (archived && archived->status.place == repository_->whole_place())
+        if (archives_here(*engine))
             return manifest_.state ? finish(fail(why)) : fall_back_to_full(note);
         on_worker<std::uint64_t>(
             [claim = claim_of(*engine, runs_->forks())](repository& into) {

@@ -157,12 +157,10 @@ result<void> check_synced(const object_store& store, const archive_reader& archi
     return {};
 }
 
-// Whether the backup has changes of a replica id of which a newer state knows nothing, as after a member
-// started empty. The backup may then be the only copy of them.
-bool has_lost_origin(const listed_backup& older, const version_vector& newer) {
-    return older.what.state && std::ranges::any_of(older.what.state->origins, [&](const auto& o) {
-               return newer.at(o.id) == 0;
-           });
+// Whether the backup has changes that the newer states lack, as after a member started empty or was put
+// back. The backup may then be the only copy of them.
+bool has_lost_changes(const listed_backup& older, const version_vector& newer) {
+    return older.what.state && !newer.covers(older.what.state->vector());
 }
 
 // Takes the backups that are to go out of `all`. Those in `kept` stay.
@@ -173,16 +171,17 @@ std::vector<listed_backup> take_expired(std::vector<listed_backup>& all, const t
     bool before_window = false; // the state on which the oldest moments build was found
     version_vector in_kept;     // in the states that stay
     for (auto one = all.rbegin(); one != all.rend(); ++one) { // the newest first
-        if (has_lost_origin(*one, in_kept)) kept.insert(one->name);
-        if (current.keeps(one->what.moment)) kept.insert(one->name);
-        bool is_full = one->what.kind == backup_kind::full && current.has(one->what.moment);
+        bool is_current = current.has(one->what.moment);
+        if (is_current ? has_lost_changes(*one, in_kept) : current.keeps(one->what.moment))
+            kept.insert(one->name);
+        bool is_full = one->what.kind == backup_kind::full && is_current;
         bool is_recent = one->what.moment.wall_ms >= keep_from_ms;
         bool is_base = is_full && !is_recent && !before_window;
         before_window = before_window || is_base;
         if (is_full) ++full;
         if (is_recent || is_base || (is_full && full <= keep_full) || kept.contains(one->name)) {
             kept.insert(one->name);
-            if (one->what.state) in_kept.join(one->what.state->vector());
+            if (one->what.state && is_current) in_kept.join(one->what.state->vector());
             if (!one->what.base.empty())
                 kept.insert(one->what.base); // it is older, and comes later here
         }
@@ -284,6 +283,8 @@ struct expiry_rule {
 result<std::vector<listed_backup>> expire_one(object_store& store, archive_reader& archive,
                                               const expiry_rule& rule, std::set<std::string> kept,
                                               expiry_report& out) {
+    if (const auto& why = archive.current_timeline().notes().damaged)
+        return fail(why->code, store.place() + ": nothing was deleted: " + why->detail);
     if (!archive.damaged().empty()) {
         return fail(errc::log_damaged,
                     store.place() + ": " + archive.damaged().front().detail +

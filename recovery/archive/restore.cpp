@@ -307,9 +307,20 @@ private:
         if (moments_.backup() &&
             !areas_.empty()) // the areas may have changed while the common one did not
             report_.complete_ms = std::min(report_.complete_ms, when->marks.front().wall_ms);
+        note_timeline({}, archive, *when);
         if (auto noted = note_clocks({}, archive, *when); !noted) return fail(noted.error());
         follow(*when, *built);
         return built;
+    }
+
+    void note_timeline(const std::string& area, const archive_reader& archive, const moment& when) {
+        std::uint64_t newest_ms = 0;
+        for (const time_mark& mark : when.marks) {
+            if (archive.is_ended(mark)) newest_ms = std::max(newest_ms, mark.wall_ms);
+        }
+        if (newest_ms == 0) return;
+        report_.on_ended_timeline.push_back(area);
+        report_.complete_ms = std::min(report_.complete_ms, newest_ms);
     }
 
     result<void> note_clocks(const std::string& area, archive_reader& archive, const moment& when) {
@@ -427,6 +438,7 @@ private:
         }
         auto built = rebuild(*archive, found->when, options_.when.is_latest());
         if (!built) return fail(built.error());
+        note_timeline(area, *archive, found->when);
         if (auto noted = note_clocks(area, *archive, found->when); !noted)
             return fail(noted.error());
         follow(found->when, *built);

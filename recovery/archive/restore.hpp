@@ -61,6 +61,8 @@ struct restore_report {
     std::vector<std::string> by_own_clock = {};
     // When the latest state is restored: changes that are left out because only an ended timeline has them.
     std::uint64_t ended_changes = 0;
+    // The areas whose restored moment is on a timeline that has ended. The empty name is the common area.
+    std::vector<std::string> on_ended_timeline = {};
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -9,7 +9,6 @@ namespace weft {
 namespace {
 
 constexpr std::string_view dropped_suffix = "-dropped";
-constexpr std::uint64_t clocks_differ_ms = 60'000; // beyond that a clock is doubted
 
 } // namespace
 
@@ -28,6 +27,13 @@ result<timeline_notes> read_timeline_notes(object_store& store) {
         auto content = store.get(one.name, 0, one.size_bytes);
         auto note = content ? decode_timeline_note(*content) : fail(content.error());
         if (!note && note.error().code != errc::log_damaged) return fail(note.error());
+        out.damaged.reset();
+        if (!note) {
+            out.damaged = {errc::log_damaged,
+                           one.name + ": " + note.error().detail +
+                               ". It said which branch of a fork stays. Put a copy of it back, or "
+                               "remove it to give up what only the ended timeline has"};
+        }
         if (note) out.all.push_back(std::move(*note));
     }
     return out;
@@ -198,6 +204,26 @@ std::map<pack_name, std::vector<run_end>> timeline::kept_runs() const {
                     !at.is_void(run) && seen.insert(run).second)
                     out[pack].push_back(run);
             }
+        }
+    }
+    return out;
+}
+
+std::vector<archived_fork> timeline::forks_with_dropped_as_void() const {
+    std::vector<archived_fork> out;
+    for (const fork& at : forks_) {
+        archived_fork& one = out.emplace_back(at.noted);
+        if (one.without_verdict == 0 || one.without_verdict > notes_.dropped) continue;
+        one.without_verdict = 0;
+        std::set<run_end> ended;
+        for (const auto& [pack, runs] : at.runs.packs()) ended.insert(runs.begin(), runs.end());
+        std::vector<run_end> firsts;
+        for (run_end run : ended) {
+            auto is_first = [&](run_end first) { return at.runs.descends(run, first); };
+            if (at.has_run(run) || at.is_void(run) || std::ranges::any_of(firsts, is_first))
+                continue;
+            firsts.push_back(run);
+            one.void_runs.push_back(run.hash);
         }
     }
     return out;

@@ -7,11 +7,14 @@
 
 namespace weft {
 
+inline constexpr std::uint64_t clocks_differ_ms = 60'000; // beyond that a clock is doubted
+
 // The notes in a repository, oldest first. A damaged one is left out.
 struct timeline_notes {
     std::vector<timeline_note> all;
-    std::uint64_t newest = 1;  // the highest number, also of a damaged note
-    std::uint64_t dropped = 0; // what ended before the timeline with this number may expire
+    std::uint64_t newest = 1;     // the highest number, also of a damaged note
+    std::uint64_t dropped = 0;    // what ended before the timeline with this number may expire
+    std::optional<error> damaged; // of the newest note: then it is not known what has ended
 };
 [[nodiscard]] result<timeline_notes> read_timeline_notes(object_store& store);
 // Lets the changes expire that only ended timelines have.
@@ -51,6 +54,8 @@ public:
     [[nodiscard]] bool keeps(const time_mark& moment) const;
     // The runs of such branches, by their packs.
     [[nodiscard]] std::map<pack_name, std::vector<run_end>> kept_runs() const;
+    // The forks for the next note, which must not bring back what was dropped.
+    [[nodiscard]] std::vector<archived_fork> forks_with_dropped_as_void() const;
 
 private:
     struct fork {

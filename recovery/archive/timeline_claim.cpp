@@ -1,6 +1,7 @@
 #include "recovery/archive/timeline_claim.hpp"
 
 #include "base/reserved_key.hpp"
+#include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
 #include "replica/afresh/fork_notes.hpp"
 #include "replica/runtime/engine_port.hpp"
@@ -13,6 +14,37 @@ namespace {
 origin_state head_of(const time_mark& mark, replica_id origin) {
     auto head = std::ranges::find(mark.applied, origin, &origin_state::origin);
     return head == mark.applied.end() ? origin_state{origin, 0, {}} : *head;
+}
+
+// A mark whose dot the backup covers, though its stamp is later. A wrong clock can cause that, too.
+const start_mark* first_too_new(const backup_manifest& backup, replica_id origin,
+                                const std::vector<start_mark>& marks) {
+    std::uint64_t saved = head_of(backup.moment, origin).counter;
+    auto found = std::ranges::find_if(marks, [&](const start_mark& one) {
+        return one.counter <= saved && backup.made_ms < one.stamp.ms();
+    });
+    return found == marks.end() ? nullptr : &*found;
+}
+
+// Whether the backup has another operation under the dot of the mark. An object that is lost proves nothing.
+result<bool> lacks_mark(archive_reader& archive, const backup_manifest& backup, replica_id origin,
+                        const start_mark& mark) {
+    auto unless_lost = [](const error& why) {
+        bool is_lost = why.code == errc::log_damaged || why.code == errc::not_found;
+        return is_lost ? result<bool>(false) : fail(why);
+    };
+    if (backup.state && backup.state->vector().at(origin) >= mark.counter) {
+        auto saved =
+            archive.load_state(backup, [](std::string_view key) { return key == starts_key; }, {});
+        if (!saved) return unless_lost(saved.error());
+        return !has_start_mark(saved->objects, origin, mark.start);
+    }
+    auto run = archive.run_source()({origin, mark.counter});
+    if (!run) return unless_lost(run.error());
+    auto decoded = *run ? decode_run((**run).view) : fail(errc::not_found, "");
+    if (!decoded) return false;
+    return std::ranges::none_of((*decoded)->changes,
+                                [&](const change_view& one) { return one.stamp == mark.stamp; });
 }
 
 // The claim's forks that no note has, one for each replica id.
@@ -79,7 +111,10 @@ bool add_fork(std::vector<archived_fork>& all, archived_fork fork) {
 
 timeline_claim claim_of(engine_port& area, found_forks without_verdict) {
     timeline_claim out{area.options().name, {}, {}, std::move(without_verdict)};
+    replica_identity self = area.identity();
+    self.earlier.ids.push_back(self.id);
     area.with_state([&](locked_state& locked) {
+        for (replica_id id : self.earlier.ids) out.own[id] = start_marks_of(locked.objects(), id);
         for (replica_id origin : forked_origins(locked.objects())) {
             for (const origin_state& run : void_runs_of(locked.objects(), origin))
                 out.verdicts.push_back({origin, run.counter - 1, run.last});
@@ -94,6 +129,38 @@ timeline_claim claim_of(engine_port& area, found_forks without_verdict) {
     return out;
 }
 
+result<void> find_forks_in_backups(archive_reader& archive, const timeline_claim& claim,
+                                   found_forks& out) {
+    for (const auto& [origin, marks] : claim.own) {
+        for (auto one = archive.backups().rbegin();
+             one != archive.backups().rend() && !out.contains(origin); ++one) {
+            const start_mark* doubted = first_too_new(one->what, origin, marks);
+            if (doubted == nullptr || archive.is_ended(one->what.moment)) continue;
+            auto lacks = lacks_mark(archive, one->what, origin, *doubted);
+            if (!lacks) return fail(lacks.error());
+            if (*lacks) out[origin] = doubted->counter - 1;
+        }
+    }
+    return {};
+}
+
+result<void> follow_member(repository& into, timeline_claim claim,
+                           const std::vector<listed_backup>& backups, bool decides) {
+    auto is_doubted = [&](const listed_backup& one) {
+        return std::ranges::any_of(claim.own, [&](const auto& own) {
+            return first_too_new(one.what, own.first, own.second) != nullptr;
+        });
+    };
+    if (decides && std::ranges::any_of(backups, is_doubted)) {
+        auto archive = archive_reader::open(into.store());
+        if (!archive) return fail(archive.error());
+        if (auto found = find_forks_in_backups(*archive, claim, claim.without_verdict); !found)
+            return found;
+    }
+    auto begun = begin_timeline(into.store(), claim);
+    return begun ? into.read_timeline() : fail(begun.error());
+}
+
 result<std::uint64_t> begin_timeline(object_store& store, const timeline_claim& claim) {
     if (claim.verdicts.empty() && claim.without_verdict.empty()) return 0;
     auto notes = read_timeline_notes(store);
@@ -104,6 +171,11 @@ result<std::uint64_t> begin_timeline(object_store& store, const timeline_claim& 
     if (fresh.empty()) return 0;
     auto backups = list_backups(store);
     if (!backups) return fail(backups.error());
+    if (notes->dropped > 0) {
+        auto before = timeline::read(store, *notes, *backups);
+        if (!before) return fail(before.error());
+        note.forks = before->forks_with_dropped_as_void();
+    }
     bool is_news = false;
     for (auto& [origin, fork] : fresh) {
         auto last = last_disputed(store, fork, *backups);

@@ -8,15 +8,19 @@
 namespace weft {
 namespace {
 
-struct start_mark {
-    std::uint64_t counter = 0;
-    hlc stamp;
-    std::int64_t start = 0;
+// Whether `theirs` lacks one of `marks`, up to the op counter `seen`, that it cannot have dropped for its
+// age.
+bool lacks_start_mark(const std::vector<start_mark>& theirs, std::uint64_t seen,
+                      const std::vector<start_mark>& marks) {
+    std::uint64_t kept_from = theirs.size() < start_marks_max ? 0 : theirs.front().counter;
+    return std::ranges::any_of(marks, [&](const start_mark& one) {
+        return kept_from <= one.counter && one.counter <= seen &&
+               std::ranges::find(theirs, one) == theirs.end();
+    });
+}
 
-    bool operator==(const start_mark&) const = default;
-};
+} // namespace
 
-// Oldest first.
 std::vector<start_mark> start_marks_of(const keyspace& state, replica_id origin) {
     std::vector<start_mark> out;
     std::string id = to_string(origin);
@@ -32,19 +36,6 @@ std::vector<start_mark> start_marks_of(const keyspace& state, replica_id origin)
     }
     return out;
 }
-
-// Whether `theirs` lacks one of `marks`, up to the op counter `seen`, that it cannot have dropped for its
-// age.
-bool lacks_start_mark(const std::vector<start_mark>& theirs, std::uint64_t seen,
-                      const std::vector<start_mark>& marks) {
-    std::uint64_t kept_from = theirs.size() < start_marks_max ? 0 : theirs.front().counter;
-    return std::ranges::any_of(marks, [&](const start_mark& one) {
-        return kept_from <= one.counter && one.counter <= seen &&
-               std::ranges::find(theirs, one) == theirs.end();
-    });
-}
-
-} // namespace
 
 std::vector<std::string> fields_of_start_mark(dot first) {
     return {to_string(first.replica), to_hex(first.counter)};

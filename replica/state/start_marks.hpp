@@ -14,6 +14,15 @@ namespace weft {
 // Of one replica id. A new mark then takes the place of the oldest.
 inline constexpr std::size_t start_marks_max = 256;
 
+struct start_mark {
+    std::uint64_t counter = 0;
+    hlc stamp;
+    std::int64_t start = 0;
+
+    bool operator==(const start_mark&) const = default;
+};
+// Oldest first.
+[[nodiscard]] std::vector<start_mark> start_marks_of(const keyspace& state, replica_id origin);
 // The fields of the mark that will be the operation `first`.
 [[nodiscard]] std::vector<std::string> fields_of_start_mark(dot first);
 // The fields of the oldest mark of that id, if the id has more than start_marks_max; else none.

@@ -75,7 +75,8 @@ class Areas(Case):
         eventually("the archive is missed", lambda: archive()["error"])
         (self.place / "unplugged").rename(url)
 
-        eventually("the lost changes are named", lambda: "2 changes of area 'shop'" in str(archive()["only_there"]))
+        eventually("the lost changes are named",
+                   lambda: "1 backup and 2 changes of area 'shop'" in str(archive()["only_there"]))
         eventually("the archive goes on", lambda: not archive()["error"] and archive()["complete_until"])
         until = archive()["complete_until"]
         eventually("its time moves", lambda: hub.do("incr", "clock") and archive()["complete_until"] > until)

@@ -170,6 +170,54 @@ BOOST_DATA_TEST_CASE(a_second_rollback_ends_the_second_timeline, data::make({"",
     BOOST_TEST(s.count_at(times[2]) == 2'001);
     BOOST_TEST(s.count_at("latest") == 2'001);
     BOOST_TEST(s.ended_sum() == 640);
+
+    must_be(drop_ended_timelines(*open_area_objects(*s.store.open(), area)));
+    s.store.unreachable = true;
+    s.roll_back(s.hub, *earlier);
+    s.add_often(s.hub, 1, 7);
+    s.store.unreachable = false;
+    s.run_ms(20'000);
+    BOOST_TEST(s.ended_sum() == 2'000); // and nothing that was dropped
+}
+
+BOOST_DATA_TEST_CASE(a_branch_whose_runs_have_expired_is_found_in_its_backup,
+                     data::make({"", "a"}) * data::make({2, 20}), area, written) {
+    forking_office s(area);
+    s.add_often(s.hub, 1, 1);
+    auto earlier = s.snapshot_of(s.hub);
+    s.add_often(s.hub, 9, 10);
+    must_be(s.backup(s.hub, {.name = "lost"}));
+    s.run_ms(2'000);
+    s.hub.kill(true);
+    s.unpack_parcels();
+    for (const std::string& name : s.objects_at(name_in_whole(area, runs_prefix)))
+        s.store.objects.erase(name);
+    s.hub.directory().restore_in_place(*earlier);
+    s.store.unreachable = true;
+    s.start(s.hub);
+    s.add_often(s.hub, written, 100);
+    s.store.unreachable = false;
+    s.run_ms(20'000);
+    s.add_often(s.hub, 1, 1'000);
+    s.run_ms(5'000);
+    BOOST_TEST(s.count_at("latest") == 1'001 + 100 * written);
+    BOOST_TEST(s.archive_of_hub().only_there.at(0).starts_with("1 backup"));
+
+    std::string note = name_in_whole(area, timeline_object(2));
+    auto content = s.store.objects.extract(note);
+    BOOST_TEST((s.refusal_of("latest").code == errc::dot_reused));
+    must_be(s.store.open()->put(note, as_bytes("damaged")));
+    BOOST_TEST(!expire(*s.store.open(), 0, 1, s.hub->engine().wall_ms(), true));
+    s.store.objects.erase(note);
+    s.store.objects.insert(std::move(content));
+
+    must_be(s.backup(s.hub, {}));
+    s.run_ms(3'000);
+    must_be(expire(*s.store.open(), 0, 1, s.hub->engine().wall_ms(), false));
+    auto whole = s.store.open();
+    auto objects = open_area_objects(*whole, area);
+    archive_reader left = must_be(archive_reader::open(*objects));
+    BOOST_TEST(left.is_ended(left.backups().front().what.moment));
 }
 
 // The gateway is away for longer than the office waits, and then proves the office's branch void.
@@ -278,22 +326,26 @@ BOOST_AUTO_TEST_CASE(two_branches_without_a_note_are_refused) {
     BOOST_TEST(why.detail.find("two branches") != std::string::npos, why.detail);
 }
 
-BOOST_DATA_TEST_CASE(backups_without_an_archive_follow_the_member, data::make({"", "a"}), area) {
+BOOST_DATA_TEST_CASE(backups_without_an_archive_follow_the_member,
+                     data::make({"", "a"}) * data::make({false, true}) * data::make({3, 9}), area,
+                     is_full, lost) {
     forking_office s(area);
+    backup_kind kind = is_full ? backup_kind::full : backup_kind::incremental;
     must_be(s.hub.stop());
     s.hub.options().archive = {};
     s.start(s.hub);
     s.add_often(s.hub, 1, 1);
     must_be(s.backup(s.hub, {.name = "before"}));
     auto earlier = s.snapshot_of(s.hub);
-    s.add_often(s.hub, 3, 10);
-    must_be(s.backup(s.hub, {.kind = backup_kind::incremental, .name = "lost"}));
+    s.add_often(s.hub, lost, 10);
+    must_be(s.backup(s.hub, {.kind = kind, .name = "lost"}));
     s.roll_back(s.hub, *earlier);
     s.add_often(s.hub, 5, 100);
-    must_be(s.backup(s.hub, {.kind = backup_kind::incremental, .name = "after"}));
+    must_be(s.backup(s.hub, {.kind = kind, .name = "after"}));
     BOOST_TEST(s.problems().empty());
-    BOOST_TEST(s.count_at("lost") == 31);
+    BOOST_TEST(s.count_at("lost") == 1 + 10 * lost);
     BOOST_TEST(s.count_at("after") == 501);
+    BOOST_TEST(s.objects_at(name_in_whole(area, timelines_prefix)).size() == 1U);
     BOOST_TEST(s.count_at("latest") == 501);
 }
 
