@@ -284,7 +284,8 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
             // The runs that would show it by hashes may have expired.
             auto run = run_at({head.origin, head.counter});
             hlc stamp = run && *run ? read_run_header((**run).view)->oldest : hlc{};
-            if (from.state->newest < stamp && stamp.ms() <= mark.wall_ms + clocks_differ_ms)
+            if (from.state->newest < stamp && from.made_ms < stamp.ms() &&
+                stamp.ms() <= mark.wall_ms + clocks_differ_ms)
                 too_new = head;
         }
     }
