@@ -22,6 +22,15 @@ bool has_first_changes(const archive_reader& from) {
            from.runs().reach({}).covers(oldest->what.state->vector());
 }
 
+bool has_sequence(const map_store& in) {
+    for (const auto& child : in.children()) {
+        const auto* inner = std::get_if<map_store>(&child.value.unhidden().data());
+        if (is_sequence(child.key.type().kind) || (inner != nullptr && has_sequence(*inner)))
+            return true;
+    }
+    return false;
+}
+
 result<moment> find_in_area(object_store& whole, const std::string& area, archive_reader& from,
                             const wanted_moment& to, std::uint64_t now_ms) {
     auto common = archive_reader::open(whole);
@@ -53,13 +62,15 @@ result<archived_past> read_past(object_store& whole, const std::string& area,
         when = part ? find_in_area(whole, area, *archive, to, now_ms)
                     : find_moment(*archive, to, now_ms);
     if (!when) return fail(when.error());
-    if (archive->for_ended_branch(*when)) {
-        return fail(errc::dot_reused,
-                    "that moment is on a timeline that has ended, so the cluster cannot go back to "
-                    "it. Restore it into a new directory, and export what you need from there");
-    }
     auto built = rebuild(*archive, *when, false, wanted);
     if (!built) return fail(built.error());
+    // A revert finds the items of a text by their ids, and another branch has other items under them.
+    if (archive->for_ended_branch(*when) && has_sequence(built->image.objects.root())) {
+        return fail(
+            errc::dot_reused,
+            "that moment is on a timeline that has ended, so texts and lists cannot go back "
+            "to it. Restore it into a new directory, and export what you need from there");
+    }
     return archived_past{std::move(*when), std::move(built->image.objects)};
 }
 

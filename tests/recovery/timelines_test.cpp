@@ -97,6 +97,7 @@ BOOST_DATA_TEST_CASE(an_only_holder_goes_on_with_a_new_timeline,
     auto earlier = s.snapshot_of(s.hub);
     s.add_often(s.hub, lost, 10);
     must_be(s.backup(s.hub, {.kind = backup_kind::incremental, .name = "lost"}));
+    must_be(s.hub->area(area).text("notes").insert(0, "lost"));
     must_be(s.backup(s.hub, {.name = "lost-full"}));
     std::string between = s.now();
     s.store.unreachable = true; // so that it writes before it learns of the rest
@@ -118,9 +119,11 @@ BOOST_DATA_TEST_CASE(an_only_holder_goes_on_with_a_new_timeline,
         BOOST_TEST(s.count_at(moment) == 1'501);
     BOOST_TEST(s.ended_sum() == 10 * lost);
     BOOST_TEST(s.archive_of_hub().only_there.size() == 1U);
-    auto reverted = s.revert_in(s.hub, area, {.all = true, .to = {"lost"}});
+    auto reverted = s.revert_in(s.hub, area, {.all = true, .to = {"lost-full"}});
     BOOST_REQUIRE(!reverted);
     BOOST_TEST(reverted.error().detail.find("has ended") != std::string::npos);
+    must_be(s.revert_in(s.hub, area, {.keys = {"n"}, .to = {"lost-full"}}));
+    BOOST_TEST(s.count_in(s.hub, area) == 1 + 10 * lost);
 }
 
 BOOST_DATA_TEST_CASE(ended_changes_outlive_expiry_until_they_are_dropped,

@@ -99,13 +99,17 @@ BOOST_AUTO_TEST_CASE(a_backup_of_the_void_side_is_not_the_base_of_later_moments)
     }
 }
 
-BOOST_AUTO_TEST_CASE(without_a_later_backup_one_of_the_void_side_is_refused_as_a_base) {
+BOOST_AUTO_TEST_CASE(without_a_later_backup_or_a_note_one_of_the_void_side_is_refused_as_a_base) {
     forked_office s(2, false);
     must_be(s.backup(s.hub, {.name = "during"}));
     s.heal();
     for (const std::string& name : s.objects_at(backups_prefix)) {
         if (name.find("during") == std::string::npos) s.store.objects.erase(name);
     }
+    host& latest = s.restored({});
+    BOOST_TEST(count_of(latest, "sold") == 300);
+    BOOST_TEST(count_of(latest, "other") == 3);
+    for (const std::string& name : s.objects_at(timelines_prefix)) s.store.objects.erase(name);
     sim_directory into(fresh_facts(5));
     auto done = s.restore_to(into, {});
     BOOST_CHECK(!done && done.error().code == errc::dot_reused);
