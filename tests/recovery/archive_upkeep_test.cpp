@@ -46,7 +46,8 @@ BOOST_DATA_TEST_CASE(a_backup_has_each_change_whole, boost::unit_test::data::xra
          {backup_kind::full, backup_kind::incremental, backup_kind::differential}) {
         std::optional<result<backup_status>> made;
         for (int turn = 0; !made; ++turn) {
-            if (turn == 3) back_up(*s.hub, "sim", {.kind = kind}, [&](auto how) { made = how; });
+            if (turn == 3)
+                back_up(*s.hub, "sim", {.kind = kind}, [&](const auto& how) { made = how; });
             std::string fresh = "new" + std::to_string(moves++ / 20);
             must_be(s.hub->transact({"", "a", fresh}, [&](transaction& t) {
                 (void)t.counter("n").increment(-2);
