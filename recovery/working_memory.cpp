@@ -67,7 +67,7 @@ private:
 
 } // namespace
 
-void reserve_addresses(std::int64_t bytes) { reserved_address_bytes = bytes; }
+void reserve_addresses(std::int64_t size_bytes) { reserved_address_bytes = size_bytes; }
 
 std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {
     spare_memory out(state_bytes);

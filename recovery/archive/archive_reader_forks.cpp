@@ -276,7 +276,7 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
         if (mark.wall_ms <= from.moment.wall_ms && has.covers(mark.vector())) continue;
         for (const origin_state& head : mark.applied) {
             auto saved = std::ranges::find(from.state->origins, head.origin, &image_origin::id);
-            bool is_saved = head.counter <= has.at(head.origin);
+            bool is_saved = saved != from.state->origins.end() && head.counter <= saved->counter;
             if (is_saved && saved->last == head.last) continue;
             heads.push_back(head);
             if (!is_saved) continue;
