@@ -34,7 +34,7 @@ inline constexpr int message_nesting_max = 16;            // depth of Cap'n Prot
 inline constexpr std::uint32_t message_segments_max = 64; // Cap'n Proto segments
 inline constexpr std::size_t vector_entries_max = 65'536; // replica ids in one vector
 
-// Bundles (replica/api/bundle.hpp).
+// Bundles (replica/types/bundle.hpp).
 inline constexpr std::uint64_t held_bundles_bytes_max = 256U << 20U; // on disk, waiting for others
 // How much of the log one bundle holds, or a little more.
 inline constexpr std::size_t bundle_bytes_target = 4U << 20U;

@@ -15,7 +15,7 @@ inline constexpr std::string_view restored_field = "restored";
 // What members know of the primary (election/primary_record.hpp), and the settings that they chose for it.
 inline constexpr std::string_view primary_key{"\0weft-primary", 13};
 
-// Who may use nodes over HTTP from other machines: replica/api/access.hpp.
+// Who may use nodes over HTTP from other machines: replica/types/access.hpp.
 inline constexpr std::string_view access_key{"\0weft-access", 12};
 
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
@@ -27,13 +27,13 @@ inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
 // Which indexes all members keep: replica/history/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 
-// Verdicts on forks, and which void changes were written again: replica/afresh/fork_notes.hpp.
+// Verdicts on forks, and which void changes were written again: replica/state/fork_notes.hpp.
 inline constexpr std::string_view forks_key{"\0weft-forks", 11};
 
 // Where each replica id went on after a start: replica/state/start_marks.hpp.
 inline constexpr std::string_view starts_key{"\0weft-starts", 12};
 
-// What a Hello would tell, for bundles: replica/links/bundle_facts.hpp.
+// What a Hello would tell, for bundles: replica/bundle_facts.hpp.
 inline constexpr std::string_view bundle_facts_key{"\0weft-hello", 11};
 
 // The area was removed: replica/areas/area_removal.hpp.

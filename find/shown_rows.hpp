@@ -1,7 +1,7 @@
 #pragma once
 #include "find/live_change.hpp"
 #include "replica/state/field_index.hpp"
-#include "replica/state/state_digest.hpp"
+#include "replica/types/state_digest.hpp"
 
 #include <vector>
 

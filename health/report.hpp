@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/api/primary_status.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/primary_status.hpp"
+#include "replica/types/status.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -8,7 +8,7 @@
 #include "node/client.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/restore.hpp"
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 #include <algorithm>
 #include <array>

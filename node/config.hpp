@@ -3,8 +3,8 @@
 #include "node/event_log.hpp"
 #include "node/redis/settings.hpp"
 #include "node/runbooks/outside.hpp"
-#include "replica/api/options.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/options.hpp"
+#include "replica/types/status.hpp"
 
 #include <cstdint>
 #include <map>

@@ -3,7 +3,7 @@
 #include "base/limits.hpp"
 #include "node/line_words.hpp"
 #include "node/toml_reader.hpp"
-#include "replica/api/area_status.hpp"
+#include "replica/types/area_status.hpp"
 
 #include <set>
 #include <sstream>

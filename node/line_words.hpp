@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 #include <map>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "recovery/working_memory.hpp"
-#include "replica/memory_budget.hpp"
+#include "replica/types/memory_budget.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -17,10 +17,10 @@
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "recovery/slow_strategies.hpp"
-#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 #include <memory>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "clock/version_vector.hpp"
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 #include <string>
 #include <vector>

@@ -6,7 +6,7 @@
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/open_area.hpp"
 #include "recovery/replay.hpp"
-#include "replica/api/area_status.hpp"
+#include "replica/types/area_status.hpp"
 
 #include <algorithm>
 

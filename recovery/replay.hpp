@@ -3,7 +3,7 @@
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/core.hpp"
-#include "replica/runtime/snapshot_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
 
 #include <memory>
 #include <span>

@@ -1,7 +1,7 @@
 #include "replica/core.hpp"
 
 #include "base/check.hpp"
-#include "replica/links/bundle_facts.hpp"
+#include "replica/bundle_facts.hpp"
 #include "replica/status_report.hpp"
 
 #include <algorithm>

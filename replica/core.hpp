@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/event.hpp"
 #include "replica/parts.hpp"
+#include "replica/step/event.hpp"
 
 #include <optional>
 #include <vector>

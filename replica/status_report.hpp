@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/api/status.hpp"
 #include "replica/parts.hpp"
+#include "replica/types/status.hpp"
 
 // What a replica says of itself, of its peers and of its cluster. It is gathered from all parts.
 namespace weft {

@@ -2,8 +2,8 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/primary_copy.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/primary_copy.hpp"
 #include "topology/cost.hpp"
 #include "topology/link_graph.hpp"
 

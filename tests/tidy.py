@@ -50,13 +50,26 @@ EVERYTHING = [*LAYERS, "include/weft", "tests", "bench", "examples"]
 for folder in ("include/weft", "tests", "bench", "examples"):
     LAYERS[folder] = EVERYTHING
 
+# The folders of replica/, lowest first; "." is the core itself. A folder includes only those before it.
+ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", "presence", "links", "cluster",
+                  "primary", "afresh", ".", "runtime", "areas", "structs", "api"]
+# The exceptions: the headers of higher folders that a folder may include.
+UPWARDS = {
+    # The common area's driver owns the other areas, and each of them has a driver.
+    "runtime": ["areas/area_set", "areas/area_summary", "areas/area_ties"],
+    # An open area is a replica.
+    "areas": ["api/replica", "api/replica_probe"],
+    # Handles take structs, whose members are written through handles.
+    "structs": ["api/fields", "api/sequence_handles", "api/store_access"],
+}
+
 # The walls inside the engine: a part of the core includes only parts that stand before it in replica/parts.hpp.
 # These headers stand behind all parts.
 PARTS_FILE = "replica/parts.hpp"
 ABOVE_THE_PARTS = ["replica/parts.hpp", "replica/status_report.hpp", "replica/core.hpp"]
 # Parts whose header is not TYPE.hpp, in any folder of replica/.
-PART_HEADERS = {"replica_options": "replica/api/options.hpp", "random_generator": "base/random.hpp",
-                "member_formats": "replica/formats.hpp"}
+PART_HEADERS = {"replica_options": "replica/types/options.hpp", "random_generator": "base/random.hpp",
+                "member_formats": "replica/step/formats.hpp"}
 
 # A class with more members than this owns more than one thing.
 ENGINE = ["replica", "election"]
@@ -196,6 +209,24 @@ def check_layers(tree):
                 tree.report(path, number, f'"{name}" is not a path in the repository')
             elif not {folder_of(name), name} & allowed:
                 tree.report(path, number, f"{folder_of(path)} may not include {name}")
+
+
+def check_engine_folders(tree):
+    def inner(path):
+        return path.split("/")[1] if path.count("/") > 1 else "."
+
+    for path in tree.named(".cpp", ".hpp"):
+        if folder_of(path) != "replica":
+            continue
+        own = inner(path)
+        if own not in ENGINE_FOLDERS:
+            tree.report(path, 1, f"give replica/{own} its place in ENGINE_FOLDERS")
+            continue
+        higher = ENGINE_FOLDERS[ENGINE_FOLDERS.index(own) + 1:]
+        excepted = [f"replica/{name}.hpp" for name in UPWARDS.get(own, [])]
+        for number, _, name in tree.includes(path):
+            if folder_of(name) == "replica" and inner(name) in higher and name not in excepted:
+                tree.report(path, number, f"{name} is in a higher folder: see ENGINE_FOLDERS")
 
 
 def check_foreign(tree, path, number, name):
@@ -424,7 +455,7 @@ def check_versions(tree):
 
 
 CHECKS = [check_layers, check_parts, check_members, check_environment, check_linux, check_names, check_size,
-          check_marks, check_dead_files, check_planted, check_versions, check_core_reach]
+          check_marks, check_dead_files, check_planted, check_versions, check_core_reach, check_engine_folders]
 
 
 def main(arguments):

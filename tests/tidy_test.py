@@ -74,19 +74,31 @@ class TidyTest(unittest.TestCase):
         parts = {
             "replica/meson.build": "files('core.cpp', 'clocks.cpp')\n",
             "replica/core.cpp": '#include "replica/parts.hpp"\n#include "replica/beats.hpp"\n',
-            "replica/parts.hpp": '#include "replica/links/peers.hpp"\n'
+            "replica/parts.hpp": '#include "replica/peers.hpp"\n'
                                  "struct all {\n    all(int seed);\n    weft::clocks clocks;\n    peers others;\n};\n",
             "replica/clocks.hpp": "#pragma once\n",
             "replica/clocks.cpp": '#include "replica/clocks.hpp"\n',
-            "replica/links/peers.hpp": '#include "replica/clocks.hpp"\n',
-            "replica/beats.hpp": '#include "replica/links/peers.hpp"\n',
+            "replica/peers.hpp": '#include "replica/clocks.hpp"\n',
+            "replica/beats.hpp": '#include "replica/peers.hpp"\n',
         }
         self.assertEqual(self.check(parts), [])
         unknown = {"replica/parts.hpp": parts["replica/parts.hpp"].replace("peers others", "peer_table others")}
         self.finds("replica/parts.hpp", 1, "no part replica/peer_table.hpp", {**parts, **unknown})
-        for name in ("links/peers", "beats", "parts"):
+        for name in ("peers", "beats", "parts"):
             planted = {"replica/clocks.cpp": f'#include "replica/clocks.hpp"\n#include "replica/{name}.hpp"\n'}
             self.finds("replica/clocks.cpp", 2, f"{name}.hpp reaches a part that stands behind", {**parts, **planted})
+
+    def test_the_folders_of_the_engine_point_one_way(self):
+        def tree(source, header):
+            return {"replica/meson.build": f"files('{source}')\n", f"replica/{header}": "",
+                    f"replica/{source}": f'#include "replica/{header}"\n'}
+
+        self.assertEqual(self.check(tree("api/a.cpp", "links/b.hpp")), [])
+        self.assertEqual(self.check(tree("areas/a.cpp", "api/replica.hpp")), [])
+        for source, header in [("links/a.cpp", "api/replica.hpp"), ("a.cpp", "api/replica.hpp"),
+                               ("areas/a.cpp", "api/handles.hpp"), ("links/a.cpp", "b.hpp")]:
+            self.finds(f"replica/{source}", 1, "a higher folder", tree(source, header))
+        self.finds("replica/new/a.cpp", 1, "its place", tree("new/a.cpp", "types/b.hpp"))
 
     def test_a_class_of_the_engine_has_few_members(self):
         def engine(name, count):

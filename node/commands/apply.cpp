@@ -2,7 +2,7 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
-#include "replica/api/bundle.hpp"
+#include "replica/types/bundle.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "replica/api/bundle.hpp"
+#include "replica/types/bundle.hpp"
 
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"

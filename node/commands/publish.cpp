@@ -1,7 +1,7 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
-#include "replica/api/presence_event.hpp"
+#include "replica/types/presence_event.hpp"
 
 namespace weft {
 

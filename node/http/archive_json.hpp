@@ -1,7 +1,7 @@
 #pragma once
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/revert.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/status.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/primary_status.hpp"
+#include "replica/types/primary_status.hpp"
 
 #include <boost/json.hpp>
 

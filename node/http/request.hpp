@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/api/access.hpp"
+#include "replica/types/access.hpp"
 
 #include <map>
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
 #include "json/values.hpp"
-#include "replica/api/status.hpp"
-#include "replica/api/subscription.hpp"
+#include "replica/types/status.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <functional>
 #include <string>

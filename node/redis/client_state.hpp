@@ -2,7 +2,7 @@
 #include "node/redis/bounds.hpp"
 #include "node/redis/reply_writer.hpp"
 #include "node/redis/watched_key.hpp"
-#include "replica/api/access.hpp"
+#include "replica/types/access.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include "node/redis/arguments.hpp"
 #include "node/redis/call.hpp"
 #include "node/redis/key_events.hpp"
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 namespace weft {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/subscription.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <string>
 #include <string_view>

@@ -2,10 +2,10 @@
 
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/backup.hpp"
-#include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/held_area.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 

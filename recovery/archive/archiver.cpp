@@ -12,8 +12,8 @@
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
-#include "replica/cluster/catalogue.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/catalogue.hpp"
 
 #include <algorithm>
 #include <array>

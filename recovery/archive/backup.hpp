@@ -1,7 +1,7 @@
 #pragma once
 #include "recovery/archive/archiver.hpp"
 #include "recovery/archive/repository_format.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/status.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/runtime/snapshot_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
 
 #include <optional>
 #include <string>

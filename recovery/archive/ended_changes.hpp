@@ -1,6 +1,6 @@
 #pragma once
 #include "recovery/archive/archive_reader.hpp"
-#include "replica/api/reset.hpp"
+#include "replica/types/reset.hpp"
 
 #include <functional>
 

@@ -5,7 +5,7 @@
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/timeline.hpp"
-#include "replica/api/area_status.hpp"
+#include "replica/types/area_status.hpp"
 
 #include <algorithm>
 

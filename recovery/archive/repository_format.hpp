@@ -1,7 +1,7 @@
 #pragma once
 #include "base/compress.hpp"
-#include "replica/runtime/mark_store.hpp"
 #include "replica/state/state_image.hpp"
+#include "replica/storage/mark_store.hpp"
 
 #include <array>
 #include <functional>

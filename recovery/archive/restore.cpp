@@ -17,8 +17,8 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
-#include "replica/api/area_status.hpp"
-#include "replica/formats.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/types/area_status.hpp"
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>

@@ -13,10 +13,10 @@
 #include "recovery/archive/revert_request.hpp"
 #include "recovery/archive/running_revert.hpp"
 #include "recovery/archive/waited_answer.hpp"
-#include "replica/afresh/fork_notes.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/fork_notes.hpp"
 #include "replica/state/state_release.hpp"
 
 #include <algorithm>

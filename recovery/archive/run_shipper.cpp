@@ -1,7 +1,7 @@
 #include "recovery/archive/run_shipper.hpp"
 
-#include "replica/afresh/fork_notes.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 

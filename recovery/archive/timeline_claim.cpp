@@ -3,8 +3,8 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
-#include "replica/afresh/fork_notes.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 

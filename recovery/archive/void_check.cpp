@@ -1,6 +1,6 @@
 #include "recovery/archive/void_check.hpp"
 
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 

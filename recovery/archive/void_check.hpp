@@ -1,6 +1,6 @@
 #pragma once
 #include "recovery/archive/past.hpp"
-#include "replica/runtime/mark_store.hpp"
+#include "replica/storage/mark_store.hpp"
 
 // Void changes were written again, so a restore that takes both would count them twice. A timeline leaves
 // them out. These checks refuse the restore where no note has begun one yet.

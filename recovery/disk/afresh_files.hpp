@@ -1,9 +1,9 @@
 #pragma once
 #include "base/env.hpp"
 #include "recovery/disk/wal.hpp"
-#include "replica/afresh/afresh_store.hpp"
-#include "replica/runtime/identity_store.hpp"
-#include "replica/runtime/snapshot_store.hpp"
+#include "replica/storage/afresh_store.hpp"
+#include "replica/storage/identity_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
 
 #include <memory>
 #include <optional>

@@ -3,7 +3,7 @@
 #include "base/ids.hpp"
 #include "clock/hlc.hpp"
 #include "recovery/disk/wal.hpp"
-#include "replica/api/options.hpp"
+#include "replica/types/options.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/runtime/mark_store.hpp"
+#include "replica/storage/mark_store.hpp"
 
 #include <memory>
 

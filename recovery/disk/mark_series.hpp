@@ -1,6 +1,6 @@
 #pragma once
 #include "base/codec.hpp"
-#include "replica/runtime/mark_store.hpp"
+#include "replica/storage/mark_store.hpp"
 
 #include <vector>
 

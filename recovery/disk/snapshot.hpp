@@ -1,7 +1,7 @@
 #pragma once
 #include "base/compress.hpp"
 #include "base/env.hpp"
-#include "replica/runtime/snapshot_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
 
 #include <functional>
 #include <memory>

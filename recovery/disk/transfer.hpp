@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/runtime/transfer_store.hpp"
+#include "replica/storage/transfer_store.hpp"
 
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/primary/vote_store.hpp"
+#include "replica/storage/vote_store.hpp"
 
 #include <memory>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/limits.hpp"
-#include "replica/runtime/log.hpp"
+#include "replica/storage/log.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -1,6 +1,6 @@
 #include "replica/afresh/comparison.hpp"
 
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/reserved_key.hpp"
 #include "replica/afresh/void_runs.hpp"
-#include "replica/api/subscription.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <span>
 #include <vector>

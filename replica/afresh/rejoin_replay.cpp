@@ -3,8 +3,8 @@
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/afresh/described.hpp"
-#include "replica/afresh/fork_notes.hpp"
-#include "replica/api/object_content.hpp"
+#include "replica/state/fork_notes.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>

@@ -1,11 +1,11 @@
 #pragma once
 #include "crdt/sequence/edits_again.hpp"
 #include "replica/afresh/void_order.hpp"
-#include "replica/api/options.hpp"
-#include "replica/api/reset.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/types/options.hpp"
+#include "replica/types/reset.hpp"
 
 #include <map>
 #include <set>

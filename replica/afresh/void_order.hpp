@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/afresh/fork_notes.hpp"
 #include "replica/afresh/void_runs.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <map>
 #include <string>

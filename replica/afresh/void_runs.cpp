@@ -2,8 +2,8 @@
 
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
-#include "replica/afresh/fork_notes.hpp"
-#include "replica/api/object_content.hpp"
+#include "replica/state/fork_notes.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "replica/api/access.hpp"
+#include "replica/types/access.hpp"
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"

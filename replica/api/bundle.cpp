@@ -1,12 +1,12 @@
-#include "replica/api/bundle.hpp"
+#include "replica/types/bundle.hpp"
 
 #include "base/codec.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
-#include "replica/afresh/log_search.hpp"
+#include "replica/bundle_facts.hpp"
 #include "replica/core.hpp"
-#include "replica/links/bundle_facts.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/log_search.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 

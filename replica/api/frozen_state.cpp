@@ -1,10 +1,10 @@
 #include "replica/api/frozen_state.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/api/object_content.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
+#include "replica/state/object_content.hpp"
 
 namespace weft {
 

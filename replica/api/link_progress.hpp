@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/status.hpp"
+#include "replica/types/status.hpp"
 
 namespace weft {
 

@@ -1,4 +1,4 @@
-#include "replica/api/missed_changes.hpp"
+#include "replica/types/missed_changes.hpp"
 
 #include "base/limits.hpp"
 #include "replica/core.hpp"

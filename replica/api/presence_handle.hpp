@@ -1,7 +1,7 @@
 #pragma once
 #include "base/result.hpp"
 #include "crdt/value_types.hpp"
-#include "replica/api/presence_event.hpp"
+#include "replica/types/presence_event.hpp"
 
 #include <functional>
 #include <memory>

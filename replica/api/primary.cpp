@@ -1,10 +1,10 @@
 #include "base/limits.hpp"
 #include "base/thread_safety.hpp"
 #include "replica/api/named_job.hpp"
-#include "replica/api/object_content.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/elector.hpp"
+#include "replica/state/object_content.hpp"
 
 #include <algorithm>
 #include <array>

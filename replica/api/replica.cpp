@@ -5,11 +5,11 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/link_progress.hpp"
 #include "replica/api/subscribing.hpp"
-#include "replica/api/waited_for.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/elector.hpp"
+#include "replica/runtime/waited_for.hpp"
 
 #include <algorithm>
 #include <new>

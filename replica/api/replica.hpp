@@ -1,21 +1,21 @@
 #pragma once
 #include "base/duration.hpp"
-#include "replica/api/access.hpp"
-#include "replica/api/bundle.hpp"
 #include "replica/api/frozen_state.hpp"
-#include "replica/api/missed_changes.hpp"
-#include "replica/api/options.hpp"
-#include "replica/api/peer_progress.hpp"
 #include "replica/api/presence_handle.hpp"
-#include "replica/api/primary_status.hpp"
-#include "replica/api/primary_task.hpp"
-#include "replica/api/region_exposure.hpp"
-#include "replica/api/reset.hpp"
 #include "replica/api/scoped_subscription.hpp"
-#include "replica/api/status.hpp"
-#include "replica/api/subscription.hpp"
 #include "replica/api/transaction.hpp"
 #include "replica/api/untyped.hpp" // IWYU pragma: export (what t.untyped gives)
+#include "replica/types/access.hpp"
+#include "replica/types/bundle.hpp"
+#include "replica/types/missed_changes.hpp"
+#include "replica/types/options.hpp"
+#include "replica/types/peer_progress.hpp"
+#include "replica/types/primary_status.hpp"
+#include "replica/types/primary_task.hpp"
+#include "replica/types/region_exposure.hpp"
+#include "replica/types/reset.hpp"
+#include "replica/types/status.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <chrono>
 #include <functional>

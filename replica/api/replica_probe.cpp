@@ -101,4 +101,6 @@ void replica_probe::crash() const {
     if (auto engine = driver_.lock()) engine->abandon();
 }
 
+engine_port& engine_port::of(replica& area) { return area.engine().port(); }
+
 } // namespace weft

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/api/subscription.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <memory>
 

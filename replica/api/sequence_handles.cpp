@@ -1,8 +1,8 @@
 #include "replica/api/sequence_handles.hpp"
 
 #include "crdt/sequence/sequence_edit.hpp"
-#include "replica/api/object_content.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/object_content.hpp"
 
 namespace weft {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/api/frozen_state.hpp"
-#include "replica/followers.hpp"
+#include "replica/step/followers.hpp"
 
 #include <memory>
 #include <optional>

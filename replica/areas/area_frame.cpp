@@ -1,7 +1,7 @@
 #include "replica/areas/area_frame.hpp"
 
 #include "base/limits.hpp"
-#include "replica/api/area_status.hpp"
+#include "replica/types/area_status.hpp"
 
 namespace weft {
 namespace {

@@ -1,7 +1,5 @@
 #pragma once
 #include "clock/wall_correction.hpp"
-#include "replica/api/area_status.hpp"
-#include "replica/api/peer_progress.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
 #include "replica/areas/area_subscribers.hpp"
@@ -9,6 +7,8 @@
 #include "replica/areas/joint_changes.hpp"
 #include "replica/areas/member_view.hpp"
 #include "replica/cluster/area_holders.hpp"
+#include "replica/types/area_status.hpp"
+#include "replica/types/peer_progress.hpp"
 
 #include <atomic>
 #include <functional>

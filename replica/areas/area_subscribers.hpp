@@ -1,7 +1,7 @@
 #pragma once
 #include "base/thread_safety.hpp"
-#include "replica/api/area_status.hpp"
-#include "replica/api/subscription.hpp"
+#include "replica/types/area_status.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <cstdint>
 #include <map>

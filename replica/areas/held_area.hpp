@@ -1,7 +1,7 @@
 #pragma once
-#include "replica/api/region_exposure.hpp"
 #include "replica/areas/area_summary.hpp"
 #include "replica/areas/area_ties.hpp"
+#include "replica/types/region_exposure.hpp"
 
 #include <memory>
 #include <optional>

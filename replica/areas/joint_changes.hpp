@@ -2,7 +2,7 @@
 #include "base/thread_safety.hpp"
 #include "replica/areas/area_frame.hpp"
 #include "replica/areas/area_store.hpp"
-#include "replica/effect.hpp"
+#include "replica/step/effect.hpp"
 
 #include <atomic>
 #include <deque>

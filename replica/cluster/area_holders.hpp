@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/history/expiry.hpp"
 #include "replica/history/local_changes.hpp"
+#include "replica/links/expiry.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/sessions.hpp"
 

@@ -1,17 +1,17 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/addresses.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <span>
 #include <string>

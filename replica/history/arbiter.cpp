@@ -2,7 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "base/reused.hpp"
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <fmt/core.h>

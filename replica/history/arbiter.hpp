@@ -1,11 +1,11 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/clocks.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/read_gate.hpp"
 #include "replica/state/conflicts.hpp"
-#include "replica/step_context.hpp"
-#include "replica/subscribers.hpp"
+#include "replica/state/read_gate.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/step/subscribers.hpp"
+#include "replica/types/options.hpp"
 
 #include <optional>
 #include <span>

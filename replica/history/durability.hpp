@@ -1,9 +1,9 @@
 #pragma once
 #include "clock/stability.hpp"
-#include "replica/api/options.hpp"
 #include "replica/history/acknowledgement.hpp"
 #include "replica/history/open_change.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <algorithm>
 #include <deque>

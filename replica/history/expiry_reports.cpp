@@ -1,7 +1,7 @@
 #include "replica/history/expiry_reports.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/api/object_content.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <array>

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/cluster/catalogue.hpp"
+#include "replica/state/catalogue.hpp"
 #include "replica/state/keyspace.hpp"
 
 #include <string>

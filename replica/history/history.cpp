@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>

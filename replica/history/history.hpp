@@ -1,10 +1,6 @@
 #pragma once
 #include "base/random.hpp"
 #include "clock/vector_chain.hpp"
-#include "replica/api/missed_changes.hpp"
-#include "replica/api/options.hpp"
-#include "replica/clocks.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/held_back.hpp"
@@ -12,11 +8,15 @@
 #include "replica/history/open_change.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/part_gate.hpp"
-#include "replica/read_gate.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/state/read_gate.hpp"
 #include "replica/state/state_image.hpp"
-#include "replica/step_context.hpp"
-#include "replica/subscribers.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/step/subscribers.hpp"
+#include "replica/types/missed_changes.hpp"
+#include "replica/types/options.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/api/status.hpp"
-#include "replica/runtime/transfer_store.hpp"
+#include "replica/storage/transfer_store.hpp"
+#include "replica/types/status.hpp"
 
 #include <optional>
 #include <string>

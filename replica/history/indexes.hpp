@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/api/status.hpp"
 #include "replica/history/local_changes.hpp"
+#include "replica/types/status.hpp"
 
 #include <string_view>
 #include <vector>

@@ -1,12 +1,12 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/catalogue.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/state/catalogue.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/types/options.hpp"
 
 #include <functional>
 #include <set>

@@ -1,8 +1,8 @@
 #include "replica/history/marks.hpp"
 
 #include "base/limits.hpp"
-#include "replica/cluster/catalogue.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/catalogue.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 #pragma once
-#include "replica/api/status.hpp"
-#include "replica/clocks.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
-#include "replica/runtime/mark_store.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/storage/mark_store.hpp"
+#include "replica/types/status.hpp"
 
 #include <optional>
 

@@ -1,9 +1,9 @@
 #pragma once
-#include "replica/api/subscription.hpp"
 #include "replica/history/pending_operations.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/undo_log.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <optional>
 #include <utility>

@@ -1,8 +1,8 @@
 #pragma once
-#include "replica/history/rights.hpp"
-#include "replica/read_gate.hpp"
 #include "replica/state/keyspace.hpp"
-#include "replica/step_context.hpp"
+#include "replica/state/read_gate.hpp"
+#include "replica/state/rights.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <map>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/state/change_codec.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <set>
 

@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
-#include "replica/api/object_content.hpp"
+#include "replica/state/object_content.hpp"
 
 namespace weft {
 namespace {

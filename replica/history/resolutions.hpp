@@ -1,9 +1,9 @@
 #pragma once
-#include "replica/api/options.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/types/options.hpp"
 
 #include <span>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
-#include "replica/api/status.hpp"
-#include "replica/runtime/log.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/storage/log.hpp"
+#include "replica/types/status.hpp"
 
 #include <functional>
 #include <map>

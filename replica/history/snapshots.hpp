@@ -1,11 +1,11 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/event.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/retention.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,15 +1,15 @@
 #pragma once
-#include "replica/clocks.hpp"
-#include "replica/event.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/incoming_state.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/snapshots.hpp"
-#include "replica/read_gate.hpp"
-#include "replica/step_context.hpp"
-#include "replica/subscribers.hpp"
+#include "replica/state/read_gate.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/step/subscribers.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "replica/history/undo_plan.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/api/object_content.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <array>

@@ -1,13 +1,13 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/lags.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <map>
 #include <string>

@@ -1,10 +1,10 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/own_address.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <optional>
 #include <string>

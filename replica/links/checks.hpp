@@ -1,9 +1,9 @@
 #pragma once
-#include "replica/event.hpp"
 #include "replica/history/log_tail.hpp"
 #include "replica/links/session.hpp"
 #include "replica/links/state_check.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <map>
 #include <memory>

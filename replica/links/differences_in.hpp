@@ -4,7 +4,7 @@
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <map>
 #include <memory>

@@ -3,7 +3,7 @@
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <map>
 #include <memory>

@@ -5,7 +5,7 @@
 #include "replica/links/checks.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <functional>
 #include <optional>

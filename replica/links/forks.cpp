@@ -1,6 +1,6 @@
 #include "replica/links/forks.hpp"
 
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,10 +1,10 @@
 #pragma once
-#include "replica/event.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
+#include "replica/step/event.hpp"
 
 #include <span>
 #include <string>

@@ -1,12 +1,5 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/api/options.hpp"
-#include "replica/clocks.hpp"
-#include "replica/cluster/membership.hpp"
-#include "replica/cluster/removals.hpp"
-#include "replica/cluster/rights_claims.hpp"
-#include "replica/event.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
@@ -18,11 +11,18 @@
 #include "replica/links/forks.hpp"
 #include "replica/links/hello_verdict.hpp"
 #include "replica/links/interests.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/peers.hpp"
+#include "replica/links/removals.hpp"
+#include "replica/links/rights_claims.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <string>
 

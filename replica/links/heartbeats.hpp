@@ -1,12 +1,12 @@
 #pragma once
-#include "replica/clocks.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/addresses.hpp"
 #include "replica/links/digests.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
 
 namespace weft {
 

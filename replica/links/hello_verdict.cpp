@@ -1,7 +1,7 @@
 #include "replica/links/hello_verdict.hpp"
 
 #include "base/plain_text.hpp"
-#include "replica/runtime/mark_store.hpp"
+#include "replica/storage/mark_store.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,4 @@
 #pragma once
-#include "replica/cluster/removals.hpp"
 #include "replica/history/state_transfer.hpp"
 #include "replica/links/acks.hpp"
 #include "replica/links/addresses.hpp"
@@ -7,13 +6,14 @@
 #include "replica/links/forks.hpp"
 #include "replica/links/handshake.hpp"
 #include "replica/links/heartbeats.hpp"
+#include "replica/links/presence_channel.hpp"
 #include "replica/links/receiver.hpp"
+#include "replica/links/removals.hpp"
 #include "replica/links/sender.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/links/state_exchange.hpp"
-#include "replica/presence/presence_channel.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 namespace weft {
 

@@ -2,7 +2,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <map>
 #include <string>

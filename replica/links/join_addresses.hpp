@@ -1,7 +1,7 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peer_table.hpp"
+#include "replica/types/options.hpp"
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/status.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,11 +1,11 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <set>
 

@@ -1,11 +1,11 @@
 #pragma once
-#include "replica/cluster/membership.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/history.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <span>
 #include <string>

@@ -1,12 +1,12 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peer_table.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "replica/links/progress_watch.hpp"
 
 #include "base/limits.hpp"
-#include "replica/effect.hpp"
+#include "replica/step/effect.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 #pragma once
 #include "clock/version_vector.hpp"
-#include "replica/api/peer_progress.hpp"
-#include "replica/api/subscription.hpp"
 #include "replica/links/peer_table.hpp"
 #include "replica/links/session.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/peer_progress.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <functional>
 #include <list>

@@ -1,9 +1,19 @@
 #include "replica/links/receiver.hpp"
 
 #include "base/limits.hpp"
-#include "replica/links/bundle_facts.hpp"
+#include "base/reserved_key.hpp"
 
 namespace weft {
+namespace {
+
+// Whether a run is a change of replica/bundle_facts.hpp. Users do not see it counted.
+bool is_run_of_facts(byte_view run) {
+    auto decoded = decode_run(run);
+    return decoded && !(*decoded)->operations.empty() &&
+           (*decoded)->operations.back().path.front() == bundle_facts_key;
+}
+
+} // namespace
 
 receiver::receiver(const replica_options& options, step_context& step, const own_ids& ids,
                    durability& durability, history& history, const membership& membership,

@@ -1,16 +1,16 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
-#include "replica/event.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/acks.hpp"
 #include "replica/links/forks.hpp"
 #include "replica/links/holders.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 namespace weft {
 
@@ -24,7 +24,7 @@ public:
              forks& forks);
 
     void on_runs(session& s, const runs_message& runs);
-    // Runs that no link brought: replica/api/bundle.hpp.
+    // Runs that no link brought: replica/types/bundle.hpp.
     void on_brought(const brought_runs& brought);
     void retry_held_back();
     // The part of that change which waits here is applied: part_gate.

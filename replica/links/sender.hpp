@@ -1,17 +1,17 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/cluster/membership.hpp"
-#include "replica/event.hpp"
-#include "replica/formats.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/snapshots.hpp"
 #include "replica/links/forks.hpp"
 #include "replica/links/heartbeats.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/event.hpp"
+#include "replica/step/formats.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 namespace weft {
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/ids.hpp"
-#include "replica/api/status.hpp"
+#include "replica/types/status.hpp"
 #include "transport/message.hpp"
 
 #include <map>

@@ -1,13 +1,13 @@
 #pragma once
-#include "replica/clocks.hpp"
-#include "replica/cluster/membership.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/addresses.hpp"
 #include "replica/links/digests.hpp"
 #include "replica/links/interests.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/clocks.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <functional>
 

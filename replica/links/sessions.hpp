@@ -1,10 +1,10 @@
 #pragma once
-#include "replica/api/options.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <map>
 #include <optional>

@@ -1,8 +1,8 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/api/status.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "replica/state/state_image.hpp"
+#include "replica/types/status.hpp"
 
 #include <functional>
 #include <memory>

@@ -13,7 +13,7 @@
 #include "replica/links/old_members.hpp"
 #include "replica/links/receiver.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <optional>
 

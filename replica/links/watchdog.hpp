@@ -6,7 +6,7 @@
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/links/state_exchange.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <optional>
 

@@ -1,9 +1,9 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/api/options.hpp"
 #include "replica/presence/onward_links.hpp"
 #include "replica/presence/presence_records.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/options.hpp"
 
 #include <map>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "replica/presence/presence_records.hpp"
 
 #include "base/limits.hpp"
-#include "replica/api/presence_event.hpp"
+#include "replica/types/presence_event.hpp"
 
 #include <xxhash.h>
 

@@ -2,7 +2,7 @@
 #include "base/bytes.hpp"
 #include "base/codec.hpp"
 #include "clock/dot.hpp"
-#include "replica/api/presence_event.hpp"
+#include "replica/types/presence_event.hpp"
 
 #include <memory>
 #include <string>

@@ -3,7 +3,7 @@
 #include "election/primary_record.hpp"
 #include "election/voters.hpp"
 #include "replica/primary/linked_member.hpp"
-#include "replica/primary/primary_copy.hpp"
+#include "replica/state/primary_copy.hpp"
 
 #include <map>
 #include <string>

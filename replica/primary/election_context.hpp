@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/api/options.hpp"
 #include "replica/primary/election_events.hpp"
+#include "replica/types/options.hpp"
 
 #include <string>
 #include <utility>

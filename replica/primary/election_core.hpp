@@ -18,7 +18,7 @@ namespace weft {
 
 // One replica's decisions about the primary: events go in, effects come out. No I/O, no clock, no chance but
 // its seed, and no callback is called inside. It owns the replica's voter (election/raft.hpp) and the parts
-// around it, and decides in which order they act. replica/primary/elector performs the effects.
+// around it, and decides in which order they act. replica/runtime/elector performs the effects.
 //
 //   effects   are performed in order. Some have an immediate reply (election_events.hpp). The reply is the
 //             next event, and its effects are performed before the rest

@@ -1,8 +1,8 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/ids.hpp"
-#include "replica/api/primary_status.hpp"
 #include "replica/primary/cluster_view.hpp"
+#include "replica/types/primary_status.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -50,7 +50,7 @@ struct votes_stored {
 // A job is about to be added, or was added or removed, or has ended.
 struct jobs_updated {};
 
-// These four are the calls of the same names in replica/primary/elector.hpp.
+// These four are the calls of the same names in replica/runtime/elector.hpp.
 struct enable_called {
     primary_settings settings;
     bool again = false;

@@ -1,15 +1,15 @@
 #pragma once
 #include "election/primary_record.hpp"
-#include "replica/api/options.hpp"
 #include "replica/cluster/member_registration.hpp"
-#include "replica/cluster/membership.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/links/lags.hpp"
+#include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/primary/linked_member.hpp"
-#include "replica/primary/primary_copy.hpp"
+#include "replica/state/primary_copy.hpp"
+#include "replica/types/options.hpp"
 
 #include <optional>
 #include <string>
@@ -17,7 +17,7 @@
 
 namespace weft {
 
-// Owns nothing. Reads and writes what the election of a primary (replica/primary/elector) keeps in the
+// Owns nothing. Reads and writes what the election of a primary (replica/runtime/elector) keeps in the
 // replicated state. Decides whose consent counts in the bootstrap of a group of voters.
 class election_state {
 public:

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/api/primary_task.hpp"
+#include "replica/types/primary_task.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/thread_safety.hpp"
-#include "replica/api/primary_status.hpp"
+#include "replica/types/primary_status.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/effect.hpp"
 #include "replica/runtime/driver_parts.hpp"
+#include "replica/step/effect.hpp"
 
 #include <vector>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/thread_safety.hpp"
-#include "replica/effect.hpp"
+#include "replica/step/effect.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -23,7 +23,7 @@ namespace weft {
 //
 //   where     through loop::call_application, and then through replica_options::callbacks if that is set
 //   events    the bytes of waiting change and conflict events are counted. If too many wait, the core keeps
-//             only the keys of further events (replica/subscribers)
+//             only the keys of further events (replica/step/subscribers)
 //   throws    what a callback throws is reported, and the next one is called
 class callbacks : public std::enable_shared_from_this<callbacks> {
 public:

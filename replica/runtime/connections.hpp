@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/api/options.hpp"
-#include "replica/event.hpp"
+#include "replica/step/event.hpp"
+#include "replica/types/options.hpp"
 #include "transport/link.hpp"
 
 #include <functional>

@@ -2,12 +2,12 @@
 
 #include "base/check.hpp"
 #include "base/reused.hpp"
-#include "replica/afresh/log_search.hpp"
-#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/elector.hpp"
+#include "replica/runtime/elector.hpp"
+#include "replica/runtime/log_search.hpp"
 #include "replica/runtime/member_services.hpp"
+#include "replica/runtime/mender.hpp"
 #include "replica/state/state_release.hpp"
 #include "transport/pieces/packed_link.hpp"
 

@@ -1,10 +1,10 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
-#include "replica/afresh/mender.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/elector.hpp"
 #include "replica/runtime/member_services.hpp"
+#include "replica/runtime/mender.hpp"
 
 #include <utility>
 

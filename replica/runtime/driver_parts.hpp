@@ -1,13 +1,13 @@
 #pragma once
 #include "base/env.hpp"
 #include "replica/areas/area_ties.hpp"
-#include "replica/primary/vote_store.hpp"
-#include "replica/runtime/identity_store.hpp"
-#include "replica/runtime/log.hpp"
-#include "replica/runtime/mark_store.hpp"
-#include "replica/runtime/snapshot_store.hpp"
-#include "replica/runtime/transfer_store.hpp"
 #include "replica/state/conflicts.hpp"
+#include "replica/storage/identity_store.hpp"
+#include "replica/storage/log.hpp"
+#include "replica/storage/mark_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
+#include "replica/storage/transfer_store.hpp"
+#include "replica/storage/vote_store.hpp"
 #include "transport/registry.hpp"
 
 #include <functional>
@@ -16,7 +16,7 @@
 namespace weft {
 
 struct archive_environment; // recovery/archive/archiver.hpp
-class mender;               // replica/afresh/mender.hpp
+class mender;               // replica/runtime/mender.hpp
 
 // Everything outside the core that a running replica uses. The references are borrowed for the driver's
 // lifetime.

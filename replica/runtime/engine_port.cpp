@@ -1,6 +1,5 @@
 #include "replica/runtime/engine_port.hpp"
 
-#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -39,8 +38,6 @@ result<void> locked_state::write_reserved(std::string_view key, std::string_view
 }
 
 // ---- the area and its environment
-
-engine_port& engine_port::of(replica& area) { return area.engine().port(); }
 
 std::shared_ptr<engine_port> engine_port::shared() { return {driver_.shared_from_this(), this}; }
 

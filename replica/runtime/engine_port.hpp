@@ -1,14 +1,14 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/thread_safety.hpp"
-#include "replica/api/bundle.hpp"
-#include "replica/api/options.hpp"
-#include "replica/api/status.hpp"
-#include "replica/runtime/log.hpp"
-#include "replica/runtime/mark_store.hpp"
-#include "replica/runtime/snapshot_store.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/storage/log.hpp"
+#include "replica/storage/mark_store.hpp"
+#include "replica/storage/snapshot_store.hpp"
+#include "replica/types/bundle.hpp"
+#include "replica/types/options.hpp"
+#include "replica/types/status.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "replica/runtime/loop_first_mutex.hpp"
 
-#include "replica/runtime/processor_pause.hpp"
+#include "replica/state/processor_pause.hpp"
 
 namespace weft {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/primary/elector.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/elector.hpp"
 
 #include <utility>
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/api/subscription.hpp"
-#include "replica/event.hpp"
-#include "replica/primary/vote_store.hpp"
+#include "replica/step/event.hpp"
+#include "replica/storage/vote_store.hpp"
+#include "replica/types/subscription.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,8 +1,8 @@
 #pragma once
-#include "replica/effect.hpp"
 #include "replica/runtime/audit_writer.hpp"
 #include "replica/runtime/driver_parts.hpp"
 #include "replica/runtime/write_order.hpp"
+#include "replica/step/effect.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,9 +1,9 @@
 #pragma once
 #include "base/env.hpp"
-#include "replica/effect.hpp"
-#include "replica/event.hpp"
-#include "replica/runtime/identity_store.hpp"
-#include "replica/runtime/log.hpp"
+#include "replica/step/effect.hpp"
+#include "replica/step/event.hpp"
+#include "replica/storage/identity_store.hpp"
+#include "replica/storage/log.hpp"
 
 #include <atomic>
 #include <functional>

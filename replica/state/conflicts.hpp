@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/history/rights.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/state/rights.hpp"
 #include "resolve/audit_trail.hpp"
 #include "resolve/rules.hpp"
 

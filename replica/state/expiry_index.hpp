@@ -1,6 +1,6 @@
 #pragma once
 #include "clock/version_vector.hpp"
-#include "replica/state/state_digest.hpp"
+#include "replica/types/state_digest.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,10 +1,10 @@
 #pragma once
-#include "replica/read_gate.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/expiry_index.hpp"
 #include "replica/state/field_index.hpp"
+#include "replica/state/read_gate.hpp"
 #include "replica/state/score_orders.hpp"
-#include "replica/state/state_digest.hpp"
+#include "replica/types/state_digest.hpp"
 
 #include <array>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/state/change.hpp"
-#include "replica/state/state_digest.hpp"
+#include "replica/types/state_digest.hpp"
 
 #include <cstddef>
 #include <optional>

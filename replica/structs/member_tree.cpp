@@ -1,7 +1,7 @@
 #include "replica/structs/member_tree.hpp"
 
-#include "replica/api/object_content.hpp"
 #include "replica/api/sequence_handles.hpp"
+#include "replica/state/object_content.hpp"
 #include "replica/structs/merging.hpp"
 
 #include <algorithm>

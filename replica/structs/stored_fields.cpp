@@ -1,8 +1,8 @@
 #include "replica/structs/stored_fields.hpp"
 
 #include "crdt/sequence/object_name.hpp"
-#include "replica/api/object_content.hpp"
 #include "replica/state/field_value.hpp"
+#include "replica/state/object_content.hpp"
 
 #include <set>
 

@@ -3,10 +3,10 @@
 #include "tests/memory_order/modelled_std.hpp"
 // Behind the model:
 #include "base/counted_pointer.hpp"
-#include "base/idle_thread.cpp" // NOLINT(bugprone-suspicious-include)
-#include "base/short_bytes.cpp" // NOLINT(bugprone-suspicious-include)
-#include "replica/read_gate.hpp"
+#include "base/idle_thread.cpp"                 // NOLINT(bugprone-suspicious-include)
+#include "base/short_bytes.cpp"                 // NOLINT(bugprone-suspicious-include)
 #include "replica/runtime/loop_first_mutex.cpp" // NOLINT(bugprone-suspicious-include)
+#include "replica/state/read_gate.hpp"
 
 #include <iostream>
 

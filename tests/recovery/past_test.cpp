@@ -1,6 +1,6 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/past.hpp"
-#include "replica/afresh/fork_notes.hpp"
+#include "replica/state/fork_notes.hpp"
 #include "tests/recovery/log_world.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-#include "replica/clocks.hpp"
+#include "replica/step/clocks.hpp"
 
 #include <boost/test/unit_test.hpp>
 

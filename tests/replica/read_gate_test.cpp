@@ -1,4 +1,4 @@
-#include "replica/read_gate.hpp"
+#include "replica/state/read_gate.hpp"
 #include "tests/replica/place.hpp"
 
 #include <atomic>

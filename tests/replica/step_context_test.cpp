@@ -1,5 +1,5 @@
 #include "base/limits.hpp"
-#include "replica/step_context.hpp"
+#include "replica/step/step_context.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,6 +1,6 @@
 #include "base/limits.hpp"
-#include "replica/history/rights.hpp"
-#include "replica/subscribers.hpp"
+#include "replica/state/rights.hpp"
+#include "replica/step/subscribers.hpp"
 #include "tests/replica/engine.hpp"
 
 #include <boost/test/unit_test.hpp>

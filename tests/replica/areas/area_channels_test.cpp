@@ -1,7 +1,7 @@
 #include "base/limits.hpp"
-#include "replica/api/area_status.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
+#include "replica/types/area_status.hpp"
 #include "simulator/time.hpp"
 
 #include <boost/test/unit_test.hpp>

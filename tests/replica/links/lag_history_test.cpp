@@ -1,5 +1,5 @@
-#include "replica/cluster/catalogue.hpp"
 #include "replica/links/lag_history.hpp"
+#include "replica/state/catalogue.hpp"
 
 #include <boost/test/unit_test.hpp>
 

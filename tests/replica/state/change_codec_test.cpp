@@ -1,6 +1,6 @@
 #include "base/limits.hpp"
-#include "replica/formats.hpp"
 #include "replica/state/change_codec.hpp"
+#include "replica/step/formats.hpp"
 #include "tests/replica/operations.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -126,7 +126,7 @@ BUGS = [
      "        if (from_us) rights += static_cast<__int128>(r.gained) - r.spent;",
      "        if (from_us) rights += static_cast<__int128>(r.gained) -\n"
      "                               (PLANTED && r.replica != ids.back() ? 0 : r.spent);"),
-    ("old_rights_are_lost", "replica/history/rights.cpp",
+    ("old_rights_are_lost", "replica/state/rights.cpp",
      "    spendable_.assign(claimed, earlier_.ids.end());",
      "    spendable_.assign(PLANTED ? earlier_.ids.end() : claimed, earlier_.ids.end());"),
     ("rights_are_not_checked", "crdt/bounded_counter.cpp",
@@ -134,7 +134,7 @@ BUGS = [
      "    std::uint64_t amount = magnitude(by);\n    if (PLANTED) return {};\n    if (!spec.spends(by)) {"),
     ("rollback_leaves_the_digest", "replica/state/keyspace.cpp",
      "    weight_.add(weighed());", "    if (!PLANTED) weight_.add(weighed());"),
-    ("subscribers_hear_it_twice", "replica/subscribers.cpp",
+    ("subscribers_hear_it_twice", "replica/step/subscribers.cpp",
      "        step.ask(std::move(one));\n        wanted = true;",
      "        if (PLANTED && !what.local) step.ask(notify{who, what});\n"
      "        step.ask(std::move(one));\n        wanted = true;"),
@@ -180,11 +180,11 @@ BUGS = [
      "    if (!PLANTED && loaded_.covers({header->origin, header->end - 1})) {"),
 
     # Digests, and what a directory may have been through.
-    ("digest_ignores_stamps", "replica/state/state_digest.cpp",
+    ("digest_ignores_stamps", "replica/types/state_digest.cpp",
      "    l.second = stamp.raw;", "    l.second = PLANTED ? 0 : stamp.raw;"),
-    ("digest_ignores_spent_rights", "replica/state/state_digest.cpp",
+    ("digest_ignores_spent_rights", "replica/types/state_digest.cpp",
      "            l.second = row.spent;", "            l.second = PLANTED ? 0 : row.spent;"),
-    ("digest_ignores_keys", "replica/state/state_digest.cpp",
+    ("digest_ignores_keys", "replica/types/state_digest.cpp",
      "XXH3_64bits(name.data(), name.size()),", "PLANTED ? 0 : XXH3_64bits(name.data(), name.size()),"),
     ("check_goes_beyond_the_point", "replica/links/state_check.cpp",
      "    if (last > wanted) return {};", "    if (!PLANTED && last > wanted) return {};"),
@@ -224,11 +224,11 @@ PLAN_BUGS = [
      "other.their_durable.at(whose)", "(PLANTED ? other.their_applied : other.their_durable).at(whose)"),
 
     # Plans.
-    ("plans_differ_between_members", "replica/cluster/membership.cpp",
+    ("plans_differ_between_members", "replica/links/membership.cpp",
      "out.push_back(one.what);\n    return out;",
      "{\n        out.push_back(one.what);\n"
      "        if (PLANTED && one.what.name == options_.name) out.back().cost += 5;\n    }\n    return out;"),
-    ("plan_of_others_is_not_followed", "replica/cluster/membership.cpp",
+    ("plan_of_others_is_not_followed", "replica/links/membership.cpp",
      "    stale_.fill(true);",
      "    stale_ = {true, is_stale(stale::plan) || !PLANTED, true, true};"),
     ("needless_links_stay", "replica/cluster/neighbours.cpp",
@@ -239,14 +239,14 @@ PLAN_BUGS = [
      "        if (PLANTED || !on_probation(p) || step_.now < p.plan.trusted_at) continue;"),
 
     # Members.
-    ("two_halves_remove_each_other", "replica/cluster/catalogue.cpp",
+    ("two_halves_remove_each_other", "replica/state/catalogue.cpp",
      "        return author == removed_at.end() ||", "        return PLANTED || author == removed_at.end() ||"),
-    ("void_removal_is_not_pardoned", "replica/cluster/removals.cpp",
+    ("void_removal_is_not_pardoned", "replica/links/removals.cpp",
      "    pardoned_.insert(who.id);", "    if (!PLANTED) pardoned_.insert(who.id);"),
     ("who_begins_anew_is_not_listed", "replica/cluster/member_registration.cpp",
      "if (membership_.listed().is_gone(options_.name))",
      "if (!PLANTED && membership_.listed().is_gone(options_.name))"),
-    ("who_begins_anew_is_taken_for_the_old_one", "replica/cluster/membership.cpp",
+    ("who_begins_anew_is_taken_for_the_old_one", "replica/links/membership.cpp",
      "        return !anew &&", "        return (PLANTED || !anew) &&"),
     ("two_lists_of_one_history_stay_apart", "replica/links/hello_verdict.cpp",
      "    return !one_history && !hello.named && !here.named_the_peer;",
@@ -444,10 +444,10 @@ VALUE_BUGS = [
      "    if (op.moment < 0) moments.carry(", "    if (!PLANTED && op.moment < 0) moments.carry("),
     ("write_keeps_what_had_expired", "replica/history/local_expiry.cpp",
      "never_ms); !written) return written;", "never_ms); !written || PLANTED) return written;"),
-    ("wrong_clock_deletes", "replica/history/expiry.cpp",
+    ("wrong_clock_deletes", "replica/links/expiry.cpp",
      "        if (name == options_.name) continue;\n        holder_report",
      "        if (PLANTED || name == options_.name) continue;\n        holder_report"),
-    ("wrong_clock_deletes", "replica/history/expiry.cpp", "    bool is_trusted =", "    bool is_trusted = PLANTED ||"),
+    ("wrong_clock_deletes", "replica/links/expiry.cpp", "    bool is_trusted =", "    bool is_trusted = PLANTED ||"),
     ("removed_key_keeps_its_moment", "replica/history/local_changes.cpp",
      "    return removes_key ? drop", "    return removes_key && !PLANTED ? drop"),
 ]
@@ -478,7 +478,7 @@ FEATURE_BUGS = [
      "    into = {std::move(run), std::move(*decoded), 0};",
      "    if (PLANTED) origin_of(origin).last = hash_of(run.view);\n"
      "    into = {std::move(run), std::move(*decoded), 0};"),
-    ("removal_waits_for_no_holder", "replica/history/expiry.cpp",
+    ("removal_waits_for_no_holder", "replica/links/expiry.cpp",
      "        holder_report its = report_of(state, name);",
      "        if (PLANTED) continue;\n        holder_report its = report_of(state, name);"),
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
@@ -486,7 +486,7 @@ FEATURE_BUGS = [
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
      "    if (writes_moments_ && moment_ms != never_ms) op.moment",
      "    if (!PLANTED && writes_moments_ && moment_ms != never_ms) op.moment"),
-    ("fork_loses_its_changes", "replica/afresh/mender.cpp",
+    ("fork_loses_its_changes", "replica/runtime/mender.cpp",
      "done = c.links.rejoin_replay.write_own(all, wall_ms);",
      "done = PLANTED ? rejoin_replay::outcome{} : c.links.rejoin_replay.write_own(all, wall_ms);"),
     ("backup_has_each_area_at_its_turn", "recovery/archive/area_backup_run.cpp",

@@ -1,0 +1,62 @@
+// The calls of `replica` about forks.
+#include "replica/api/replica.hpp"
+#include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
+#include "replica/runtime/waited_for.hpp"
+
+namespace weft {
+namespace {
+
+template <class Outcome, class Start>
+result<Outcome> waited_for_mender(driver& engine, Start start) {
+    if (auto possible = engine.may_wait(); !possible) return fail(possible.error());
+    return waited_for<result<Outcome>>(start);
+}
+
+} // namespace
+
+result<reset_summary> replica::reset(const reset_options& asked) {
+    return waited_for_mender<reset_summary>(*driver_,
+                                            [&](auto answer) { reset(asked, std::move(answer)); });
+}
+
+void replica::reset(reset_options asked, std::function<void(result<reset_summary>)> done) {
+    once_linked(
+        [asked = std::move(asked), done = driver_->outward(std::move(done))](replica& linked) {
+            driver& engine = linked.engine();
+            if (engine.closed()) return done(fail(engine.why_closed()));
+            engine.run().post([weak = engine.weak_from_this(), asked, done] {
+                auto self = weak.lock();
+                if (!self || self->closed())
+                    return done(fail(errc::closed, "the replica is closed"));
+                self->mending()->reset(asked, done);
+            });
+        });
+}
+
+result<std::vector<void_change>> replica::void_changes() {
+    return waited_for_mender<std::vector<void_change>>(
+        *driver_, [&](auto answer) { void_changes(std::move(answer)); });
+}
+
+void replica::void_changes(std::function<void(result<std::vector<void_change>>)> done) {
+    driver_->post_while_open(std::move(done), [](const auto& engine, const auto& answer) {
+        answer(engine->mending()->listed());
+    });
+}
+
+result<std::uint64_t> replica::settle_void(void_action what, const std::vector<dot>& which) {
+    return waited_for_mender<std::uint64_t>(
+        *driver_, [&](auto answer) { settle_void(what, which, std::move(answer)); });
+}
+
+void replica::settle_void(void_action what, std::vector<dot> which,
+                          std::function<void(result<std::uint64_t>)> done) {
+    driver_->post_while_open(
+        std::move(done), [what, which = std::move(which)](const auto& engine, const auto& answer) {
+            mender& mends = *engine->mending();
+            answer(what == void_action::retry ? mends.retry(which) : mends.drop(which));
+        });
+}
+
+} // namespace weft

@@ -1,0 +1,241 @@
+#include "replica/links/rights_claims.hpp"
+
+#include "base/plain_text.hpp"
+
+namespace weft {
+
+rights_claims::rights_claims(const replica_options& options, step_context& step, own_ids& ids,
+                             const durability& durability, history& history,
+                             const initial_sync& initial_sync, local_changes& changes,
+                             membership& membership, const peers& peers, const sessions& sessions,
+                             session_teardown& session_teardown)
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
+      sessions_(sessions), teardown_(session_teardown) {}
+
+void rights_claims::claim(std::vector<std::string> gone, instant deadline,
+                          std::function<void(result<void>)> callback) {
+    step_.again();
+    if (claim_) {
+        step_.ask(
+            answer{std::move(callback), fail(errc::over_limit, "another claim is under way")});
+        return;
+    }
+    claim_ = rights_claim{};
+    claim_->gone = std::move(gone);
+    claim_->deadline = deadline;
+    claim_->callback = std::move(callback);
+}
+
+std::vector<replica_id> rights_claims::claimed_ids() const {
+    if (!claim_) return {};
+    return {claim_->ids.begin(), claim_->ids.end()};
+}
+
+void rights_claims::cancel(const error& why) {
+    if (!claim_) return;
+    step_.ask(answer{std::move(claim_->callback), fail(why)});
+    claim_.reset();
+}
+
+void rights_claims::tick() {
+    if (!claim_) return;
+    bool late = step_.now >= claim_->deadline;
+    result<void> outcome;
+    if (!claim_->announced) {
+        // A replica that started empty learns from the state of its peers which ids and counters there are.
+        if (initial_sync_.awaits() && !late) return;
+        outcome =
+            initial_sync_.awaits()
+                ? fail(errc::timed_out, "nothing was claimed: this replica started empty and still "
+                                        "awaits the state of its peers. Link it with one of them")
+                : announce_claim();
+    }
+    std::string waits = outcome ? claim_waits_for() : std::string();
+    if (!waits.empty() && !late) return;
+    if (!waits.empty()) {
+        outcome =
+            fail(errc::timed_out, "nothing was claimed: it waits for " + waits +
+                                      ". Start and link them, or name those that are gone for "
+                                      "good: 'weft claim --gone NAME'");
+    } else if (outcome) {
+        outcome = check_spent();
+        // An id that never wrote may have been another member's, which spent its rights and forgot
+        // that with its disk.
+        if (!outcome && outcome.error().code == errc::bound_exceeded && drop_ids_that_never_wrote())
+            outcome = check_spent();
+    }
+    if (outcome) {
+        ids_.claim(history_.objects(), claimed_ids());
+        step_.report(severity::info, "rights.claimed",
+                     "the rights on bounded counters of " + std::to_string(claim_->ids.size()) +
+                         " earlier replica ids can be spent here");
+    }
+    step_.ask(answer{std::move(claim_->callback), std::move(outcome)});
+    claim_.reset();
+    membership_.mark(stale::plan);
+}
+
+result<void> rights_claims::check_gone(std::span<const std::string> gone) const {
+    for (const std::string& name : gone) {
+        bool linked = std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& e) {
+            return e.second.open && e.second.name == name;
+        });
+        if (linked || name == options_.name)
+            return fail(errc::invalid_argument, "member '" + name + "' is not gone: it is here");
+        bool known = peers_.find(name).has_value() ||
+                     std::any_of(history_.origins().begin(), history_.origins().end(),
+                                 [&](const auto& e) { return e.second.who.member == name; });
+        if (!known) return fail(errc::not_found, "there was never a member '" + name + "'");
+    }
+    return {};
+}
+
+// Finds out which ids the claim is for, and has all links tell of it.
+result<void> rights_claims::announce_claim() {
+    if (auto good = check_gone(claim_->gone); !good) return good;
+    claim_->ids.insert(ids_.rights().earlier().ids.begin(), ids_.rights().earlier().ids.end());
+    for (const auto& [id, known] : history_.origins()) {
+        const std::string& member = known.who.member;
+        bool ours = member == options_.name || claim_->is_gone(member);
+        if (ours && id != ids_.id()) claim_->ids.insert(id);
+    }
+    // Also claim ids that were sent rights and never wrote. If their directory is lost, nobody may remember
+    // whose ids they were.
+    for_each_bounded(history_.objects(),
+                     [this](std::string_view, const bounded_store::instance& one) {
+                         for (const auto& [id, rights] : one.balances()) {
+                             if (id != ids_.id() && !history_.origins().contains(id))
+                                 claim_->ids.insert(id);
+                         }
+                     });
+    claim_->announced = true;
+    membership_.mark(stale::plan); // everybody is to be linked
+    teardown_.drop_all({errc::closed, "this replica claims rights"});
+    return {};
+}
+
+// Which linked member spends the rights of an id, or may claim them; empty if none.
+std::string_view rights_claims::holder_of(replica_id which) const {
+    auto known = history_.origins().find(which);
+    std::string_view by_name;
+    for (const auto& [id, s] : sessions_) {
+        if (!s.open) continue;
+        for (const auto* held : {&s.greeting.rights, &s.greeting.claims}) {
+            if (std::binary_search(held->begin(), held->end(), which)) return s.name;
+        }
+        if (which == s.their_id) return s.name;
+        if (known != history_.origins().end() && known->second.who.member == s.name)
+            by_name = s.name;
+    }
+    return by_name;
+}
+
+// What the claim waits for: first members that did not answer, then changes that are missing here. Empty if
+// nothing. Once all members answered, the ids whose rights others hold are taken out of the claim.
+std::string rights_claims::claim_waits_for() {
+    std::set<std::string_view> silent;
+    for (const auto& [id, known] : history_.origins()) silent.insert(known.who.member);
+    for (const peer_entry& p : peers_) {
+        if (p.configured && !claim_->is_gone(p.url)) silent.insert(p.shown_name());
+    }
+    // An id that was only sent rights, and never wrote, may be that of somebody whom this replica has met.
+    for (const peer_entry& p : peers_) {
+        if (claim_->ids.contains(p.id) && !claim_->is_gone(p.url)) silent.insert(p.name);
+    }
+    for (const removal& gone : membership_.listed().removals) {
+        if (membership_.listed().is_gone(gone.member)) silent.erase(gone.member);
+    }
+    silent.erase("");
+    silent.erase(options_.name);
+    for (const std::string& name : claim_->gone) silent.erase(name);
+    for (const auto& [id, s] : sessions_) {
+        if (s.open && s.sending.wanted) silent.erase(s.name);
+    }
+    std::string names;
+    for (std::string_view name : silent) add_quoted(names, name);
+    if (!names.empty()) return "members that are not linked to this one: " + names;
+    std::erase_if(claim_->ids, [this](replica_id id) {
+        return !ids_.rights().spends(id) && !holder_of(id).empty();
+    });
+    for (const auto& [id, s] : sessions_) {
+        for (replica_id old : claim_->ids) {
+            if (s.open && s.their_applied.at(old) > history_.applied().at(old))
+                return "changes of replica id " + to_string(old) + " that '" + s.name + "' has";
+        }
+    }
+    return {};
+}
+
+// Refuses the claim if it is not known what was spent. A sign of that is a member that spent more than it
+// held: it once claimed rights that look free now, and forgot its claim with its disk.
+result<void> rights_claims::check_spent() const {
+    for (replica_id id : claim_->ids) {
+        auto forked = [id](const auto& e) { return e.second.fork.origins.contains(id); };
+        if (id != ids_.forked() && std::none_of(sessions_.begin(), sessions_.end(), forked))
+            continue;
+        return fail(errc::dot_reused, "replica id " + to_string(id) +
+                                          " has two histories, so what was spent is not known: see "
+                                          "the events session.blocked and identity.forked");
+    }
+    result<void> out;
+    for_each_bounded(
+        history_.objects(), [&](std::string_view key, const bounded_store::instance& one) {
+            std::map<std::string_view, std::int64_t> left;
+            for (const auto& [id, rights] : one.balances()) {
+                if (id != ids_.id() && !claim_->ids.contains(id)) left[holder_of(id)] += rights;
+            }
+            std::int64_t held_by_nobody = std::exchange(left[{}], 0);
+            for (const auto& [member, rights] : left) {
+                if (rights >= 0 || !out) continue;
+                held_by_nobody += rights; // some of those were this member's once
+                if (held_by_nobody >= 0) continue;
+                out = fail(errc::bound_exceeded,
+                           "member '" + std::string(member) + "' spent " + std::to_string(-rights) +
+                               " rights on '" + std::string(key) +
+                               "' of ids that are claimed here; claim them there");
+            }
+        });
+    return out;
+}
+
+// Leaves out the ids that never wrote, but for those that this replica had. False if there were none.
+bool rights_claims::drop_ids_that_never_wrote() {
+    const std::vector<replica_id>& own = ids_.rights().earlier().ids;
+    return std::erase_if(claim_->ids, [&](replica_id id) {
+               return !history_.origins().contains(id) &&
+                      std::find(own.begin(), own.end(), id) == own.end();
+           }) > 0;
+}
+
+// A claim waits for all members, and members become known only through their changes. So a member that was
+// sent rights and never wrote writes a change that adds 0. Otherwise its rights would look like those of a
+// lost id.
+void rights_claims::answer_sent_rights() {
+    if (durability_.disk_full() || !history_.take_rights_came() || options_.read_only) return;
+    bool known =
+        std::any_of(history_.origins().begin(), history_.origins().end(),
+                    [this](const auto& e) { return e.second.who.member == options_.name; });
+    if (known) return;
+    std::string key;
+    bounded_spec spec;
+    for_each_bounded(history_.objects(),
+                     [&](std::string_view name, const bounded_store::instance& one) {
+                         if (!key.empty() || one.rights_of(ids_.rights().spendable()) == 0) return;
+                         key = name;
+                         spec = one.spec;
+                     });
+    if (key.empty()) return;
+    (void)changes_.make(step_.wall_ms, [&] {
+        std::string_view name = key;
+        operation op;
+        op.path = {&name, 1};
+        op.type = {type_kind::bounded_counter};
+        op.what = action::increment;
+        op.extra = std::make_unique<operation_extra>();
+        op.extra->spec = spec;
+        return changes_.apply(std::move(op));
+    });
+}
+
+} // namespace weft

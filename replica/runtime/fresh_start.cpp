@@ -1,0 +1,390 @@
+#include "replica/runtime/fresh_start.hpp"
+
+#include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
+#include "replica/state/fork_notes.hpp"
+#include "replica/state/stamp_check.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t sorted_at_once_bytes = 1U << 20U;
+constexpr std::int64_t giver_silence_ms = 120'000;
+// The new log begins so far behind the old one's end, which moves on while the giver's state is written.
+constexpr std::uint64_t fresh_log_gap = 1'000'000;
+
+// The keys under which two states differ, in order.
+std::vector<std::string> keys_that_differ(const keyspace& one, const keyspace& other) {
+    std::set<std::string> out;
+    for (auto [from, in] : {std::pair(&one, &other), std::pair(&other, &one)}) {
+        for (const auto& child : from->root().children()) {
+            std::string_view key = child.key.name();
+            const object* there = in->find_record({&key, 1}, child.key.type());
+            if (there == nullptr ? child.value.live()
+                                 : !(there->unhidden() == child.value.unhidden()))
+                out.emplace(key);
+        }
+    }
+    return {out.begin(), out.end()};
+}
+
+bool is_of_member(const core& c, replica_id origin) {
+    const std::vector<replica_id>& past = c.data.ids.past();
+    return c.data.history.member_of(origin) == c.name() ||
+           std::ranges::find(past, origin) != past.end();
+}
+
+bool shows_fork(core& c, const state_image& given) {
+    c.data.history.seal();
+    (void)c.state(); // applies what is pending
+    state_image mine = c.data.history.image();
+    stamp_check check(mine, given);
+    check.step(SIZE_MAX);
+    return check.forked().has_value();
+}
+
+} // namespace
+
+fresh_start::fresh_start(driver& engine, afresh_store& store, order what, passing pass)
+    : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)) {}
+
+std::optional<result<reset_summary>> fresh_start::go_on() {
+    waits_ = false;
+    if (phase_ != phase::over) {
+        if (auto done = step(); !done) failed_ = done.error();
+        if (failed_) phase_ = phase::over;
+    }
+    if (fatal_) {
+        engine_.fatal(*fatal_);
+        return fail(*fatal_);
+    }
+    if (phase_ != phase::over) return std::nullopt;
+    waits_ = engine_.with_core([this](core& c) {
+        if (!c.data.transfer.end_replacing()) return true;
+        if (hold_) c.data.snapshots.release(*hold_);
+        if (given_) c.basics.step.ask(release_state{std::move(given_->objects)});
+        c.data.durability.hold_syncs(false);
+        c.links.forks.set_mends(false);
+        c.basics.step.again();
+        return false;
+    });
+    if (waits_) return std::nullopt;
+    if (!replaced_) store_.give_up();
+    if (failed_) return fail(*failed_);
+    return summary_;
+}
+
+result<void> fresh_start::step() {
+    bool needs_link = phase_ <= phase::fetching && !given_;
+    if (needs_link && engine_.with_core([this](core& c) {
+            return c.links.sessions.find(order_.link) == nullptr;
+        }))
+        return fail(errc::link_lost, "the link with '" + order_.asked.from + "' ended");
+    switch (phase_) {
+        case phase::noting: return note();
+        case phase::asking: return engine_.with_core([this](core& c) { return ask(c); });
+        case phase::sorting: return sort();
+        case phase::fetching: return engine_.with_core([this](core& c) { return fetch(c); });
+        case phase::writing:
+            waits_ = !written_;
+            if (written_ && !*written_) return fail(written_->error());
+            if (written_) phase_ = phase::committing;
+            return {};
+        case phase::committing: return commit();
+        case phase::over: break;
+    }
+    return {};
+}
+
+// Reads a slice. True at the log's end.
+result<bool> fresh_start::read_log(const std::function<result<void>(const shared_bytes&)>& take) {
+    auto runs = engine_.log().read(next_, sorted_at_once_bytes);
+    if (!runs) return fail(runs.error());
+    for (const shared_bytes& run : *runs) {
+        if (auto taken = take(run); !taken) return fail(taken.error());
+        next_ = next(next_);
+    }
+    return next_ >= engine_.log().end();
+}
+
+// ---- the fork points
+
+result<void> fresh_start::note() {
+    if (!hold_) {
+        // Everything is in the log, and no other state is being joined.
+        engine_.happened(woken{});
+        return engine_.with_core([this](core& c) -> result<void> {
+            c.links.forks.set_mends(!order_.asked.dry_run);
+            const auto& incoming = c.data.transfer.incoming();
+            waits_ = incoming && incoming->at != transfer_phase::receiving;
+            if (waits_) return {};
+            if (incoming && !order_.asked.dry_run) c.data.transfer.discard();
+            next_ = std::max(c.data.snapshots.kept().log_first(), engine_.log().first());
+            auto held = c.data.snapshots.hold(next_, "starting afresh");
+            if (!held) return fail(held.error());
+            hold_ = *held;
+            return {};
+        });
+    }
+    auto at_end = read_log([this](const shared_bytes& run) -> result<void> {
+        auto header = read_run_header(run.view);
+        if (!header) return fail(header.error());
+        search_.note(*header, hash_of(run.view));
+        return {};
+    });
+    if (!at_end) return fail(at_end.error());
+    if (!*at_end) return {};
+    engine_.with_core(
+        [this](core& c) { search_.end_notes(c.data.history.heads(), c.data.history.floor()); });
+    phase_ = phase::asking;
+    return {};
+}
+
+void fresh_start::hear(const fork_message& answer) {
+    bool is_unnumbered = answer.number == 0; // by an earlier release
+    if (question_ != 0 && (is_unnumbered || answer.number == question_)) answer_ = answer;
+}
+
+result<void> fresh_start::ask(core& c) {
+    if (asked_at_ && !answer_) {
+        waits_ = engine_.now().ms_since(*asked_at_) < giver_silence_ms;
+        if (waits_) return {};
+        return fail(errc::timed_out, "'" + order_.asked.from + "' does not compare its log");
+    }
+    if (answer_) {
+        if (auto taken = search_.take(*std::exchange(answer_, {})); !taken) return taken;
+    }
+    std::vector<origin_state> points = search_.question();
+    if (points.empty()) {
+        for (replica_id origin : c.links.sessions.at(order_.link).fork.origins)
+            search_.is_forked(origin);
+        begin_sorting(c, search_.giver_has());
+        return {};
+    }
+    asked_at_ = engine_.now();
+    session& s = c.links.sessions.at(order_.link);
+    question_ = ++s.fork.questions;
+    c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
+                                          .points = std::move(points),
+                                          .number = question_});
+    return {};
+}
+
+// ---- what is set aside
+
+void fresh_start::begin_sorting(core& c, version_vector giver_has) {
+    // What the giver confirmed to this process is in its history.
+    const version_vector& confirmed = c.data.durability.of_members().seen_by(order_.asked.from);
+    fork_points forks = search_.judge([&](replica_id origin) -> std::optional<std::uint64_t> {
+        if (!is_of_member(c, origin)) return std::nullopt;
+        auto from = c.data.ids.doubted_from(origin);
+        return from ? std::max(*from, confirmed.at(origin) + 1) : 0;
+    });
+    lacks_proof_ =
+        order_.by_itself && !forks.empty() &&
+        std::ranges::all_of(forks, [](const auto& e) { return e.second.proved == UINT64_MAX; });
+    if (lacks_proof_ && given_) {
+        if (!shows_fork(c, *given_)) forks.clear();
+        lacks_proof_ = false;
+    }
+    sorter_.emplace(std::move(forks), std::move(giver_has), c.data.history.floor());
+    next_ = std::max(c.data.snapshots.kept().log_first(), engine_.log().first());
+    asked_at_.reset();
+    phase_ = phase::sorting;
+}
+
+result<void> fresh_start::sort() {
+    auto at_end = read_log([this](const shared_bytes& run) { return sorter_->take(run); });
+    if (!at_end) return fail(at_end.error());
+    if (!*at_end) return {};
+    if (auto may = engine_.with_core([this](core& c) { return decide(c); }); !may) return may;
+    if (phase_ == phase::over) return {};
+    if (!given_) {
+        phase_ = phase::fetching;
+        return {};
+    }
+    given_->header.cluster = engine_.options().cluster;
+    given_->header.at = log_index{static_cast<std::uint64_t>(engine_.log().end()) + fresh_log_gap};
+    store_.write_later(*given_, [weak = weak_from_this()](result<snapshot_info> outcome) {
+        if (auto self = weak.lock()) self->written_ = std::move(outcome);
+    });
+    phase_ = phase::writing;
+    return {};
+}
+
+// Makes the summary, and says whether the attempt may go on.
+result<void> fresh_start::decide(core& c) {
+    set_aside& all = sorter_->sorted();
+    summary_ = {};
+    std::string left;
+    for (void_branch& one : all.branches) {
+        one.member = c.data.history.name_of(one.origin);
+        one.own = is_of_member(c, one.origin);
+        summary_.void_ids.push_back({one.origin, one.member, one.first - 1});
+        bool is_proved = one.proved != UINT64_MAX;
+        if (!one.own ||
+            (is_proved && c.data.ids.may_have_left({one.origin, one.proved}, order_.asked.from)))
+            left = one.member;
+    }
+    for (const shared_bytes& run : all.valid) summary_.kept += read_run_header(run.view)->changes;
+    for_each_void_change(all, [this](const old_change& old) {
+        bool goes = old.branch.own && old.change.first >= old.branch.proved;
+        ++(goes ? summary_.written_again : summary_.listed);
+    });
+    summary_.lost_operations = sorter_->lost(c.data.history.floor());
+    if (order_.asked.dry_run) {
+        phase_ = phase::over;
+        return {};
+    }
+    if (lacks_proof_) return {};
+    if (order_.by_itself && !left.empty()) {
+        return fail(errc::dot_reused, "changes of '" + left +
+                                          "' that conflict with its history may have reached "
+                                          "other members");
+    }
+    if (order_.by_itself && !sorter_->has_forks()) {
+        phase_ = phase::over;
+        return {};
+    }
+    if (order_.by_itself) {
+        for (const void_branch& one : all.branches) {
+            if (one.proved != UINT64_MAX) c.data.ids.note_fork(c.state(), one.origin);
+        }
+    }
+    if (summary_.lost_operations == 0 || order_.asked.accept_loss) return {};
+    return fail(errc::outdated, "at least " + std::to_string(summary_.lost_operations) +
+                                    " operations that '" + order_.asked.from +
+                                    "' lacks are here only as state, and would be lost; save what "
+                                    "matters with 'weft export', then reset with --accept-loss");
+}
+
+// ---- the giver's state
+
+result<void> fresh_start::fetch(core& c) {
+    session& s = c.links.sessions.at(order_.link);
+    const auto& incoming = c.data.transfer.incoming();
+    instant now = engine_.now();
+    waits_ = true;
+    if (!asked_at_) {
+        asked_at_ = now;
+        c.links.sessions.send(s, fork_message{order_.by_itself ? fork_message::step::wants_state
+                                                               : fork_message::step::takes_state});
+        c.data.transfer.fetch_instead(s.id, s.their_id, s.name);
+        return {};
+    }
+    if (!incoming) return fail(errc::outdated, "the state of '" + s.name + "' could not be read");
+    if (!incoming->from) return fail(errc::outdated, "'" + s.name + "' cannot send its state now");
+    if (incoming->at == transfer_phase::writing) {
+        given_ = incoming->joined.image;
+        given_->header.newest = incoming->joined.newest;
+        search_.scan(given_->objects);
+        begin_sorting(c, given_->header.vector());
+    } else if (incoming->at == transfer_phase::receiving &&
+               now.ms_since(incoming->moved) >= limits::transfer_stall_ms) {
+        if (incoming->staged == 0 && now.ms_since(*asked_at_) >= giver_silence_ms)
+            return fail(errc::timed_out, "the state of '" + s.name + "' did not arrive");
+        c.data.transfer.fetch_instead(s.id, s.their_id, s.name);
+    }
+    return {};
+}
+
+// ---- the commit
+
+result<void> fresh_start::commit() {
+    auto at_end = read_log([this](const shared_bytes& run) { return sorter_->take(run); });
+    if (!at_end) return fail(at_end.error());
+    if (!*at_end) return {};
+    if (engine_.with_core([](core& c) { return c.data.durability.disk_full(); }))
+        return fail(errc::disk_full, "no space to start afresh; free some");
+    engine_.with_core([](core& c) { c.data.durability.hold_syncs(true); });
+    waits_ = !store_.may_commit() || !engine_.has_written_all();
+    if (waits_) return {};
+    area_set& areas = *engine_.ties().all;
+    bool has_parts = engine_.is_common() && areas.in_use();
+    if (has_parts) {
+        version_vector applied = engine_.with_core([](core& c) { return c.applied(); });
+        if (auto ended = areas.joints().end_dependencies(applied); !ended) return ended;
+    }
+    auto done = engine_.with_core([&](core& c) -> result<void> {
+        waits_ = has_parts && (areas.joints().has_new() || areas.joints().depends());
+        return waits_ ? result<void>() : commit(c);
+    });
+    if (replaced_) engine_.marks().drop_before(given_->header.at);
+    return done;
+}
+
+result<void> fresh_start::commit(core& c) {
+    c.data.history.seal();
+    const log_tail& tail = c.data.history.tail();
+    if (tail.end() >= given_->header.at)
+        return fail(errc::timed_out, "too much was written while the state was stored");
+    for (; next_ < tail.end(); next_ = next(next_)) { // runs that are not in the log yet
+        if (!tail.holds_bytes_of(next_)) return {};   // or have just got there
+        if (auto taken = sorter_->take(tail.at(next_).bytes); !taken) return taken;
+    }
+    if (auto may = decide(c); !may || phase_ == phase::over) return may;
+    set_aside& all = sorter_->sorted();
+    find_first_clocks(all, c.state(), true);
+    for (void_branch& one : all.branches) {
+        std::vector<origin_state> named = void_runs_of(given_->objects, one.origin);
+        if (one.hash == run_hash{} ||
+            std::ranges::find(named, one.hash, &origin_state::last) != named.end())
+            continue;
+        one.verdict = 1 + std::max(verdict_on(c.state(), one.origin),
+                                   verdict_on(given_->objects, one.origin));
+    }
+    if (auto ready = store_.prepare(given_->header.at, encode(all)); !ready) return ready;
+    replica_identity who = next_identity(c);
+    if (auto stored = store_.commit(who); !stored) {
+        fatal_ = stored.error();
+        return stored;
+    }
+    replace(c, who);
+    phase_ = phase::over;
+    return {};
+}
+
+// What was spent on the two sides is not known, so no right is inherited.
+replica_identity fresh_start::next_identity(core& c) {
+    const set_aside& all = sorter_->sorted();
+    replica_identity who = c.identity();
+    std::vector<replica_id> before = c.data.ids.past();
+    before.push_back(who.id);
+    who.earlier.add(who.id, false);
+    who.id = replica_id{c.basics.random.next() | 1U};
+    who.predecessor = who.forked = {};
+    for (replica_id id : before) {
+        const void_branch* branch = all.branch_of(id);
+        bool has_valid = branch == nullptr ? c.applied().at(id) > 0 : branch->first > 1;
+        if (has_valid || all.had.at(id) > 0) who.predecessor = id;
+    }
+    who.base = who.log_first = given_->header.at;
+    who.snapshots = {given_->header.at};
+    who.unsent = {{who.id, 1}};
+    who.newest.clear();
+    return who;
+}
+
+void fresh_start::replace(core& c, const replica_identity& who) {
+    replaced_ = true;
+    c.basics.readers.keep_closed(true); // nobody sees the state without its own writes
+    c.links.session_teardown.drop_all({errc::closed, "this replica starts afresh"});
+    for (peer_entry& p : c.links.peers) {
+        p.has = p.durable = {};
+        p.blocked.reset();
+        p.digest = {};
+    }
+    keyspace before = c.data.history.start_afresh(state_image(*given_), who);
+    c.data.snapshots.start_afresh(**written_);
+    if (c.basics.subscribers.of_changes())
+        c.basics.subscribers.add_state(order_.asked.from, keys_that_differ(before, c.state()));
+    c.basics.step.ask(release_state{std::move(before)});
+    pass_(c, static_cast<std::uint64_t>(given_->header.at), std::move(sorter_->sorted()), summary_);
+    c.data.ids.report_unclaimed(c.state(), "this replica started afresh");
+    c.basics.readers.keep_closed(false);
+}
+
+} // namespace weft

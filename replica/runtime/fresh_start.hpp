@@ -1,0 +1,101 @@
+#pragma once
+#include "base/env.hpp"
+#include "replica/afresh/comparison.hpp"
+#include "replica/history/retention.hpp"
+#include "replica/storage/afresh_store.hpp"
+#include "replica/types/reset.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+namespace weft {
+
+class core;
+class driver;
+
+// One attempt to replace a history by that of a linked member, the giver. Local writes go on all the while.
+//
+//   noting      reads the log, for the ends of its runs
+//   asking      finds the fork points with the giver (fork_search)
+//   sorting     reads the log again, and sets aside what the giver lacks. A dry run ends here
+//   fetching    the giver's state comes. It may prove more, so the log is sorted once more. An attempt
+//               by itself ends here if nothing has shown a fork
+//   writing     that state is written beside our files
+//   committing  in one step under the lock: the last runs are set aside, the files and the state are
+//               replaced, and `passing` applies and writes again what was set aside
+class fresh_start : public std::enable_shared_from_this<fresh_start> {
+public:
+    struct order {
+        session_id link{};
+        reset_options asked;
+        // Neither an operator nor a verdict says that the giver's history stays. Then the attempt goes on
+        // only if all void changes are this replica's, and none has left it.
+        bool by_itself = false;
+    };
+    // Gets what was set aside and its number, under the lock, right after the state was replaced.
+    using passing = std::function<void(core&, std::uint64_t, set_aside, reset_summary&)>;
+    // `engine` and `store` outlive it.
+    fresh_start(driver& engine, afresh_store& store, order what, passing pass);
+
+    // Does the next piece of work. With the outcome, the attempt is over.
+    //
+    //   dot_reused   an attempt by itself may not go on, and says why
+    //   outdated     something would be lost, or the giver gives no state now
+    //   link_lost, timed_out, disk_full   the attempt may be repeated
+    [[nodiscard]] std::optional<result<reset_summary>> go_on();
+    // Whether the next piece waits for something.
+    [[nodiscard]] bool waits() const { return waits_; }
+    void hear(const fork_message& answer);
+    [[nodiscard]] const order& ordered() const { return order_; }
+    [[nodiscard]] bool has_replaced() const { return replaced_; }
+
+private:
+    enum class phase : std::uint8_t {
+        noting,
+        asking,
+        sorting,
+        fetching,
+        writing,
+        committing,
+        over
+    };
+
+    [[nodiscard]] result<void> step();
+    [[nodiscard]] result<bool>
+    read_log(const std::function<result<void>(const shared_bytes&)>& take);
+    [[nodiscard]] result<void> note();
+    [[nodiscard]] result<void> ask(core& c);
+    void begin_sorting(core& c, version_vector giver_has);
+    [[nodiscard]] result<void> sort();
+    [[nodiscard]] result<void> decide(core& c);
+    [[nodiscard]] result<void> fetch(core& c);
+    [[nodiscard]] result<void> commit();
+    [[nodiscard]] result<void> commit(core& c);
+    [[nodiscard]] replica_identity next_identity(core& c);
+    void replace(core& c, const replica_identity& who);
+
+    driver& engine_;
+    afresh_store& store_;
+    order order_;
+    passing pass_;
+
+    phase phase_ = phase::noting;
+    bool waits_ = false;
+    bool replaced_ = false;
+    std::optional<error> failed_;
+    std::optional<error> fatal_;
+    std::optional<log_hold> hold_;
+    log_index next_{}; // of our log, to be read
+    fork_search search_;
+    std::uint32_t question_ = 0; // the number of the newest one
+    std::optional<fork_message> answer_;
+    bool lacks_proof_ = false;        // nothing shows a fork yet: the giver's state decides
+    std::optional<instant> asked_at_; // for an answer, or for the state
+    std::optional<log_sorter> sorter_;
+    std::optional<state_image> given_;
+    std::optional<result<snapshot_info>> written_;
+    reset_summary summary_;
+};
+
+} // namespace weft

@@ -1,0 +1,355 @@
+#include "replica/runtime/mender.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
+#include "replica/state/fork_notes.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t mender_poll_ms = 10;
+constexpr std::int64_t mender_retry_ms = 1'000; // doubles with each failure in a row
+constexpr std::int64_t void_count_ms = 10'000;  // their origin may write listed changes again
+
+std::string area_option_of(const driver& engine) {
+    return engine.is_common() ? "" : " --area " + engine.area();
+}
+
+// Applies the valid runs that are not here yet, and keeps those whose causes are missing.
+void apply_valid(core& c, set_aside& all) {
+    std::erase_if(all.valid, [&](const shared_bytes& run) {
+        run_header header = *read_run_header(run.view);
+        result<taken_run> taken;
+        c.data.history.parts().let_through(header.joint ? header.joint->number : 0,
+                                           [&] { taken = c.data.history.take(header, run); });
+        return taken && taken->what != run_outcome::missing_causes;
+    });
+}
+
+} // namespace
+
+mender::mender(driver& engine, std::unique_ptr<afresh_store> store)
+    : engine_(engine), store_(std::move(store)) {}
+
+result<void> mender::begin(driver& engine, std::unique_ptr<afresh_store> store) {
+    auto self = std::make_shared<mender>(engine, std::move(store));
+    auto files = self->store_->read_aside();
+    if (!files) return fail(files.error());
+    engine.mending() = self;
+    for (const auto& file : *files) {
+        auto all = decode_set_aside(file.second);
+        if (!all) return fail(all.error().code, "void changes: " + all.error().detail);
+        if (all->passed) {
+            self->aside_[file.first] = std::move(*all);
+            continue;
+        }
+        reset_summary summary;
+        engine.on_loop(
+            [&] { self->pass(engine.unlocked_core(), file.first, std::move(*all), summary); });
+    }
+    if (!files->empty()) self->soon(0);
+    return {};
+}
+
+void mender::stop() {
+    timer_.reset();
+    attempt_.reset();
+    store_.reset(); // a state that is being written is given up
+    if (done_) std::exchange(done_, {})(fail(errc::closed, "the replica was closed"));
+}
+
+void mender::soon(std::int64_t ms) {
+    if (engine_.closed()) return;
+    if (!timer_) {
+        timer_ = engine_.run().make_timer([this, owner = engine_.weak_from_this()] {
+            if (auto alive = owner.lock(); alive && !alive->closed()) tick();
+        });
+    }
+    timer_->set(engine_.now().after_ms(ms));
+}
+
+void mender::hear(const mend& news) {
+    if (news.answer && attempt_ && attempt_->ordered().link == news.session)
+        attempt_->hear(*news.answer);
+    soon(0);
+}
+
+void mender::tick() {
+    if (!attempt_ && engine_.now() >= not_before_) {
+        if (auto work = engine_.with_core([this](core& c) { return find_work(c); }))
+            begin_attempt(std::move(*work));
+    }
+    if (attempt_) {
+        auto outcome = std::shared_ptr(attempt_)->go_on();
+        if (engine_.closed()) return;
+        if (!outcome) return soon(attempt_->waits() ? mender_poll_ms : 0);
+        end_attempt(*outcome);
+        return soon(0);
+    }
+    tidy();
+    if (tidies_at_) return soon(mender_poll_ms);
+    if (engine_.now() < not_before_) return soon(mender_retry_ms);
+    if (!aside_.empty()) soon(std::max<std::int64_t>(next_count_.ms_since(engine_.now()), 1));
+}
+
+// ---- attempts
+
+std::optional<fresh_start::order> mender::find_work(core& c) {
+    for (auto& [id, s] : c.links.sessions) {
+        if (!s.open) continue;
+        if (c.links.forks.loses_to(s)) return fresh_start::order{id, {s.name}, false};
+        if (s.fork.judged) continue;
+        bool is_own = std::ranges::any_of(s.fork.origins, [&, &with = s](replica_id origin) {
+            bool stays = 1 + verdict_on(c.state(), origin) >
+                         std::max<std::uint64_t>(with.fork.their_verdicts.at(origin), 1);
+            return !stays && c.data.ids.doubted_from(origin).has_value();
+        });
+        if (!is_own && !s.fork.doubted) continue;
+        // A peer that took a difference cannot prove the fork point. One with a log may link soon.
+        if (s.has(feature_metered) && !c.applied().covers(s.greeting.their_floor) &&
+            engine_.now().ms_since(s.opened) < 2 * std::int64_t{limits::backoff_ms_max}) {
+            not_before_ = engine_.now().after_ms(mender_retry_ms);
+            continue;
+        }
+        if ((s.greeting.features & feature_forks) != 0)
+            return fresh_start::order{id, {s.name}, true};
+        dot first{c.data.ids.forked(), c.data.ids.doubted_from(c.data.ids.forked()).value_or(0)};
+        leave_to_operator(c, s, "its release cannot compare two histories: upgrade weft there",
+                          c.data.ids.may_have_left(first, s.name));
+    }
+    return std::nullopt;
+}
+
+void mender::leave_to_operator(core& c, session& s, const std::string& why, bool has_left) {
+    s.fork.judged = true;
+    if (has_left) c.data.ids.end_withholding();
+    std::string text = "this replica and '" + s.name +
+                       "' have two histories, and it cannot start afresh by itself: " + why +
+                       ". Remedy: 'weft reset --from " + s.name + area_option_of(engine_) +
+                       "' here, or 'weft reset --from " + c.name() + area_option_of(engine_) +
+                       "' there if this history is to stay";
+    c.links.sessions.block(s, {errc::dot_reused, text});
+    c.basics.step.report(severity::error, "reset.needed", std::move(text));
+}
+
+void mender::reset(const reset_options& asked, reset_callback done) {
+    if (attempt_) {
+        return done(fail(errc::outdated, "this replica is comparing its history with that of '" +
+                                             attempt_->ordered().asked.from +
+                                             "' already; try again when that has ended"));
+    }
+    auto link = engine_.with_core([&](core& c) -> result<session_id> {
+        if (asked.from == c.name()) {
+            return fail(errc::invalid_argument,
+                        "'" + asked.from + "' is this member: name the one whose history stays");
+        }
+        for (const auto& [id, s] : c.links.sessions) {
+            if (!s.open || s.name != asked.from) continue;
+            if ((s.greeting.features & feature_forks) != 0) return id;
+            return fail(errc::incompatible, "the release of '" + asked.from +
+                                                "' cannot compare two histories: upgrade it first");
+        }
+        return fail(errc::unreachable,
+                    "no member '" + asked.from + "'" +
+                        (engine_.is_common() ? "" : " that holds area '" + engine_.area() + "'") +
+                        " is linked with this one; 'weft status' lists the peers");
+    });
+    if (!link) return done(fail(link.error()));
+    done_ = std::move(done);
+    begin_attempt({*link, asked, false});
+    soon(0);
+}
+
+void mender::begin_attempt(fresh_start::order what) {
+    attempt_ = std::make_shared<fresh_start>(
+        engine_, *store_, std::move(what),
+        [this](core& c, std::uint64_t number, set_aside all, reset_summary& summary) {
+            pass(c, number, std::move(all), summary);
+        });
+}
+
+void mender::end_attempt(const result<reset_summary>& outcome) {
+    std::shared_ptr<fresh_start> over = std::exchange(attempt_, {});
+    const fresh_start::order& what = over->ordered();
+    engine_.with_core([&](core& c) {
+        if (over->has_replaced()) {
+            failures_ = 0;
+            return c.basics.step.report(
+                severity::warning, "reset.done",
+                "this replica took the state of '" + what.asked.from + "', and goes on as " +
+                    to_string(c.data.ids.id()) + ". Of the changes that were only here, " +
+                    std::to_string(outcome->kept) + " were kept, " +
+                    std::to_string(outcome->written_again) + " were written again, and " +
+                    std::to_string(outcome->listed) + " stay listed");
+        }
+        session* s = c.links.sessions.find(what.link);
+        if (done_ || s == nullptr || (what.by_itself && c.links.forks.loses_to(*s))) return;
+        if (outcome) { // none of our runs is proved to differ
+            if (s->fork.doubted) c.links.forks.end_doubt(*s);
+            if (s->forked) leave_to_operator(c, *s, "the fork is not in its own changes", true);
+            return;
+        }
+        if (outcome.error().code == errc::dot_reused)
+            return leave_to_operator(c, *s, outcome.error().detail, true);
+        not_before_ = engine_.now().after_ms(mender_retry_ms << std::min(failures_++, 6U));
+        if (failures_ == 3) leave_to_operator(c, *s, outcome.error().detail, false);
+        s->fork.judged = false;
+        c.basics.step.report_rate_limited(severity::warning, "reset.failed", what.asked.from,
+                                          outcome.error().detail + "; it is tried again");
+    });
+    if (done_) std::exchange(done_, {})(outcome);
+}
+
+// ---- what is set aside
+
+// May be repeated after a crash: the state says what was written again.
+void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary) {
+    std::uint64_t wall_ms = engine_.wall_ms();
+    apply_valid(c, all);
+    // Before the verdicts, so that the changes can keep their stamps.
+    rejoin_replay::outcome done = c.links.rejoin_replay.write_own(all, wall_ms);
+    std::vector<dot> own;
+    for (const void_branch& one : all.branches) {
+        if (one.own) own.push_back({one.origin, one.first});
+        if (one.verdict == 0) continue;
+        (void)c.data.changes.make(wall_ms, [&] { // without it, other members need an operator
+            return c.data.changes.write_reserved(
+                forks_key, write_of_verdict({one.origin, one.proved_last, one.hash}, one.verdict));
+        });
+    }
+    summary.written_again = done.written + done.waiting;
+    summary.listed = c.links.rejoin_replay.listed(all).size() - done.waiting;
+    c.data.history.seal();
+    std::optional<dot> instead;
+    if (!done.left_own) instead = c.data.history.last_operation();
+    c.data.durability.stand_in(own, instead);
+    c.data.durability.ask_for_sync();
+    tidies_at_ = c.data.history.tail().end();
+    next_count_ = engine_.now().after_ms(done.waiting > 0 ? mender_retry_ms : void_count_ms);
+    aside_[number] = std::move(all);
+}
+
+result<reset_summary> mender::take_over(std::uint64_t number, set_aside all) {
+    if (auto there = aside_.find(number); there != aside_.end()) all = there->second;
+    if (auto kept = store_->keep_aside(number, encode(all)); !kept) return fail(kept.error());
+    reset_summary summary;
+    engine_.with_core([&](core& c) { pass(c, number, std::move(all), summary); });
+    soon(0);
+    return summary;
+}
+
+// A file goes, or says that its changes were passed, only when what was written again is durable.
+void mender::tidy() {
+    if (aside_.empty() || (!tidies_at_ && engine_.now() < next_count_)) return;
+    if (!tidies_at_) next_count_ = engine_.now().after_ms(void_count_ms);
+    bool is_durable = engine_.with_core([&](core& c) {
+        if (!tidies_at_) {
+            for (auto& [number, all] : aside_) {
+                apply_valid(c, all);
+                std::size_t refused = all.refused.size();
+                if (!engine_.takes_writes()) continue;
+                auto done = c.links.rejoin_replay.write_own(all, engine_.wall_ms());
+                if (done.waiting > 0) next_count_ = engine_.now().after_ms(mender_retry_ms);
+                if (all.refused.size() > refused) all.passed = false; // so that they are stored
+            }
+            c.data.history.seal();
+            tidies_at_ = c.data.history.tail().end();
+            c.data.durability.ask_for_sync();
+            c.basics.step.again();
+        }
+        return c.data.durability.durable_end() >= *tidies_at_;
+    });
+    if (!is_durable) return;
+    tidies_at_.reset();
+    for (auto at = aside_.begin(); at != aside_.end();) {
+        set_aside& all = at->second;
+        bool is_needed = engine_.with_core([&](core& c) {
+            return !c.links.rejoin_replay.listed(all).empty() || !all.valid.empty();
+        });
+        bool has_passed = std::exchange(all.passed, true);
+        if (is_needed && !has_passed)
+            all.passed = store_->keep_aside(at->first, encode(all)).has_value();
+        at = !is_needed && store_->remove_aside(at->first) ? aside_.erase(at) : std::next(at);
+    }
+    count_listed();
+}
+
+void mender::count_listed() {
+    std::uint64_t count = listed().size();
+    engine_.with_core([&](core& c) {
+        if (count > c.links.forks.void_changes()) {
+            c.basics.step.report(severity::error, "changes.void",
+                                 std::to_string(count) +
+                                     " void changes were not written again, and no reader sees "
+                                     "them. 'weft void" +
+                                     area_option_of(engine_) +
+                                     "' lists them, to be retried or dropped");
+        }
+        c.links.forks.set_void_changes(count);
+    });
+}
+
+std::vector<void_change> mender::listed() {
+    return engine_.with_core([this](core& c) {
+        std::vector<void_change> out;
+        for (const auto& [number, all] : aside_)
+            std::ranges::move(c.links.rejoin_replay.listed(all), std::back_inserter(out));
+        return out;
+    });
+}
+
+result<std::vector<dot>> mender::chosen(const std::vector<dot>& which) {
+    std::vector<dot> all;
+    for (const void_change& one : listed()) all.push_back(one.first);
+    std::ranges::sort(all);
+    for (dot id : which) {
+        if (!std::ranges::binary_search(all, id))
+            return fail(errc::not_found, "no void change " + to_string(id) + " is listed");
+    }
+    return which.empty() ? all : which;
+}
+
+result<std::uint64_t> mender::retry(const std::vector<dot>& which) {
+    auto ids = chosen(which);
+    if (!ids) return fail(ids.error());
+    std::set<dot> wanted(ids->begin(), ids->end());
+    auto written = engine_.with_core([&](core& c) -> result<std::uint64_t> {
+        if (auto may = engine_.takes_writes(); !may) return fail(may.error());
+        std::uint64_t out = 0;
+        for (auto& [number, all] : aside_) {
+            out += c.links.rejoin_replay.retry(all, wanted, engine_.wall_ms()).written;
+            all.passed = false; // so that the reasons are stored
+        }
+        c.data.history.seal();
+        c.data.durability.ask_for_sync();
+        if (!aside_.empty()) tidies_at_ = c.data.history.tail().end();
+        return out;
+    });
+    count_listed();
+    soon(0);
+    return written;
+}
+
+result<std::uint64_t> mender::drop(const std::vector<dot>& which) {
+    auto ids = chosen(which);
+    if (!ids) return fail(ids.error());
+    for (auto& [number, all] : aside_) {
+        set_aside rest = all;
+        rest.dropped.insert(ids->begin(), ids->end());
+        std::erase_if(rest.valid, [&](const shared_bytes& run) {
+            run_header header = *read_run_header(run.view);
+            return rest.dropped.contains({header.origin, header.first});
+        });
+        if (auto kept = store_->keep_aside(number, encode(rest)); !kept) return fail(kept.error());
+        all = std::move(rest);
+    }
+    count_listed();
+    next_count_ = {};
+    soon(0);
+    return ids->size();
+}
+
+} // namespace weft

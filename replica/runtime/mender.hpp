@@ -1,0 +1,63 @@
+#pragma once
+#include "replica/runtime/fresh_start.hpp"
+#include "replica/step/effect.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace weft {
+
+struct session;
+
+// Owns the attempt to start afresh that is under way, and the changes that are set aside. Decides when a
+// replica starts afresh by itself: when a link shows a fork of its own id, or a verdict against its side.
+// Each driver has one. Loop thread only.
+//
+//   events  reset.done says what became of the changes. reset.needed: an operator has to decide.
+//           reset.failed: it is tried again. changes.void: some stay listed
+class mender : public std::enable_shared_from_this<mender> {
+public:
+    // Gives the driver its mender, before the driver starts. Finishes what an earlier process left undone.
+    [[nodiscard]] static result<void> begin(driver& engine, std::unique_ptr<afresh_store> store);
+    mender(driver& engine, std::unique_ptr<afresh_store> store);
+    void stop();
+
+    void hear(const mend& news);
+    // As the calls of `replica`. An empty `which` means all.
+    using reset_callback = std::function<void(result<reset_summary>)>;
+    void reset(const reset_options& asked, reset_callback done);
+    [[nodiscard]] std::vector<void_change> listed();
+    [[nodiscard]] result<std::uint64_t> retry(const std::vector<dot>& which);
+    [[nodiscard]] result<std::uint64_t> drop(const std::vector<dot>& which);
+    // Keeps changes that come from elsewhere, under a number of the caller's, and writes them again.
+    [[nodiscard]] result<reset_summary> take_over(std::uint64_t number, set_aside all);
+
+private:
+    void soon(std::int64_t ms);
+    void tick();
+    [[nodiscard]] std::optional<fresh_start::order> find_work(core& c);
+    void begin_attempt(fresh_start::order what);
+    void end_attempt(const result<reset_summary>& outcome);
+    void leave_to_operator(core& c, session& s, const std::string& why, bool has_left);
+    void pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary);
+    void tidy();
+    void count_listed();
+    [[nodiscard]] result<std::vector<dot>> chosen(const std::vector<dot>& which);
+
+    driver& engine_;
+    std::unique_ptr<afresh_store> store_;
+    std::unique_ptr<timer> timer_;
+    std::shared_ptr<fresh_start> attempt_;
+    reset_callback done_;   // of an operator's attempt
+    instant not_before_;    // after an attempt that failed
+    unsigned failures_ = 0; // in a row
+    std::map<std::uint64_t, set_aside> aside_;
+    // The files change once the log is durable up to here.
+    std::optional<log_index> tidies_at_;
+    instant next_count_;
+};
+
+} // namespace weft

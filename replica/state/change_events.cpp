@@ -1,0 +1,161 @@
+#include "base/limits.hpp"
+#include "crdt/json_array.hpp"
+#include "replica/state/change.hpp"
+#include "replica/state/conflicts.hpp"
+#include "replica/state/keyspace.hpp"
+#include "replica/state/object_content.hpp"
+#include "replica/types/subscription.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+// All of a text or list as one value; true if it is too large for that.
+value whole(const sequence& items, type_kind kind) {
+    if (items.state_bytes() > limits::value_bytes_max) return value(true);
+    if (kind == type_kind::text) return items.text();
+    std::vector<value> all;
+    items.for_each_shown(0, [&](item_id, std::string_view character, const value* element) {
+        all.push_back(element == nullptr ? value(character) : *element);
+        return true;
+    });
+    return json_array_of(all);
+}
+
+value value_at(const state_view& state, const object_change& o) {
+    std::array<std::string_view, 1 + limits::map_depth_max> parts;
+    parts[0] = o.key;
+    std::size_t size = 1;
+    for (const std::string& field : o.fields) parts.at(size++) = field;
+    std::span path(parts.data(), size);
+    const object* there = state.objects.find(path, o.type);
+    if (there == nullptr) return value::absent();
+    switch (o.type.kind) {
+        case type_kind::lww_register:
+        case type_kind::mv_register:
+            return one_value_in(*there, path, o.type, state.conflicts).value_or(value::absent());
+        case type_kind::counter:
+        case type_kind::grow_counter: return value(there->as<counter_store>().read());
+        case type_kind::bounded_counter: return value(there->as<bounded_store>().chosen()->read());
+        case type_kind::enable_wins_flag:
+        case type_kind::disable_wins_flag: return value(flag_is_on(*there, o.type.kind));
+        case type_kind::add_wins_set:
+        case type_kind::remove_wins_set:
+        case type_kind::grow_set:
+            if (o.what == "add" || o.what == "remove_element")
+                return value(set_has_element(there, o.argument));
+            break;
+        case type_kind::text:
+        case type_kind::list:
+            // An event without positions, such as one read from the log, carries the whole text or list.
+            if (!o.shown && (o.what == "insert" || o.what == "erase"))
+                return whole(there->as<sequence_store>().items(), o.type.kind);
+            break;
+        case type_kind::map:
+        case type_kind::sorted_set:
+        case type_kind::expiry:
+        case type_kind::remove_wins_map:
+        case type_kind::list_objects: break;
+    }
+    return value(true);
+}
+
+// What an insertion holds, for people.
+value inserted(const operation& op) {
+    byte_reader in(op.argument.as_binary().value_or(byte_view()));
+    insertion what = decode_insertion(in, {});
+    if (what.run.kind == item_kind::text) return what.run.text;
+    if (what.run.kind != item_kind::element || what.values.empty()) return {};
+    return what.values.size() == 1 ? what.values[0] : json_array_of(what.values);
+}
+
+} // namespace
+
+object_change describe_expiry(std::string_view key, std::int64_t moment_ms) {
+    object_change out;
+    out.key = key;
+    out.type = {type_kind::expiry};
+    out.what = moment_ms == never_ms ? "persist" : "expire";
+    if (moment_ms != never_ms) out.argument = value::of_time_ms(moment_ms);
+    return out;
+}
+
+void describe(const operation& op, std::vector<object_change>& to) {
+    to.push_back(describe(op));
+    if (op.moment > 0) to.push_back(describe_expiry(op.path[0], op.moment));
+}
+
+object_change describe(const operation& op) {
+    if (op.type.kind == type_kind::expiry) return describe_expiry(op.path[0], moment_in(op));
+    object_change out;
+    out.key = op.path[0];
+    for (std::string_view field : op.path.subspan(1)) out.fields.emplace_back(field);
+    // The objects of a list go when the list does.
+    out.type = op.type.kind == type_kind::list_objects ? type_id{type_kind::list} : op.type;
+    out.what = to_string(op.what);
+    if (op.what == action::insert) {
+        out.argument = inserted(op);
+    } else if (op.what != action::erase) {
+        out.argument = op.argument;
+    }
+    out.amount = op.amount;
+    if (op.type.kind == type_kind::remove_wins_map) {
+        out.fields.clear();
+        out.type = stored_type(op.type);
+    } else if (is_register(op.type.kind) &&
+               (op.what == action::increment || op.what == action::reset)) {
+        byte_reader in(op.argument.as_binary().value_or(byte_view()));
+        double fraction = op.what == action::reset ? 0 : decode_register_increment(in).by.fraction;
+        out.argument = fraction == 0 ? value() : value(fraction);
+    }
+    return out;
+}
+
+object_changes::object_changes(std::vector<object_change> all)
+    : all_(std::make_shared<std::vector<object_change>>(std::move(all))) {
+    for (const object_change& o : *all_) {
+        bytes_ += sizeof o + o.key.size() + 2 * o.argument.content_bytes(); // `now` has as much
+        for (const std::string& field : o.fields) bytes_ += sizeof(std::string) + field.size();
+    }
+}
+
+void object_changes::read_now(const state_view& state) const {
+    for (object_change& o : *all_) {
+        if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object
+            std::string_view key = o.key;
+            const auto& all = state.objects.root().children();
+            auto first = all.lower_bound(child_ref{key, before_all_types});
+            std::vector<type_id> live = state.objects.types_at({&key, 1});
+            bool is_hidden = first != all.end() && first->key.name() == key &&
+                             first->key.type().kind != type_kind::expiry;
+            o.type = !live.empty() ? live.front() : is_hidden ? first->key.type() : type_id{};
+            if (live.empty() && o.what == "persist")
+                o.what = "remove"; // the moment went with the object
+        }
+        o.now = value_at(state, o);
+    }
+}
+
+void object_changes::show(std::size_t which,
+                          const std::optional<std::vector<shown_change>>& what) const {
+    (*all_)[which].shown = what;
+}
+
+bool subscriber::wants(const object_changes& some) const {
+    return std::any_of(some.begin(), some.end(),
+                       [this](const object_change& o) { return filter.matches(o.key); });
+}
+
+void subscriber::tell(const change_event& what) const {
+    auto asked_for = [this](const object_change& o) { return filter.matches(o.key); };
+    if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return callback(what);
+    std::vector<object_change> some;
+    std::copy_if(what.objects.begin(), what.objects.end(), std::back_inserter(some), asked_for);
+    change_event filtered = what;
+    filtered.objects = object_changes(std::move(some));
+    callback(filtered);
+}
+
+} // namespace weft

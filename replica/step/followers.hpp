@@ -1,0 +1,70 @@
+#pragma once
+#include "replica/state/change.hpp"
+#include "replica/step/step_context.hpp"
+#include "replica/types/subscription.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Keys that changed since their reader took them last. A key may be among them several times.
+class touched_keys {
+public:
+    // `matters`: one of the reader's fields may have changed, or the object came or went.
+    void add(std::string_view key, bool matters);
+    void add_all();
+    // Each key may have changed: a whole state came, or there were too many to name them.
+    [[nodiscard]] bool is_all() const { return all_; }
+    void for_each(const std::function<void(std::string_view key, bool matters)>& visit) const;
+
+private:
+    std::string records_; // for each key: two bytes of size, one for `matters`, the key
+    bool all_ = false;
+};
+
+// Owns the readers that follow a prefix, and that read the state themselves. They cost a write far less than
+// a subscriber does, because no event is made.
+class followers {
+public:
+    // Calls `wake` once at first, and then after changes below the prefix; at most once in
+    // limits::follower_pause_ms.
+    void add(subscription_id id, std::string prefix, std::function<void()> wake);
+    void remove(subscription_id id);
+    // Notes the keys that change below the prefix, for as long as the caller keeps the result. The caller
+    // uses it under the replica's lock. At first all keys count as changed.
+    [[nodiscard]] std::shared_ptr<touched_keys> collect(std::string prefix,
+                                                        std::vector<std::string> fields);
+    [[nodiscard]] std::size_t size() const; // of those that are still wanted
+
+    void note(const operation& op, bool came_or_went) {
+        if (!all_.empty()) note(op.path[0], op.path.size() > 1 && !came_or_went ? op.path[1] : "");
+    }
+    // An empty `field` stands for the whole object.
+    void note(std::string_view key, std::string_view field);
+    void note_all();
+    [[nodiscard]] bool has_news() const;
+
+    void tick(step_context& step, bool awaits_state);
+    [[nodiscard]] instant due() const { return has_news() ? next_wake_ : instant::never(); }
+
+private:
+    struct follower {
+        std::string prefix;
+        subscription_id id{};
+        std::function<void()> wake = {};
+        bool has_news = false;
+        std::vector<std::string> fields = {};
+        std::shared_ptr<touched_keys> keys = {};
+
+        [[nodiscard]] bool is_left() const { return keys.use_count() == 1; }
+    };
+
+    std::vector<follower> all_;
+    instant next_wake_;
+    bool awaited_state_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,210 @@
+#pragma once
+#include "base/compress.hpp"
+#include "base/format_level.hpp"
+#include "base/ids.hpp"
+#include "base/limits.hpp"
+#include "base/store_options.hpp"
+#include "base/tls_files.hpp"
+#include "clock/hlc.hpp"
+#include "clock/version_vector.hpp"
+#include "replica/types/memory_budget.hpp"
+#include "resolve/rules.hpp"
+#include "transport/maker.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace weft {
+
+// When the log is made durable (fdatasync).
+enum class sync_policy : std::uint8_t {
+    commit,   // at once; own changes leave the replica only when durable
+    interval, // every limits::sync_interval_ms; own changes leave at once
+    // Every limits::lazy_sync_interval_ms, when an acknowledgement of this replica needs it, and at a clean
+    // stop. Own changes leave at once.
+    none,
+};
+[[nodiscard]] std::string_view to_string(sync_policy policy);
+
+// Whether the bytes on a member's links have a price: docs/lines.md.
+enum class line_kind : std::uint8_t { unmetered, metered };
+
+// How a member that is behind catches up, where a peer's log still reaches back.
+enum class catch_up_policy : std::uint8_t {
+    automatic, // `difference` on a link with a metered end, else `log`
+    log,       // it gets every change
+    difference, // it gets only what differs, where that is much less. Subscribers learn which keys changed
+};
+
+// How a replica is opened: see open_replica. Every field has a default.
+struct replica_options {
+    std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
+    std::string cluster = "weft"; // replicas of other clusters are refused
+    std::string region = {};      // free text
+    std::vector<std::string> listen = {}; // URLs
+    std::vector<std::string> peers = {};  // URLs; these and this replica are the members
+    // URLs of members of a cluster to join. One that answers is enough: this replica learns all other members
+    // from it, and they learn of this replica.
+    std::vector<std::string> join = {};
+    // The URL at which other members reach this one. Needed only if that is not the first of `listen`, and
+    // they do not find it by themselves.
+    std::string advertise = {};
+    // The certificates by which members recognise each other on tls: and wss: links.
+    tls_files tls = {};
+    // A member with a higher priority is preferred as the primary (replica::enable_primary).
+    std::uint32_t priority = 100;
+    bool observer = false;  // never the primary, and without a vote
+    bool read_only = false; // local writes are refused; then it is an observer, too
+    // For a member that was removed for good. It starts anew, joins, and writes again the changes that only
+    // its directory has: recovery/rejoin.hpp. That happens once, however often it starts with this option.
+    bool rejoin = false;
+    sync_policy sync = sync_policy::commit;
+    codec packed = codec::lz4; // for own runs of 128 bytes and more, where it pays
+    // An event is reported when a peer is this far behind; 0 for never.
+    std::uint64_t lag_warning_ms = 10'000;
+    std::uint64_t lag_critical_ms = 60'000;
+    std::uint64_t state_bytes_max = limits::state_bytes_max; // of each area
+    // The memory for data in transit, at least limits::buffer_bytes_min. When it is used up, writers and
+    // peers wait.
+    std::uint64_t buffer_bytes_max = limits::buffer_bytes_max;
+    // A snapshot is taken when the log has grown by `snapshot_log_bytes` since the last one. One is also
+    // taken after `snapshot_interval_ms`, if the log has grown at all. 0 means never.
+    std::uint64_t snapshot_log_bytes = limits::snapshot_log_bytes;
+    std::uint64_t snapshot_interval_ms = limits::snapshot_interval_ms;
+    // Log that snapshots have made superfluous is kept for members that have not confirmed it, until the log
+    // is this large. After that, a member that lacks it fetches the state.
+    std::uint64_t log_bytes_max = limits::log_bytes_max;
+    std::uint64_t log_segment_bytes = limits::segment_bytes_target;
+    // The rules that settle concurrent writes. They must be the same on every replica, and replicas compare
+    // them.
+    rules conflict_rules = {};
+    // Segments of the audit trail are dropped beyond this age or this size. The least values are
+    // limits::audit_age_ms_min and limits::audit_bytes_min.
+    std::uint64_t audit_age_ms_max = limits::audit_age_ms_max;
+    std::uint64_t audit_bytes_max = limits::audit_bytes_max;
+    // Runs the callbacks, for an application that has an event loop of its own or runs them once a frame.
+    // This function is given tasks from any thread, and must run them in order. Without it, weft's threads
+    // run them.
+    std::function<void(std::function<void()> task)> callbacks = {};
+    // All members of a cluster may archive at the same place: recovery/archive/archiver.hpp.
+    archive_options archive = {};
+    backup_schedule backups = {};
+    // replica::close waits at most so long until linked peers and the archive have the last changes; 0: it
+    // does not wait.
+    std::uint64_t close_ms_max = limits::close_ms_max;
+    // The areas that this member holds beside the common one: docs/areas.md. A member that names any is a
+    // partial member, also after a later start without them. {""} names the common area alone. {"*"} makes
+    // the member a full one again. A member that never named any is a full one, and holds all areas.
+    std::vector<std::string> hold = {};
+    // Set by weft in the options of an area: its name. open_replica refuses it from applications.
+    std::string area = {};
+    // Bounds the states of all areas that are in memory, together. Beyond it, writes that add something are
+    // refused. So they are where the machine, the cgroup or the process would run out. 0: only there.
+    std::uint64_t memory_bytes_max = 0;
+    // While a holder of an area is away, expired objects stay hidden for so long. Then they are removed.
+    std::uint64_t expired_wait_ms_max = limits::expired_wait_ms_max;
+    // This is the first member of a new cluster, though it has `peers` or `join`. So it awaits no state. Give
+    // this at the first start only: after a lost disk it would be false.
+    bool new_cluster = false;
+    // Set by weft.
+    std::shared_ptr<memory_budget> memory = {};
+    // The areas whose data goes before that of others on this member's links, in both directions:
+    // docs/lines.md. "" is the common area.
+    std::vector<std::string> first = {};
+    // Caps each link of this member, in each direction. At least 1,024, or 0 for no cap.
+    std::uint64_t rate_bytes_per_s = 0;
+    // Transports of your own, by the scheme of their URLs: docs/transports.md.
+    std::map<std::string, transport_maker> transports = {};
+    // An HTTP proxy for all links that this member dials over TCP: http://[USER:PASSWORD@]HOST:PORT.
+    std::string proxy = {};
+    // Set by weft: see transport::is_private.
+    std::vector<std::string> private_schemes = {};
+    // One metered end makes a link metered. A metered member does not vote, and relays only if it must.
+    line_kind line = line_kind::unmetered;
+    catch_up_policy catch_up = catch_up_policy::automatic;
+    // With a metered line: the time between two keep-alives, and between two dials at most. 1 s to 1 h.
+    std::uint64_t keep_alive_ms = 60'000;
+
+    // Meaningful only for the options of an open replica.
+    [[nodiscard]] bool is_partial() const { return !hold.empty(); }
+    // Whether these are the options of the common area, which has the member's links and clock.
+    [[nodiscard]] bool is_common() const { return area.empty(); }
+    // invalid_argument for a URL of a private scheme.
+    [[nodiscard]] result<void> check_public(std::string_view url) const;
+    // Whether it neither votes nor becomes the primary.
+    [[nodiscard]] bool observes() const {
+        return observer || read_only || is_partial() || line == line_kind::metered;
+    }
+};
+
+// What an acknowledgement of a change means.
+struct ack_level {
+    // Where the change must be. The functions below make a level of each kind.
+    enum class kind : std::uint8_t { memory, disk, replicated, majority };
+    kind what = kind::disk;
+    std::uint32_t members = 1; // for replicated: disks that hold it, this replica's among them
+
+    static constexpr ack_level memory() { return {kind::memory, 0}; } // lost with the process
+    static constexpr ack_level disk() { return {kind::disk, 1}; }     // survives a power cut
+    // On the disks of `k` members, this one among them.
+    static constexpr ack_level replicated(std::uint32_t k) { return {kind::replicated, k}; }
+    // A majority of the configured members.
+    static constexpr ack_level majority() { return {kind::majority, 0}; }
+};
+
+// The ids that a replica had before, oldest first. Ids that wrote nothing are included, because others may
+// have sent them rights on bounded counters. The replica spends the rights of all but the first `unclaimed`.
+struct earlier_ids {
+    std::vector<replica_id> ids;
+    std::size_t unclaimed = 0;
+
+    // Appends an id. Without `inherits`, it and all ids before it become unclaimed.
+    void add(replica_id before, bool inherits);
+    bool operator==(const earlier_ids&) const = default;
+};
+
+// An operation, and the stamp of its change.
+struct stamped_dot {
+    dot at;
+    hlc stamp;
+
+    bool operator==(const stamped_dot&) const = default;
+};
+
+// Who a replica is in this life of its process.
+struct replica_identity {
+    replica_id id{};
+    replica_id predecessor{}; // the last id before under which it wrote, 0 if none
+    // If set, a start needs a snapshot at this log index or later. That snapshot holds a peer's state, which
+    // is in no log.
+    std::optional<log_index> base = {};
+    // Files that must exist beside this identity, so that a start notices missing ones: the log from
+    // `log_first` on, and these snapshots, oldest first. There may be more.
+    log_index log_first{};
+    std::vector<log_index> snapshots = {};
+    // The first earlier id of which peers have another history; 0 if none.
+    replica_id forked{};
+    earlier_ids earlier = {};
+    // The formats that members read.
+    std::vector<member_format> formats = {};
+    std::vector<std::string> met = {}; // configured peers that answered once, by URL
+    // The replica started empty, and still lacks what its peers had then.
+    bool awaits_state = false;
+    // This machine's clock was behind those of most others, so stamps followed theirs.
+    bool clock_behind = false;
+    // For own ids: the op counter from which on no operation has left this replica.
+    version_vector unsent = {};
+    std::vector<stamped_dot> newest = {}; // as history::newest_stamps
+    bool removed = false;                 // it knows that it was removed
+};
+
+// Why a replica with these options cannot tell yet what there is, with the remedy.
+[[nodiscard]] std::string why_awaited(const replica_options& options);
+
+} // namespace weft
