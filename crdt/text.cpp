@@ -10,6 +10,24 @@ constexpr std::uint8_t state_version = 1;
 constexpr std::uint8_t inserts = 1; // then author, clock, insertion
 constexpr std::uint8_t erases = 2;  // then ranges
 
+error reused_author(author_id by) {
+    return {errc::dot_reused,
+            "author " + std::to_string(static_cast<std::uint64_t>(by)) +
+                " has edited two copies of this text or list, perhaps one from an older save. Go "
+                "on with one of them, and take a new author after each load"};
+}
+
+// Whether an insertion whose first clock is taken is the one that came before.
+bool is_repeated(const insertion& what, item_id first, const sequence& in) {
+    item_run run = what.run;
+    run.first = first;
+    if (what.goes_on && first.clock > 0) {
+        run.after = {first.author, first.clock - 1};
+        run.before = in.before_of(run.after);
+    }
+    return first.clock + run.items() <= in.next_clock(first.author) && !in.contradicts(run);
+}
+
 } // namespace
 
 class shared_sequence::writer final : public sequence_target {
@@ -47,6 +65,15 @@ private:
     byte_writer* edits_;
 };
 
+result<void> shared_sequence::try_join(const shared_sequence& other) {
+    result<void> out;
+    other.items_.for_each_run([&](const item_run& run) {
+        if (out && items_.contradicts(run)) out = fail(reused_author(run.first.author));
+    });
+    if (out) join(other);
+    return out;
+}
+
 result<void> shared_sequence::take(byte_view edits) {
     byte_reader in(edits);
     while (in.good() && !in.at_end()) {
@@ -70,7 +97,10 @@ result<void> shared_sequence::take(byte_view edits) {
             in.reject("invalid item of a text or list");
         if (!in.good()) break;
         std::uint64_t next = items_.next_clock(by);
-        if (next > clock) continue; // it came before
+        if (next > clock) {
+            if (!is_repeated(fresh, {by, clock}, items_)) return fail(reused_author(by));
+            continue;
+        }
         item_run run = placed(fresh, items_, by);
         if (next < clock || items_.lacks(run))
             return fail(errc::not_found, "an edit comes before the edits that it builds on");

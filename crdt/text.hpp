@@ -9,8 +9,8 @@
 namespace weft {
 
 // The common part of `text` and `list`, as plain values. Every edit names its author. One author must edit
-// only one copy; author_of gives the author for a replica. If `edits` is given, an edit appends to it the
-// bytes that others pass to `take`.
+// only one copy, so take a new author after each load of a save. If `edits` is given, an edit appends to it
+// the bytes that others pass to `take`.
 //
 //   join    whole states, in any order
 //   take    the `edits` of others: each author's edits in order, and no edit before its causes
@@ -19,8 +19,10 @@ class shared_sequence {
 public:
     // Joins a whole state. The result has the items of both; an item that is deleted in either is deleted.
     void join(const shared_sequence& other) { items_.join(other.items_); }
+    // The same with a check: dot_reused, and no change, if one author has made different edits in both.
+    result<void> try_join(const shared_sequence& other);
     // Applies edits of another copy. not_found if an edit comes before its causes; bad_message for bytes that
-    // are no edits. After an error the edits before the faulty one stay applied.
+    // are no edits; dot_reused as in try_join. After an error the edits before the faulty one stay applied.
     result<void> take(byte_view edits);
 
     [[nodiscard]] std::size_t size() const { return items_.size().points; }

@@ -21,7 +21,8 @@ public:
     result<void> create() override { return to_.create(); }
     result<void> erase(const std::vector<item_range>& ranges) override {
         step gone;
-        for (const item_range& range : ranges) add_parts(range, gone.erased);
+        // Run by run, so that each part returns to its side of the marks and deleted items between them.
+        for (const item_range& range : items().shown_in(ranges)) add_parts(range, gone.erased);
         gone.objects = to_.keep_objects(ranges);
         if (auto done = to_.erase(ranges); !done) return done;
         noted.push_back(std::move(gone));

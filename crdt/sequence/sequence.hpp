@@ -131,6 +131,9 @@ public:
 
     // Whether a cause of `run` is missing: a neighbour that it names, or an earlier item of its author.
     [[nodiscard]] bool lacks(const item_run& run) const;
+    // Whether other items than those of `run` are here under their ids: two copies were edited by one author.
+    // Of deleted items only the neighbours and the kind can be compared.
+    [[nodiscard]] bool contradicts(item_run run) const;
     // Inserts new items. All their causes must be here: see `lacks`.
     void insert(const item_run& run);
     // Deletes items, and ignores those that are not here. `on_erase(const item_range&)` is called right

@@ -100,6 +100,36 @@ std::vector<item_range> sequence::shown_in(const std::vector<item_range>& items)
     return out;
 }
 
+bool sequence::contradicts(item_run run) const {
+    std::uint64_t end = std::min(run.first.clock + run.items(), next_clock(run.first.author));
+    while (run.first.clock < end) {
+        reference first = refer(run.first);
+        const run_entry& here = runs_[run_with(first)];
+        auto until = static_cast<std::uint32_t>(std::min<std::uint64_t>(end, here.end()));
+        item_run own = view(here.front(cut_at(here, until - here.clock, &extent::units))
+                                .rest(cut_at(here, first.clock - here.clock, &extent::units)));
+        if (own.after != run.after || own.before != run.before || own.kind != run.kind) return true;
+
+        std::size_t items = until - first.clock;
+        std::size_t text_bytes = 0;
+        for (std::size_t units = 0; units < items && text_bytes < run.text.size();) {
+            std::size_t size = character_bytes(run.text[text_bytes]);
+            text_bytes += size;
+            units += size == 4 ? 2 : 1;
+        }
+        std::size_t values = std::min(run.values.size(), run.kind == item_kind::mark ? 2 : items);
+        if (!own.deleted && !run.deleted &&
+            (own.text != run.text.substr(0, text_bytes) ||
+             !std::ranges::equal(own.values, run.values.first(values))))
+            return true;
+        run.text.remove_prefix(text_bytes);
+        run.values = run.values.subspan(values);
+        run.first.clock = until;
+        run.after = {run.first.author, until - 1};
+    }
+    return false;
+}
+
 void sequence::content_of(const item_range& items, std::string& text,
                           std::vector<value>& elements) const {
     item_id first{items.author, items.first};

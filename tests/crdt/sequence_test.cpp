@@ -315,6 +315,87 @@ BOOST_AUTO_TEST_CASE(formatting_covers_what_is_typed_at_its_end) {
     BOOST_TEST(t.parts()[1].embedded.as_json().value_or("") == R"({"image":"cat.png"})");
 }
 
+result<void> edit_by_chance(sequence_target& to, random_generator& random) {
+    std::uint64_t size = to.items().size().points;
+    std::uint64_t at = random.below(size + 1);
+    std::uint64_t count = random.below(size - at + 1);
+    value content =
+        random.chance(0.3) ? value() : value(static_cast<std::int64_t>(random.below(2)));
+    switch (random.below(5)) {
+        case 0: return erase_items(to, at, count);
+        case 1: return format_text(to, at, count, random.chance(0.5) ? "bold" : "size", content);
+        case 2: return insert_elements(to, at, {&content, 1});
+        default:
+            return insert_text(to, at, "a\xF0\x9F\x98\x80" + std::to_string(random.below(1'000)));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(undo_and_redo_give_each_earlier_text_with_its_formatting) {
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+        random_generator random(seed);
+        text t;
+        edit_history history;
+        std::vector<std::vector<text_part>> model{{}};
+        std::size_t now = 0;
+        for (int step = 0; step < 60; ++step) {
+            if (random.chance(0.35)) {
+                now -= t.undo(author_id{1}, history).value() ? 1U : 0U;
+            } else if (random.chance(0.3)) {
+                now += t.redo(author_id{1}, history).value() ? 1U : 0U;
+            } else {
+                byte_writer edits;
+                BOOST_REQUIRE(t.edit(
+                    author_id{1}, history,
+                    [&](sequence_target& to) { return edit_by_chance(to, random); }, &edits));
+                if (edits.size() == 0) continue;
+                model.resize(++now);
+                model.push_back(t.parts());
+            }
+            BOOST_REQUIRE_MESSAGE(t.parts() == model.at(now), "seed " << seed << ", step " << step);
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(an_author_who_edits_an_older_save_is_reported) {
+    const author_id me{1};
+    text theirs;
+    BOOST_REQUIRE(theirs.insert(me, 0, "Hello"));
+    bytes saved = theirs.encoded();
+    BOOST_REQUIRE(theirs.insert(me, 5, " world"));
+    for (auto [at, what] : {std::pair{0U, "Oh, my: "}, {0U, " world"}, {5U, " there"}, {5U, "!"}}) {
+        text mine = text::decoded(saved).value();
+        byte_writer edits;
+        BOOST_REQUIRE(mine.insert(me, at, what, &edits));
+        for (const auto& done :
+             {theirs.take(edits.view()), theirs.try_join(mine), mine.try_join(theirs)})
+            BOOST_TEST((!done && done.error().code == errc::dot_reused));
+        BOOST_TEST(theirs.str() == "Hello world");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(repeated_edits_and_older_saves_are_no_reuse_of_an_author) {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+        random_generator random(seed);
+        std::array<text, 2> copies;
+        std::vector<text> saves;
+        byte_writer edits;
+        for (int step = 0; step < 30; ++step) {
+            std::size_t who = random.below(2);
+            edit_history unused;
+            BOOST_REQUIRE(copies[who].edit(
+                author_id{who}, unused,
+                [&](sequence_target& to) { return edit_by_chance(to, random); }, &edits));
+            saves.push_back(text::decoded(copies[who].encoded()).value());
+            BOOST_REQUIRE(copies[who].try_join(saves[random.below(saves.size())]));
+        }
+        BOOST_REQUIRE(copies[0].try_join(copies[1]));
+        for (text& one : saves) {
+            BOOST_REQUIRE(one.take(edits.view()));
+            BOOST_REQUIRE(one.parts() == copies[0].parts());
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(undoing_takes_back_ones_own_edits_only) {
     text t;
     author_id me{1};
