@@ -45,6 +45,7 @@ public:
             }
             if (auto removed = files_.remove(name); !removed) return removed;
         }
+        if (!parts_.empty()) continue_newest();
         for (const time_mark& mark : kept) add(mark);
         return {};
     }
@@ -88,6 +89,23 @@ private:
         std::uint64_t number = 0;
         log_index first{}; // of its first mark
     };
+    struct file_end {
+        bool is_whole = false;
+        std::uint64_t size_bytes = 0;
+        mark_series series;
+    };
+
+    // A start appends to the newest file, unless its end is damaged.
+    void continue_newest() {
+        std::string name = marks_name(parts_.back().number);
+        file_end end;
+        if (!read_marks(name, &end) || !end.is_whole) return;
+        auto opened = files_.open(name);
+        if (!opened) return;
+        newest_ = std::move(*opened);
+        series_ = std::move(end.series);
+        written_ = end.size_bytes;
+    }
 
     result<void> write(const time_mark& mark) {
         if (!newest_ || written_ >= marks_file_bytes) {
@@ -112,7 +130,7 @@ private:
     }
 
     // The marks of one file, up to the first that is damaged.
-    result<std::vector<time_mark>> read_marks(const std::string& name) {
+    result<std::vector<time_mark>> read_marks(const std::string& name, file_end* end = nullptr) {
         std::vector<time_mark> out;
         auto content = read_file(files_, name);
         if (!content) return fail(content.error());
@@ -125,12 +143,13 @@ private:
             std::uint32_t length = in.u32();
             std::uint32_t crc = in.u32();
             byte_view body = in.raw(length);
-            if (!in.good() || crc32c(body) != crc) break;
+            if (!in.good() || crc32c(body) != crc) return out;
             byte_reader fields(body);
             time_mark mark = series.read(fields);
-            if (!fields.good() || !fields.at_end()) break;
+            if (!fields.good() || !fields.at_end()) return out;
             out.push_back(std::move(mark));
         }
+        if (end != nullptr) *end = {true, content->size(), std::move(series)};
         return out;
     }
 

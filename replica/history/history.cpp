@@ -334,6 +334,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
                                      " came back from peers");
     run_hash hash = hash_of(run.view);
     if (replaying) {
+        if (!oldest_replayed_ || newest < *oldest_replayed_) oldest_replayed_ = newest;
         from.last = hash;
         logged_bytes_ += run.view.size();
         applied_.advance(header.origin, header.end - 1);

@@ -187,6 +187,8 @@ public:
     [[nodiscard]] const open_change& own() const { return own_; }
     // The bytes of all runs that this process replayed or logged.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
+    // The stamp of the oldest run that the start read from the log behind the snapshot.
+    [[nodiscard]] std::optional<hlc> oldest_replayed() const { return oldest_replayed_; }
     // This replica's own newest operation.
     [[nodiscard]] dot last_operation() const { return {ids_.id(), own_.next_counter() - 1}; }
     // Whether an earlier process wrote under this id, and this process has not.
@@ -266,6 +268,7 @@ private:
 
     log_tail tail_{log_index{0}, {}};
     std::uint64_t logged_bytes_ = 0;
+    std::optional<hlc> oldest_replayed_;
     version_vector floor_;          // operations up to it may be missing in the log
     version_vector loaded_;         // of the snapshot that the replay began with
     std::optional<log_index> base_; // as in replica_identity

@@ -14,6 +14,18 @@ snapshots::snapshots(const replica_options& options, step_context& step,
 void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     retention_.start(log_first, std::move(there));
     restart_interval();
+    // The interval counts across starts: a program may never run that long at a time.
+    auto oldest = history_.oldest_replayed();
+    if (!oldest || options_.snapshot_interval_ms == 0) return;
+    std::uint64_t age_ms = step_.wall_ms - std::min(oldest->ms(), step_.wall_ms);
+    std::uint64_t left_ms =
+        options_.snapshot_interval_ms - std::min(age_ms, options_.snapshot_interval_ms);
+    interval_due_ = step_.now.after_ms(static_cast<std::int64_t>(left_ms));
+}
+
+void snapshots::await_overdue(callback on_taken) {
+    if (in_progress_ && interval_due_ <= step_.started)
+        current_waiters_.push_back(std::move(on_taken));
 }
 
 void snapshots::restart_interval() {
@@ -153,7 +165,8 @@ void snapshots::end_join() { in_progress_ = writes_joined_ = false; }
 
 void snapshots::start_afresh(const snapshot_info& only) {
     end_join();
-    start(only.at, {only});
+    retention_.start(only.at, {only});
+    restart_interval();
     logged_at_newest_ = history_.logged_bytes();
     replace_lost(); // one to fall back on
 }

@@ -31,6 +31,9 @@ public:
     // happened since the newest snapshot, the answer is that one.
     using callback = std::function<void(result<snapshot_info>)>;
     void take(callback on_taken);
+    // For a close: waits for a snapshot that was due at the start already, because a program that only runs
+    // briefly would never finish one. Drops the callback if none is under way.
+    void await_overdue(callback on_taken);
     // A peer asks for a state and none fits it: takes a snapshot, unless one comes anyway.
     void take_for_peer(bool reads_old_only);
     // Whether a peer that reads only the older format can read that snapshot.

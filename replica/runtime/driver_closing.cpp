@@ -77,6 +77,7 @@ void driver::finish(std::function<void(result<void>)> done) {
     instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
     std::shared_ptr<void> pending = shutdown_.begin_work(run(), last, close_soon);
     with_core([&](core& c) {
+        c.data.snapshots.await_overdue([pending](const result<snapshot_info>&) {});
         c.wait_for_linked(now(), last, [held = std::move(pending)](const result<void>&) {});
     });
 }

@@ -26,4 +26,5 @@ recovery_tests = files(
   'archive_upkeep_test.cpp',
   'parcel_test.cpp',
   'timelines_test.cpp',
+  'short_runs_test.cpp',
 )
