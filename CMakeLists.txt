@@ -105,4 +105,21 @@ if(weft_kind STREQUAL SHARED_LIBRARY)
   target_sources(weft PRIVATE ${weft_exports})
   target_link_options(weft PRIVATE -Wl,--version-script=${weft_exports})
   set_target_properties(weft PROPERTIES LINK_DEPENDS ${weft_exports})
+else() # weft::server is compiled only if something links it
+  file(GLOB_RECURSE weft_server_sources CONFIGURE_DEPENDS server/*.cpp)
+  file(GLOB weft_page CONFIGURE_DEPENDS server/page/*.html server/page/*.css server/page/*.js)
+  add_custom_command(
+    OUTPUT page_files.cpp
+    COMMAND python3 ${PROJECT_SOURCE_DIR}/server/page/embed.py page_files.cpp ${weft_page}
+    DEPENDS ${weft_page}
+    VERBATIM)
+  add_library(weft_server STATIC EXCLUDE_FROM_ALL ${weft_server_sources} page_files.cpp)
+  add_library(weft::server ALIAS weft_server)
+  foreach(name COMPILE_DEFINITIONS COMPILE_OPTIONS INCLUDE_DIRECTORIES POSITION_INDEPENDENT_CODE UNITY_BUILD
+               CXX_EXTENSIONS)
+    get_target_property(value weft_objects ${name})
+    set_target_properties(weft_server PROPERTIES ${name} "${value}")
+  endforeach()
+  target_compile_definitions(weft_server PRIVATE WEFT_VERSION="${PROJECT_VERSION}")
+  target_link_libraries(weft_server PUBLIC weft PRIVATE ${weft_needs})
 endif()

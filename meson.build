@@ -129,11 +129,20 @@ weft_static = static_library('weft',
   pic: true,
   override_options: alone ? [] : ['unity=on', 'unity_size=16'] + fast,
   install: true)
+version_argument = '-DWEFT_VERSION="@0@"'.format(meson.project_version())
+with_program = alone and get_option('program')
+with_servers = with_program or get_option('servers')
+server_archives = []
+if with_servers
+  subdir('server')
+  server_archives = [server_static, server_copies]
+endif
+public_symbols = find_program('include/weft/public_symbols')
 exports = custom_target('exports',
-  input: weft_static,
+  input: [weft_static, server_archives],
   output: 'libweft.map',
   depend_files: header_files,
-  command: [find_program('include/weft/public_symbols'), '@OUTPUT@', '@INPUT@'])
+  command: [public_symbols, '@OUTPUT@', weft_static, '--for', server_archives])
 weft_shared = shared_library('weft',
   link_whole: weft_static,
   link_args: '-Wl,--version-script=' + exports.full_path(),
@@ -144,9 +153,32 @@ weft_shared = shared_library('weft',
 # So that programs find the library at once. Only root may, and not every system has it.
 meson.add_install_script('sh', '-c', 'ldconfig 2>/dev/null || true', skip_if_destdir: true)
 
-alias_target('library', weft_static, weft_shared, weft_headers)
+libraries = [weft_static, weft_shared, weft_headers]
+pkgconfig = import('pkgconfig')
+if with_servers
+  server_exports = custom_target('server_exports',
+    input: server_static,
+    output: 'libweft_server.map',
+    depend_files: header_files,
+    command: [public_symbols, '@OUTPUT@', '@INPUT@'])
+  server_shared = shared_library('weft_server',
+    link_whole: server_archives,
+    link_with: weft_shared,
+    link_args: '-Wl,--version-script=' + server_exports.full_path(),
+    link_depends: server_exports,
+    version: version,
+    soversion: series,
+    install: true)
+  libraries += [server_static, server_shared]
+  pkgconfig.generate(
+    name: 'weft-server',
+    description: 'Commands, web page, HTTP and Redis servers for a weft replica',
+    requires: 'weft',
+    libraries: ['-L${libdir}', '-lweft_server'])
+endif
+alias_target('library', libraries)
 
-import('pkgconfig').generate(
+pkgconfig.generate(
   name: 'weft',
   description: 'Multi-master CRDT replication',
   # Headers and sources of applications come before weft's, wherever both have a file of that name.
@@ -164,8 +196,13 @@ if not alone
     compile_args: '-idirafter' + meson.current_build_dir() / 'include/weft/public/weft',
     dependencies: expected)
   meson.override_dependency('weft', weft_dep)
+  if with_servers
+    meson.override_dependency('weft-server', declare_dependency(
+      link_with: get_option('default_library') == 'static' ? server_static : server_shared,
+      dependencies: weft_dep))
+  endif
 endif
-if not alone or not get_option('program')
+if not with_program
   subdir_done()
 endif
 
@@ -173,6 +210,7 @@ weft = declare_dependency(
   link_with: weft_static,
   include_directories: [root, include_directories('include')],
   dependencies: needs)
+weft_server = declare_dependency(link_with: server_static, dependencies: weft)
 
 # Programs allocate with mimalloc, where it is installed: what one thread frees, others use again, and what nobody
 # uses goes back to the system.

@@ -14,8 +14,9 @@ example_programs += executable('example_robots', 'robots/robots.cpp',
 
 example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, override_options: without_work)
 
-example_programs += executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp', 'shop/new_till.cpp',
-  dependencies: weft, include_directories: root, override_options: without_work)
+example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp', 'shop/new_till.cpp',
+  dependencies: weft_server, include_directories: root, override_options: without_work)
+example_programs += example_shop
 
 # The program of the README, as it stands there but for the directory of its data.
 example_programs += executable('example_readme',
@@ -28,4 +29,6 @@ if get_option('tests')
   test('examples', import('python').find_installation('python3'),
     args: [files('../tests/examples/examples_test.py'), meson.current_build_dir()],
     depends: example_programs, timeout: 1800, suite: 'examples')
+  test('node_embedded', import('python').find_installation('python3'),
+    args: [files('../tests/node/embedded_test.py'), weft_exe, example_shop], timeout: 1800, suite: ['node', 'server'])
 endif

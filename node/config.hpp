@@ -1,10 +1,10 @@
 #pragma once
 #include "node/archive_args.hpp"
 #include "node/event_log.hpp"
-#include "node/redis/settings.hpp"
 #include "node/runbooks/outside.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/status.hpp"
+#include "server/serve_options.hpp"
 
 #include <cstdint>
 #include <map>
@@ -15,17 +15,6 @@
 
 // The parsed arguments of each command. docs/commands.md describes every command.
 namespace weft {
-
-// The table [dr] of the configuration: what a disaster may cost, and in which region other services are.
-struct dr_settings {
-    bool configured = false;
-    std::uint64_t rto_s = 0;                        // the time until work goes on; 0: not set
-    std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
-    bool primary_moves = false;                     // the role may move to another region by itself
-    std::map<std::string, std::string> places = {}; // the region of each address
-    std::vector<archive_options> stores = {};       // where the node archives, and makes backups
-    bool archive_is_inside = false;                 // of the node's directory
-};
 
 struct serve_command {
     std::string dir;

@@ -1,8 +1,8 @@
 #include "node/live_config.hpp"
 
 #include "node/config_file.hpp"
-#include "node/http/origin.hpp"
-#include "node/http/request.hpp"
+#include "server/http/origin.hpp"
+#include "server/http/request.hpp"
 #include "transport/registry.hpp"
 
 #include <algorithm>

@@ -10,12 +10,6 @@
 
 namespace weft {
 
-// The outcome of a reload, as lists of option names.
-struct reloaded {
-    std::vector<std::string> applied;
-    std::vector<std::string> need_restart;
-};
-
 // invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
 [[nodiscard]] result<void> check_places(const serve_command& args);
 

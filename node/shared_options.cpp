@@ -1,7 +1,7 @@
 #include "clock/duration_text.hpp"
 #include "node/command_options.hpp"
-#include "node/http/api.hpp"
 #include "node/size_text.hpp"
+#include "server/http/api.hpp"
 
 #include <CLI/CLI.hpp>
 

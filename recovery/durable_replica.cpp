@@ -5,6 +5,7 @@
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
 #include "clock/system_time.hpp"
+#include "recovery/accept_stream.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
@@ -218,18 +219,24 @@ durable_replica::durable_replica(durable_replica&&) noexcept = default;
 durable_replica& durable_replica::operator=(durable_replica&&) noexcept = default;
 durable_replica::~durable_replica() = default;
 
-void durable_replica::accept(own_stream stream, std::string peer) const {
-    parts& p = *parts_;
-    if (p.home.left()) return;
-    p.run.post([&p, kept = std::make_shared<own_stream>(std::move(stream)),
-                peer = std::move(peer)] {
-        if (!p.opened || engine_port::of(*p.opened).closed()) return;
-        auto made =
-            link_over_stream({p.run, p.transports->arriving(), &p.events}, std::move(*kept), peer);
+void accept_stream(replica& at, own_stream stream, std::string peer) {
+    auto* run = dynamic_cast<asio_loop*>(&engine_port::of(at).run());
+    if (run == nullptr) return;
+    run->post([run, weak = std::weak_ptr(engine_port::of(at).shared()),
+               kept = std::make_shared<own_stream>(std::move(stream)), peer = std::move(peer)] {
+        auto port = weak.lock();
+        if (!port || port->closed()) return;
+        event_sink& events = port->environment().events;
+        auto made = link_over_stream({*run, port->transports().arriving(), &events},
+                                     std::move(*kept), peer);
         if (!made)
-            return p.events.on({severity::warning, "connections.refused", made.error().detail});
-        engine_port::of(*p.opened).adopt(std::move(*made));
+            return events.on({severity::warning, "connections.refused", made.error().detail});
+        port->adopt(std::move(*made));
     });
+}
+
+void durable_replica::accept(own_stream stream, std::string peer) const {
+    if (!parts_->home.left()) accept_stream(get(), std::move(stream), std::move(peer));
 }
 
 replica& durable_replica::get() const {

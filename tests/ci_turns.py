@@ -18,10 +18,10 @@ TURNS = [
     ("install", 13, ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/embedding.md"]),
     ("packages", 5, ["debian/*", "CMakeLists.txt", "meson.build", "subprojects/*", "tests/install/*"]),
     ("release", 13, ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*"]),
-    ("tsan", 7, ["replica/runtime/*", "replica/api/*", "replica/state/read_gate.*", "transport/*", "node/http/*"]),
+    ("tsan", 7, ["replica/runtime/*", "replica/api/*", "replica/state/read_gate.*", "transport/*", "server/http/*"]),
     ("arm64", 9, ["base/*", "replica/state/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
-    ("newest", 4, ["transport/*", "json/*", "node/http/*", "tests/newest/*"]),
-    ("fuzz", 13, ["*codec*", "transport/wire*", "json/*", "node/import/*", "node/redis/*", "recovery/disk/*",
+    ("newest", 4, ["transport/*", "json/*", "server/http/*", "tests/newest/*"]),
+    ("fuzz", 13, ["*codec*", "transport/wire*", "json/*", "server/import/*", "server/redis/*", "recovery/disk/*",
                   "recovery/stores/*", "tests/fuzz/*"]),
 ]
 

@@ -14,7 +14,8 @@ of_cases = for_dev_test or meson.is_cross_build() ? ['optimization=0'] : []
 # One program per folder; each folder names its sources.
 subdir('sim')
 programs = {}
-foreach module : ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'recovery', 'health', 'find']
+foreach module : ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'recovery', 'health', 'find',
+    'server']
   subdir(module)
   programs += {module: get_variable(module + '_tests')}
 endforeach
@@ -23,7 +24,8 @@ programs += replica_tests + {'sim': sim_tests}
 foreach folder, sources : programs
   name = folder.underscorify()
   program = executable('test_' + name, sources,
-    link_whole: test_main, link_with: sim_world, dependencies: test_needs, cpp_args: test_arguments,
+    link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
+    dependencies: test_needs, cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
   # The simulator's take longest, so they run in two processes.
   parts = {name: []}

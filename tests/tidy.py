@@ -38,7 +38,8 @@ LAYERS = {
     "health": ["replica"],
     "json": ["replica"],
     "find": ["json"],
-    "node": ["find", "health", "json", "recovery", "simulator", "transport"],
+    "server": ["find", "health", "recovery", "transport"],
+    "node": ["server", "simulator"],
     # The library's own builder of the real environment: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
@@ -95,21 +96,21 @@ CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_
 # Foreign headers and the files that may name them. tests/, bench/ and examples/ may name any.
 FOREIGN = [
     (r"boost/(asio|beast)", ["transport/*.cpp", "transport/name_lookup.hpp", "transport/sockets.hpp",
-                             "transport/*stream*.hpp", "node/*.cpp", "node/http/*.hpp",
+                             "transport/*stream*.hpp", "node/*.cpp", "server/*.cpp", "server/http/*.hpp",
                              "recovery/stores/s3_connection.cpp"]),
-    (r"boost/version", ["node/http/reader.hpp"]),
-    (r"boost/url", ["transport/*.cpp", "node/*.cpp", "recovery/stores/s3_settings.cpp"]),
-    (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "node/*"]),
+    (r"boost/version", ["server/http/reader.hpp"]),
+    (r"boost/url", ["transport/*.cpp", "node/*.cpp", "server/*.cpp", "recovery/stores/s3_settings.cpp"]),
+    (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "server/*", "node/*"]),
     (r"boost/archive", ["transport/http_proxy.cpp"]),
     (r"boost/crc", ["base/frame.cpp"]),
     (r"capnp/|kj/|.*\.capnp\.", ["transport/wire.cpp", "transport/wire_writer.cpp", "transport/run_parts.cpp",
                                  "transport/kj_clang.hpp"]),
-    (r"(lz4|zstd|zlib)", ["base/compress.cpp", "node/gzip_text.cpp", "node/import/text_source.cpp",
+    (r"(lz4|zstd|zlib)", ["base/compress.cpp", "server/gzip_text.cpp", "server/import/text_source.cpp",
                           "transport/pieces/packed_link.cpp"]),
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
-                   "node/access_token_text.cpp", "node/main.cpp", "node/import/redis_link.cpp"]),
+                   "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp"]),
     (r"fmt/", ["*.cpp"]),
     (r"expat", ["recovery/stores/s3_document.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
@@ -121,7 +122,7 @@ FOREIGN = [
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
                  "transport/adapter/*.cpp", "transport/conformance/check.cpp",
-                 "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "node/*.cpp"]),
+                 "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "server/*.cpp", "node/*.cpp"]),
 ]
 STANDARD = r"[a-z_0-9]+$"
 

@@ -1,12 +1,19 @@
 // An office and two shops. The northern till runs the first version of the program; the southern till and
 // the office run the second. All three are in this process, so that one command shows them.
+//
+// With a directory and an address, the office stays open for the commands of `weft` and for a browser:
+//
+//   example_shop /tmp/shop 127.0.0.1:7480
+//   weft status --dir /tmp/shop/office
 #include "examples/shop/order.hpp"
 #include "examples/shop/shop.hpp"
 
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <semaphore>
 #include <unistd.h>
+#include <weft/server.hpp>
 
 namespace {
 
@@ -66,7 +73,19 @@ void print_totals(weft::replica& office) {
     std::printf("  total %lld cents; in stock %lld tea, %lld cake\n", cents, tea, cake);
 }
 
-void run_shops(const std::filesystem::path& place) {
+void serve_until_stopped(weft::replica& office, const std::string& http) {
+    std::counting_semaphore<> stops(0);
+    auto admin = must(weft::serve(
+        office, {.control_socket = true, .http = http, .on_stop = [&](const weft::stop_request&) {
+                     stops.release();
+                 }}));
+    std::printf("the office is at %s until 'weft stop'\n", admin.http_url().c_str());
+    std::fflush(stdout);
+    stops.acquire();
+    admin.finish();
+}
+
+void run_shops(const std::filesystem::path& place, const std::string& http) {
     auto office = must(weft::open_replica((place / "office").string(),
                                           {.name = "office", .listen = {"inproc:office"}}));
     auto north_till = open_shop(*office, place, "north");
@@ -107,12 +126,21 @@ void run_shops(const std::filesystem::path& place) {
     share(office->area("shop:north"));
     print_totals(*office);
     old_till::print_bill(north, "order:1");
+    if (!http.empty()) serve_until_stopped(*office, http);
 }
 
 } // namespace
 
-int main() {
+int main(int argc, char** argv) {
+    if (argc == 3 && !std::filesystem::exists(std::filesystem::path(argv[1]) / "office")) {
+        run_shops(argv[1], argv[2]);
+        return 0;
+    }
+    if (argc > 1) {
+        std::fputs("usage: example_shop [NEW_DIRECTORY HOST:PORT]\n", stderr);
+        return 1;
+    }
     auto place = std::filesystem::temp_directory_path() / ("weft-shop-" + std::to_string(getpid()));
-    run_shops(place);
+    run_shops(place, "");
     std::filesystem::remove_all(place);
 }

@@ -3,7 +3,6 @@
 #include "json/values.hpp"
 #include "node/commands.hpp"
 #include "node/commands/timelines.hpp"
-#include "node/http/archive_json.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
@@ -12,6 +11,7 @@
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/stores/store_url.hpp"
+#include "server/http/archive_json.hpp"
 
 #include <algorithm>
 

@@ -5,8 +5,8 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/commands/other_areas.hpp"
-#include "node/http/position_text.hpp"
 #include "node/terminal.hpp"
+#include "server/http/position_text.hpp"
 
 #include <cerrno>
 #include <cstdio>

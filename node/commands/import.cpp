@@ -1,13 +1,13 @@
-#include "node/import/import.hpp"
+#include "server/import/import.hpp"
 
 #include "base/file_owner.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
-#include "node/import/record_source.hpp"
-#include "node/import/redis_link.hpp"
 #include "node/progress_line.hpp"
+#include "node/redis_import/redis_link.hpp"
 #include "node/terminal.hpp"
+#include "server/import/record_source.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -3,12 +3,12 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
-#include "node/import/import.hpp"
-#include "node/import/redis_records.hpp"
 #include "node/progress_line.hpp"
-#include "node/redis/arguments.hpp"
-#include "node/redis/bounds.hpp"
+#include "node/redis_import/redis_records.hpp"
 #include "node/terminal.hpp"
+#include "server/import/import.hpp"
+#include "server/redis/arguments.hpp"
+#include "server/redis/bounds.hpp"
 
 #include <cmath>
 #include <set>

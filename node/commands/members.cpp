@@ -2,8 +2,8 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/commands/plan_report.hpp"
-#include "node/http/members_json.hpp"
 #include "node/terminal.hpp"
+#include "server/http/members_json.hpp"
 
 namespace weft {
 namespace json = boost::json;

@@ -1,9 +1,9 @@
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
-#include "node/http/archive_json.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
+#include "server/http/archive_json.hpp"
 
 #include <cstdint>
 #include <string>

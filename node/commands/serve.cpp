@@ -1,17 +1,14 @@
-#include "base/limits.hpp"
+#include "server/serve.hpp"
+
 #include "base/offer_line.hpp"
 #include "node/commands.hpp"
-#include "node/drill/fence.hpp"
-#include "node/http/api.hpp"
-#include "node/http/server.hpp"
-#include "node/listen_places.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
-#include "node/redis/server.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/service_state.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
+#include "server/http/server.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -76,34 +73,6 @@ void wait_for_stop(const sigset_t& signals, const service_state& service, const 
     }
 }
 
-// Warns of a certificate that expires soon, while there is time to get another one.
-own_check check_of(const std::shared_ptr<tls_keys>& keys) {
-    auto probe = [keys]() -> result<void> {
-        auto ends_ms = keys->ends_ms();
-        auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-            std::chrono::system_clock::now().time_since_epoch());
-        constexpr std::int64_t one_day_ms = 86'400'000;
-        std::int64_t left = ends_ms.value_or(INT64_MAX) - now.count();
-        if (left > 14 * one_day_ms) return {};
-        return fail(errc::outdated, left < 0 ? "this member's certificate has expired: --tls-cert"
-                                             : "this member's certificate expires in " +
-                                                   std::to_string(left / one_day_ms) +
-                                                   " days: --tls-cert");
-    };
-    return {"certificate", "tls", probe, std::chrono::hours(1), std::chrono::seconds(5), false};
-}
-
-// A wrong --listen would look healthy otherwise: the node waits for its address.
-own_check check_of(std::vector<std::string> places) {
-    auto probe = [places = std::move(places)]() -> result<void> {
-        auto missing = missing_places(places, place_names::looked_up);
-        if (missing.empty()) return {};
-        return fail(errc::unreachable,
-                    comma_list(missing) + ": this machine does not have that address now");
-    };
-    return {.name = "listen", .look = probe};
-}
-
 // What to do if a new replica is meant to begin, in spite of --must-exist.
 std::string how_to_begin_anew() {
     return std::string("; to begin a new one there, leave out --must-exist") +
@@ -161,82 +130,48 @@ int run(const serve_command& args) {
     auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());
     replica& node = **opened;
-    health how(node);
-    api routes(node);
-    routes.set_health(how);
-    dr_settings dr = args.dr;
-    dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
-    dr.archive_is_inside = whole_url(options.archive.url).starts_with(whole_url(args.dir));
-    routes.expects(std::move(dr));
-    for (const configured_check& one : args.checks) how.add(check_of(one));
     runbook_worker runbooks(node, args.dir);
     live_config config(args, node, log);
-    routes.on_reload = [&config] {
-        auto changed = config.reload();
-        if (!changed) return refusal(changed.error());
-        boost::json::object out;
-        for (auto [name, all] : {std::pair("applied", &changed->applied),
-                                 std::pair("need_restart", &changed->need_restart)})
-            out[name] = boost::json::array(all->begin(), all->end());
-        return ok(out);
-    };
-    routes.on_link = [&opened](int socket) { opened->accept(own_stream(socket), "stdio:"); };
     std::mutex stop_mutex;
     stop_request asked;
-    routes.on_stop = [&](const stop_request& what) {
+    auto on_stop = [&](const stop_request& what) {
         {
             std::lock_guard hold(stop_mutex);
             asked = what;
         }
         ::kill(::getpid(), SIGTERM);
     };
-    std::shared_ptr<tls_keys> keys;
-    if (options.tls.given()) { // without events: the replica's own keys report changed files
-        auto loaded = tls_keys::load(options.tls, [](const log_event&) {});
-        if (!loaded) return refuse(loaded.error());
-        keys = std::move(*loaded);
-        routes.key_pin = [keys] { return keys->pin(); };
-        routes.curl_pin = [keys] { return keys->curl_pin(); };
-        how.add(check_of(keys));
-    }
-    auto server = http_server::open(
-        routes, {control, args.http, args.probe, limits::buffer_share(options.buffer_bytes_max),
-                 print_event, keys, args.insecure_listen, args.http_names});
+    std::vector<own_check> checks;
+    for (const configured_check& one : args.checks) checks.push_back(check_of(one));
+    auto server = serve(node, {.http = args.http,
+                               .probe = args.probe,
+                               .http_names = args.http_names,
+                               .redis = args.redis,
+                               .insecure_listen = args.insecure_listen,
+                               .checks = std::move(checks),
+                               .dr = args.dr,
+                               .on_stop = on_stop,
+                               .on_reload = [&config] { return config.reload(); },
+                               .runbooks = toml_runbooks()});
     if (!server) return refuse(server.error());
-    std::unique_ptr<redis_server> redis;
-    if (!args.redis.listen.empty()) {
-        auto started =
-            redis_server::open(node, {args.redis, print_event, keys, args.insecure_listen});
-        if (!started) return refuse(started.error());
-        redis = std::move(*started);
-    }
+    health& how = server->health();
 
-    std::vector<std::string> places = node.listening();
-    std::string listening = comma_list(places);
-    std::string http = (*server)->tcp_url();
-    if (!http.empty()) node.advertise_http(http);
-    places.push_back(http);
-    if (std::string probe = (*server)->probe_url(); !probe.empty()) {
-        http += (http.empty() ? "" : ", ") + ("probes on " + probe);
-        places.push_back(probe);
-    }
-    if (redis) {
-        http += (http.empty() ? "" : ", ") + redis->url();
-        places.push_back(redis->url());
-    }
-    how.add(check_of(std::move(places)));
+    std::string listening = comma_list(node.listening());
+    std::string places = control;
+    std::string probe = server->probe_url();
+    for (const std::string& url :
+         {server->http_url(), probe.empty() ? "" : "probes on " + probe, server->redis_url()})
+        places += url.empty() ? "" : ", " + url;
     std::string ready =
         one_line("ready: " + options.name + " (" + to_string(node.id()) + ") of cluster " +
                  options.cluster + ", listening on " + (listening.empty() ? "nothing" : listening) +
-                 ", control socket " + control + (http.empty() ? "" : ", ") + http);
+                 ", control socket " + places);
     offer_line(STDOUT_FILENO, ready);
     start_notice.reset();
     service.notify("READY=1\nSTATUS=" + ready);
 
-    memory_watch memory(node, [&](const std::function<void()>& what) {
-        (*server)->on_each_thread(what);
-        if (redis) redis->on_its_thread(what);
-    });
+    memory_watch memory(node,
+                        [&](const std::function<void()>& what) { server->on_each_thread(what); });
     wait_for_stop(signals, service, how, memory, [&] {
         auto now = std::chrono::steady_clock::now().time_since_epoch();
         service.notify("RELOADING=1\nMONOTONIC_USEC=" +
@@ -264,7 +199,7 @@ int run(const serve_command& args) {
     bool hurry = false;
     {
         more_time stop_notice(service, lives, std::chrono::hours(24 * 365));
-        auto clients = [&] { return (*server)->clients() + (redis ? redis->clients() : 0); };
+        auto clients = [&] { return server->clients(); };
         hurry = !wait_for_clients(clients, stop_asked, stops);
     }
     // From here on, another signal ends the process without a clean stop.
@@ -281,10 +216,8 @@ int run(const serve_command& args) {
         node.leave_primary([&left](const result<void>&) { left.set_value(); });
         left.get_future().wait();
     }
-    if (redis) redis->stop();
-    (*server)->finish(std::chrono::seconds(5));
+    server->finish();
     auto closed = node.close();
-    server->reset();
     return closed ? done : complain(closed.error());
 }
 

@@ -1,7 +1,7 @@
 #include "node/commands.hpp"
-#include "node/http/server.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
+#include "server/http/server.hpp"
 
 #include <array>
 #include <csignal>

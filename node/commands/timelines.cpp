@@ -3,13 +3,13 @@
 #include "clock/time_text.hpp"
 #include "json/text.hpp"
 #include "node/commands.hpp"
-#include "node/http/archive_json.hpp"
-#include "node/http/reset_api.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/ended_changes.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/timeline.hpp"
+#include "server/http/archive_json.hpp"
+#include "server/http/reset_api.hpp"
 
 #include <cstring>
 #include <fstream>

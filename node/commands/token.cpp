@@ -1,8 +1,8 @@
-#include "node/access_token_text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
 #include "recovery/archive/local_moment.hpp"
+#include "server/access_token_text.hpp"
 
 namespace weft {
 namespace json = boost::json;

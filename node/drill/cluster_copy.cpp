@@ -2,8 +2,9 @@
 
 #include "json/text.hpp"
 #include "node/commands.hpp"
-#include "node/http/primary_json.hpp"
+#include "node/runbooks/runbook_runner.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "server/http/primary_json.hpp"
 
 #include <algorithm>
 #include <future>
@@ -26,6 +27,7 @@ result<void> played_member::open(replica_options options, const dr_settings& dr)
     routes_ = std::make_unique<api>(at());
     routes_->set_health(*health_);
     routes_->expects(dr);
+    routes_->runbooks = toml_runbooks();
     auto served = http_server::open(*routes_, {.control_path = dir + "/control.sock"});
     if (!served) return fail(served.error());
     server_ = std::move(*served);

@@ -1,7 +1,7 @@
 #pragma once
 #include "node/drill/real_cluster.hpp"
-#include "node/http/server.hpp"
 #include "recovery/open_replica.hpp"
+#include "server/http/server.hpp"
 
 #include <chrono>
 #include <functional>

@@ -7,12 +7,13 @@
 #include "node/drill/cluster_copy.hpp"
 #include "node/drill/fence.hpp"
 #include "node/drill/report.hpp"
-#include "node/http/archive_json.hpp"
 #include "node/progress_line.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "server/http/archive_json.hpp"
+#include "server/whole_url.hpp"
 
 #include <algorithm>
 #include <csignal>

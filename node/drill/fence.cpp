@@ -5,6 +5,7 @@
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
+#include "server/whole_url.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -111,13 +112,6 @@ struct confinement {
 };
 
 } // namespace
-
-std::string whole_url(const std::string& url) {
-    if (url.empty() || url.find("://") != url.npos) return url;
-    std::error_code failure;
-    auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(url), failure);
-    return failure ? url : (path / "").string();
-}
 
 bool drill_fence::is_lost(const std::string& url) const {
     return std::ranges::any_of(lost_places, [&](const std::string& place) {

@@ -23,9 +23,6 @@ struct drill_fence {
     [[nodiscard]] std::string restore_report_file() const { return folder + "/restored.json"; }
 };
 
-// A directory as its absolute path, without links and with a slash at its end. Other URLs stay as they are.
-[[nodiscard]] std::string whole_url(const std::string& url);
-
 // Inside a drill, points the command at the copy. If the command must not run, it prints why, and gives the
 // exit status.
 [[nodiscard]] std::optional<int> confine_to_drill(command& asked);

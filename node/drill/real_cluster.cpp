@@ -1,7 +1,7 @@
 #include "node/drill/real_cluster.hpp"
 
 #include "node/commands.hpp"
-#include "node/http/archive_json.hpp"
+#include "server/http/archive_json.hpp"
 
 #include <algorithm>
 

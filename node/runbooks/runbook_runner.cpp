@@ -353,7 +353,30 @@ void work_as_primary(replica& node, const std::string& dir, const std::stop_toke
     }
 }
 
+result<std::string> accept_runbook(std::string_view body, std::uint64_t wall_ms) {
+    auto asked = decode_runbook(body.substr(0, body.find('\n')));
+    if (!asked) return fail(asked.error());
+    auto good = parse_runbook(asked->text, asked->file, asked->variables);
+    if (!good) return fail(good.error());
+    asked->asked = std::to_string(wall_ms);
+    std::string whole = encode_runbook(*asked);
+    return whole.substr(0, whole.find('\n'));
+}
+
+std::string describe_runbook(const std::string& kept, bool with_output) {
+    auto progress = decode_runbook(kept);
+    auto what = progress ? parse_runbook(progress->text, progress->file, progress->variables)
+                         : fail(progress.error());
+    if (!what) return to_text(json::object{{"error", what.error().detail}});
+    if (!with_output) {
+        for (auto& one : progress->steps) one.message.clear();
+    }
+    return to_text(json_of(*progress, *what));
+}
+
 } // namespace
+
+runbook_format toml_runbooks() { return {accept_runbook, describe_runbook}; }
 
 runbook_worker::runbook_worker(replica& node, std::string dir)
     : node_(node), dir_(std::move(dir)),

@@ -1,6 +1,7 @@
 #pragma once
 #include "node/runbooks/runbook.hpp"
 #include "replica/api/replica.hpp"
+#include "server/serve_options.hpp"
 
 #include <boost/json.hpp>
 
@@ -45,6 +46,8 @@ struct runbook_progress {
 [[nodiscard]] std::string encode_runbook(const runbook_progress& what);
 [[nodiscard]] result<runbook_progress> decode_runbook(std::string_view from);
 [[nodiscard]] boost::json::object json_of(const runbook_progress& now, const runbook& what);
+// What the servers need to take and to show such runbooks.
+[[nodiscard]] runbook_format toml_runbooks();
 
 // What a drill tells the runbook's commands, and what it learns about them.
 struct runbook_drill {

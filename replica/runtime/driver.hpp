@@ -227,6 +227,7 @@ public:
     // Whether no identity and no run waits for the disk. On the loop.
     [[nodiscard]] bool has_written_all() const { return writes_.is_idle(); }
     [[nodiscard]] bundle_shelf& bundles() { return bundles_; }
+    [[nodiscard]] transport_registry& transports() { return parts_.transports; }
     // For how long the loop has been busy with this replica, in all.
     [[nodiscard]] std::uint64_t busy_us() const { return pacer_.busy_us(); }
     void post(decltype(event::what) what); // from any thread

@@ -50,6 +50,7 @@ const replica_options& engine_port::options() const { return driver_.options(); 
 
 bool engine_port::is_common() const { return driver_.is_common(); }
 
+transport_registry& engine_port::transports() { return driver_.transports(); }
 env& engine_port::environment() { return driver_.environment(); }
 
 const archive_environment& engine_port::archive() const { return driver_.archive(); }

@@ -27,6 +27,7 @@ class core;
 class driver;
 class link;
 class replica;
+class transport_registry;
 enum class log_hold : std::uint64_t; // replica/history/retention.hpp
 
 // How far the history of an area has come, at one moment.
@@ -126,6 +127,7 @@ public:
     [[nodiscard]] bool is_common() const;
     [[nodiscard]] env& environment();
     [[nodiscard]] const archive_environment& archive() const;
+    [[nodiscard]] transport_registry& transports();
     [[nodiscard]] loop& run() { return environment().run; }
     [[nodiscard]] disk& files() { return environment().files; }
     [[nodiscard]] instant now() { return environment().time.now(); }

@@ -1,6 +1,6 @@
 #pragma once
-#include "node/http/api.hpp"
-#include "node/http/server.hpp"
+#include "server/http/api.hpp"
+#include "server/http/server.hpp"
 #include "simulator/store.hpp"
 #include "tests/sim/cluster.hpp"
 

@@ -1,4 +1,4 @@
-#include "node/http/reader.hpp"
+#include "server/http/reader.hpp"
 #include "tests/fuzz/http_node.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -2,7 +2,7 @@
 fuzz_targets = static_library('fuzz_targets',
   'codecs.cpp', 'http.cpp', 'http_node.cpp', 'logs.cpp', 'nodes.cpp', 'redis.cpp', 'sessions.cpp', 'stores.cpp',
   'differences.cpp', 'packed.cpp', 'pieces.cpp', 'targets.cpp', 'volumes.cpp',
-  link_with: [sim_world, redis_server, node_parts], dependencies: [weft, tomlplusplus], include_directories: root)
+  link_with: [sim_world, node_parts], dependencies: [weft, tomlplusplus], include_directories: root)
 
 if get_option('fuzzers')
   foreach target : ['frame', 'message', 'run', 'unpack', 'segment', 'snapshot', 'identity', 'value', 'control',

@@ -1,7 +1,7 @@
 #include "base/check.hpp"
 #include "node/config_file.hpp"
-#include "node/import/import.hpp"
-#include "node/import/record_source.hpp"
+#include "server/import/import.hpp"
+#include "server/import/record_source.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "tests/sim/cluster.hpp"
 

@@ -1,5 +1,5 @@
 #include "base/check.hpp"
-#include "node/redis/session.hpp"
+#include "server/redis/session.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "tests/sim/cluster.hpp"
 

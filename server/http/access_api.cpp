@@ -1,0 +1,79 @@
+#include "json/fields.hpp"
+#include "json/text.hpp"
+#include "server/access_token_text.hpp"
+#include "server/http/api.hpp"
+
+// Authenticates requests from other machines, and serves the routes for access tokens.
+namespace weft {
+namespace json = boost::json;
+
+result<grant> api::admit(std::string_view authorization) const {
+    constexpr std::string_view bearer = "Bearer ";
+    if (authorization.empty()) {
+        return fail(errc::unauthenticated,
+                    "from another machine each request needs an access token: 'weft token create "
+                    "NAME' on the node's machine makes one; send it as 'Authorization: Bearer "
+                    "TOKEN', or with --token-file");
+    }
+    std::string hash;
+    if (authorization.starts_with(bearer))
+        hash = hash_of_access_token(authorization.substr(bearer.size()));
+    std::optional<access_token> known;
+    if (!hash.empty()) {
+        auto was_read =
+            node_.read([&](const keyspace& state) { known = find_access_token(state, hash); });
+        if (!was_read) return fail(was_read.error());
+    }
+    if (known) return grant{known->role, known->prefix};
+    return fail(errc::unauthenticated,
+                "this access token is not known here: it was revoked, or made at another cluster, "
+                "or this node has not heard of it yet");
+}
+
+void api::tokens(const http_request& request, const reply_function& reply) {
+    auto listing = [this] {
+        auto all = node_.tokens();
+        if (!all) return refusal(all.error());
+        json::array out;
+        for (const auto& [hash, one] : *all) {
+            out.push_back(json::object{{"name", one.name},
+                                       {"role", to_string(one.role)},
+                                       {"prefix", one.prefix},
+                                       {"made_ms", one.made_ms},
+                                       {"made_at", one.made_at}});
+        }
+        return ok(json::object{{"tokens", std::move(out)}});
+    };
+    if (request.method == "GET") return reply(listing());
+    auto answer = [&](const result<commit>& done, http_response then) {
+        if (!done) return reply(refusal(done.error()));
+        last_ = *done;
+        acknowledge({ack_level::disk()}, std::move(then), reply);
+    };
+    if (request.method == "DELETE") {
+        auto done = node_.revoke_access_token(request.path[2]);
+        return answer(done, done ? listing() : http_response());
+    }
+    auto parsed = parse_json(request.body);
+    if (!parsed) return reply(refusal(parsed.error()));
+    access_token wanted;
+    auto read = read_fields(
+        *parsed,
+        {{"name", text("name", wanted.name)},
+         {"prefix", text("prefix", wanted.prefix)},
+         {"role", [&](const json::value& name) -> result<void> {
+              auto role = name.is_string() ? parse_access_role(name.get_string()) : std::nullopt;
+              if (!role)
+                  return fail(errc::invalid_argument, "the role must be read, write or operate");
+              wanted.role = *role;
+              return {};
+          }}});
+    if (!read) return reply(refusal(read.error()));
+    std::string bearer_token = new_access_token(key_pin ? key_pin() : "");
+    auto done = node_.allow_access_token(hash_of_access_token(bearer_token), wanted);
+    json::object out{{"token", bearer_token}};
+    if (std::string pin = curl_pin ? curl_pin() : ""; !pin.empty()) out["pin"] = pin;
+    answer(done, ok(out));
+}
+
+} // namespace weft

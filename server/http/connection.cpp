@@ -1,0 +1,345 @@
+#include "server/http/connection.hpp"
+
+#include "base/limits.hpp"
+#include "server/http/page.hpp"
+#include "transport/sockets.hpp"
+#include "transport/tls_stream.hpp"
+
+#include <boost/beast/core/read_size.hpp>
+#include <boost/beast/core/string.hpp>
+#include <boost/beast/http/write.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <poll.h>
+#include <utility>
+
+// One client's requests, one after the other.
+namespace weft {
+namespace beast = boost::beast;
+namespace http = beast::http;
+using boost::system::error_code;
+
+namespace {
+
+constexpr auto silence = std::chrono::milliseconds(limits::http_silence_ms_max);
+constexpr std::size_t read_bytes = 64U << 10U;
+
+} // namespace
+
+string_response wire_response(http_response from, bool keep_alive) {
+    string_response out{http::int_to_status(from.status), 11};
+    out.set(http::field::content_type, from.type);
+    if (!from.location.empty()) out.set(http::field::location, from.location);
+    if (from.status == 401) out.set(http::field::www_authenticate, "Bearer");
+    if (from.status == 415) out.set(http::field::accept_encoding, "gzip"); // RFC 7694, 3
+    out.set("X-Content-Type-Options", "nosniff");
+    if (from.type.starts_with("text/html")) // nothing on the page comes from elsewhere
+        out.set("Content-Security-Policy", page_policy);
+    out.keep_alive(keep_alive);
+    out.body() = std::move(from.body);
+    out.prepare_payload();
+    return out;
+}
+
+// Does the TLS handshake if the port has TLS. A client that speaks plain HTTP there is told to use HTTPS.
+net::awaitable<bool> http_connection::greet() {
+    if (!server_.keys || !entrance_.open) co_return true;
+    stream_->expires_after(silence);
+    auto& plain = stream_->below();
+    co_await plain.readable();
+    auto first = next_byte(plain.socket().native_handle());
+    if (first && *first != tls_first_byte) {
+        std::string answer = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n";
+        bool only_header = *first == 'H'; // HEAD
+        if (!only_header) answer += "this port speaks HTTPS: begin the URL with https://\n";
+        error_code ignored;
+        (void)plain.write({net::buffer(answer)}, ignored);
+    }
+    if (!first || *first != tls_first_byte) co_return false;
+    auto secured =
+        std::make_unique<tls_stream>(stream_->release(), server_.keys->for_clients(), false);
+    tls_stream& own = *secured;
+    stream_ = std::make_unique<http_stream>(std::move(secured), context_);
+    stream_->expires_after(silence);
+    auto greeted = co_await own.greet(false);
+    if (!greeted) server_.refused.add("HTTPS", greeted.error().detail);
+    co_return greeted.has_value();
+}
+
+net::awaitable<void> http_connection::talk() {
+    if (!entrance_.over_tcp() && routes_.on_link) {
+        stream_->expires_after(silence);
+        byte_stream& plain = stream_->below();
+        auto [failure] = co_await plain.readable();
+        if (char first = 0;
+            !failure && next_byte(plain.socket().native_handle()) == http_server::link_first_byte) {
+            (void)plain.read(net::buffer(&first, 1), failure);
+            routes_.on_link(plain.socket().release(failure));
+            co_return;
+        }
+        if (failure) co_return;
+    }
+    bool greeted = co_await greet();
+    bool unread = false; // the client was answered before it had sent the whole request
+    for (bool more = greeted; more;) {
+        std::optional<http_response> response;
+        std::optional<std::string> thrown;
+        try {
+            bool asked = co_await read();
+            if (!asked) break;
+            response = co_await respond();
+            if (!response) co_return;
+        } catch (const std::exception& why) {
+            thrown = why.what();
+        }
+        if (thrown) response = server_.explain(*thrown);
+        done_with_body();
+        more = !thrown && reader_->is_whole() && reader_->stays_open() && !server_.leaving;
+        asked_before_ = true;
+        find_room_for(*response);
+        string_response out = wire_response(std::move(*response), more);
+        if (reader_->wants_only_header())
+            out.body().clear(); // the header still says how long it is
+        stream_->expires_after(http_idle);
+        auto [unsent, size] = co_await http::async_write(*stream_, out, no_throw);
+        done_with_answer();
+        if (unsent) break;
+        unread = !reader_->is_whole();
+    }
+    error_code ignored;
+    if (greeted) co_await stream_->below().end_writing();
+    if (unread) co_await discard_rest();
+    stream_->below().socket().shutdown(net::socket_base::shutdown_both, ignored);
+}
+
+// Reads a request into `reader_`: as a whole, or up to where it is refused. False: the client is gone.
+net::awaitable<bool> http_connection::read() {
+    refused_.reset();
+    reader_ = std::make_unique<http_reader>();
+    stream_->expires_after(asked_before_ && !entrance_.crowded() ? http_idle : silence);
+    while (!reader_->has_header() && !reader_->refused()) {
+        bool lives = co_await read_some();
+        if (!lives) co_return false;
+    }
+    if (reader_->is_whole() || reader_->refused()) co_return true;
+    // The access token is checked before a large body is read.
+    if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
+        auto admitted = routes_.admit(reader_->authorization());
+        if (!admitted) refused_ = refusal(admitted.error());
+        if (!admitted) co_return true;
+    }
+    stream_->expires_never(); // other clients' bodies may take long
+    co_await room_for_body();
+    stream_->expires_after(http_idle);
+    if (reader_->waits_to_go_on()) {
+        static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+        auto text = net::buffer(go_on);
+        auto [unsent, size] = co_await net::async_write(*stream_, text, no_throw);
+        if (unsent) co_return false;
+    }
+    // A slow sender may take as long as it likes, if only something comes. But a large body takes one of few
+    // places, and has to come at some rate while all are taken.
+    constexpr std::size_t bytes_a_second_min = 8'000;
+    auto due = std::chrono::steady_clock::now() + http_idle +
+               std::chrono::seconds(body_bytes_ / bytes_a_second_min);
+    while (!reader_->is_whole() && !reader_->refused()) {
+        if (large_body_ && buffers_->large_bodies >= buffers_->large_bodies_max() &&
+            std::chrono::steady_clock::now() > due)
+            co_return false;
+        stream_->expires_after(http_idle);
+        bool lives = co_await read_some();
+        if (!lives) co_return false;
+    }
+    co_return true;
+}
+
+// Gives the reader what has arrived, or waits for more. False: the client is gone.
+net::awaitable<bool> http_connection::read_some() {
+    auto arrived = buffer_.cdata();
+    std::size_t taken = reader_->take({static_cast<const char*>(arrived.data()), arrived.size()});
+    buffer_.consume(taken);
+    if (taken > 0 || reader_->refused()) co_return true;
+    auto into = buffer_.prepare(beast::read_size(buffer_, read_bytes));
+    auto [failure, size] = co_await stream_->async_read_some(into, no_throw);
+    buffer_.commit(size);
+    co_return !failure;
+}
+
+// Reads what the client still sends. Closing the connection before the client has ended it would take the
+// answer away from it. Most clients stop once they see the answer; others send all that they have first.
+net::awaitable<void> http_connection::discard_rest() {
+    auto end = std::chrono::steady_clock::now() + http_idle;
+    buffer_.clear();
+    auto into = buffer_.prepare(read_bytes);
+    for (bool lives = true; lives && std::chrono::steady_clock::now() < end;) {
+        stream_->expires_after(silence);
+        auto [failure, size] = co_await stream_->below().socket().async_read_some(into, no_throw);
+        lives = !failure;
+    }
+}
+
+// The answer to what was read. Nothing if the connection went over to the watchers.
+net::awaitable<std::optional<http_response>> http_connection::respond() {
+    if (reader_->refused()) co_return reader_->refused();
+    if (refused_) co_return std::move(refused_);
+    stream_->expires_never(); // an answer takes its time: a claim, a check, a revert
+    // Probes come from other machines, by whatever name, and learn only how the node is.
+    bool only_probes = entrance_.only_probes();
+    std::string bearer_token = reader_->authorization();
+    // Where no access token is needed, a password is for the proxy on the way.
+    if (!entrance_.open && !beast::iequals(std::string_view(bearer_token).substr(0, 7), "Bearer "))
+        bearer_token.clear();
+    raw_request raw = reader_->release();
+    if (!only_probes) {
+        auto may = check_sender(raw, entrance_.senders(), !bearer_token.empty(), server_.names,
+                                server_.url);
+        if (!may) co_return refusal(may.error());
+    }
+    auto request = taken_apart(std::move(raw));
+    if (!request) co_return refusal(request.error());
+    if (!only_probes) {
+        auto page = page_for(*request);
+        if (page) co_return page;
+    }
+    if (!only_probes && (entrance_.open || !bearer_token.empty())) {
+        auto by = routes_.admit(bearer_token);
+        if (!by) co_return refusal(by.error());
+        request->by = *by;
+    }
+    if (!only_probes && api::is_watch(*request)) {
+        if (reader_->wants_only_header()) {
+            co_return refusal(
+                405, {errc::invalid_argument, "HEAD is not supported for a stream: use GET"});
+        }
+        error crowded{errc::over_limit,
+                      std::to_string(watching_max) +
+                          " clients watch here already: end some that nobody needs"};
+        if (entrance_.watching >= watching_max) co_return refusal(503, crowded);
+        stream_->expires_never();
+        server_.begin_watch(stream_->release(), entrance_, std::move(*request),
+                            std::move(bearer_token));
+        co_return std::nullopt;
+    }
+    if (only_probes || api::is_probe(*request)) {
+        bool at_once = !request->path.empty() && request->path[0] == "livez";
+        if (at_once) co_return routes_.probe(*request);
+        co_return co_await answer(std::move(*request), true);
+    }
+    counted_in answers(server_.answering);
+    co_return co_await answer(std::move(*request), false);
+}
+
+// A large body waits until the budget has room for it. Meanwhile it is not read, and so stays with its
+// sender.
+net::awaitable<void> http_connection::room_for_body() {
+    std::size_t size = std::min(reader_->body_bytes(), limits::http_body_bytes_max);
+    if (size > limits::http_large_body_bytes) {
+        net::steady_timer pause(context_);
+        while (buffers_->large_bodies >= buffers_->large_bodies_max()) {
+            pause.expires_after(std::chrono::milliseconds(10));
+            co_await pause.async_wait(no_throw);
+        }
+        ++buffers_->large_bodies;
+        large_body_ = true;
+    }
+    body_bytes_ = size;
+    *buffers_->bytes += size;
+}
+
+void http_connection::done_with_body() {
+    if (std::exchange(large_body_, false)) --buffers_->large_bodies;
+    *buffers_->bytes -= std::exchange(body_bytes_, 0);
+}
+
+// A large answer is counted until it is sent. If the budget has no room for it, a refusal takes its place.
+void http_connection::find_room_for(http_response& response) {
+    std::size_t size = response.body.size();
+    if (size <= limits::http_large_answer_bytes) return;
+    if (buffers_->answer_bytes + size > buffers_->third()) {
+        response = refusal(
+            503, {errc::over_budget, "no room for an answer of " + std::to_string(size) +
+                                         " bytes: unread answers have used up the budget for "
+                                         "buffers; ask again, or raise --buffer-bytes-max"});
+        return;
+    }
+    answer_bytes_ = size;
+    buffers_->answer_bytes += size;
+    *buffers_->bytes += size;
+}
+
+void http_connection::done_with_answer() {
+    if (answer_bytes_ == 0) return;
+    *buffers_->bytes -= answer_bytes_;
+    buffers_->answer_bytes -= std::exchange(answer_bytes_, 0);
+}
+
+namespace {
+
+// Notices that a client has closed its connection while it waits for an answer. A client that closes only its
+// sending side has not left. Over TCP the two look alike, unless the client resets the connection; the time
+// limit ends such a query.
+class leave_watch : public std::enable_shared_from_this<leave_watch> {
+public:
+    leave_watch(net::io_context& context, byte_stream::socket_type& socket)
+        : pause_(context), socket_(socket) {}
+
+    std::stop_token begin() {
+        pause_.expires_after(std::chrono::milliseconds(250));
+        pause_.async_wait([weak = weak_from_this()](const boost::system::error_code&) {
+            if (auto self = weak.lock()) self->poll();
+        });
+        return left_.get_token();
+    }
+
+private:
+    void poll() {
+        pollfd asked{socket_.native_handle(), 0, 0};
+        ::poll(&asked, 1, 0);
+        if ((asked.revents & (POLLHUP | POLLERR)) != 0) return (void)left_.request_stop();
+        (void)begin();
+    }
+
+    net::steady_timer pause_;
+    byte_stream::socket_type& socket_;
+    std::stop_source left_;
+};
+
+} // namespace
+
+net::awaitable<http_response> http_connection::answer(http_request request, bool probe) {
+    rented<answer_box> box(context_);
+    auto promised = std::make_shared<promised_answer>(box.shared());
+    api::reply_function reply = [promised = std::exchange(promised, {})](http_response response) {
+        promised->give(std::move(response));
+    };
+    // Probes may wait for the loop, and counting and SQL take time; the others are answered meanwhile.
+    auto& elsewhere = probe ? server_.probe_pool : server_.readers;
+    std::shared_ptr<leave_watch> watch;
+    if (elsewhere && (probe || api::reads_long(request))) {
+        watch = std::make_shared<leave_watch>(context_, stream_->below().socket());
+        request.left = watch->begin();
+        net::post(*elsewhere, [&server = server_, request, reply, probe] {
+            try {
+                if (probe) {
+                    reply(server.routes.probe(request));
+                } else {
+                    server.routes.answer(request, reply);
+                }
+            } catch (const std::exception& why) {
+                reply(server.explain(why.what()));
+            }
+        });
+    } else if (probe) {
+        reply(routes_.probe(request));
+    } else {
+        routes_.answer(request, reply);
+    }
+    reply = {};                       // the holders of its copies owe the answer
+    std::string().swap(request.body); // frees the body, which the wait does not need
+    done_with_body();
+    while (!box->arrived) co_await box->woken();
+    co_return std::move(box->response);
+}
+
+} // namespace weft

@@ -1,0 +1,112 @@
+#include "base/limits.hpp"
+#include "json/text.hpp"
+#include "server/http/api.hpp"
+#include "server/http/archive_json.hpp"
+#include "server/http/primary_json.hpp"
+
+#include <algorithm>
+#include <optional>
+
+// What a disaster would cost, and runbooks that the primary works through.
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+json::object json_of(const region_exposure& one, const primary_status& primary,
+                     std::uint64_t now_ms) {
+    auto voters =
+        static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
+            return std::ranges::count(one.members, v.name) > 0;
+        }));
+    // Only a voter has links with all voters, and so knows who is away.
+    bool knows_links = std::ranges::any_of(primary.voters, &voter_status::self);
+    auto left = static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
+        return (v.linked || !knows_links) && std::ranges::count(one.members, v.name) == 0;
+    }));
+    bool has_no_successor = primary.settings.stays_in_region && voters == 1 &&
+                            std::ranges::count(one.members, primary.name) > 0;
+    std::uint64_t since_ms = std::min(one.since_ms.value_or(now_ms), now_ms);
+    json::array parts;
+    for (const auto& part : one.parts)
+        parts.push_back(json::object{{"member", part.member},
+                                     {"area", part.area},
+                                     {"from", to_string(part.first)},
+                                     {"operations", part.operations}});
+    return {{"region", one.region},
+            {"members", json::array(one.members.begin(), one.members.end())},
+            {"missing", json_of(one.missing)},
+            {"age_ms", since_ms == 0 ? json::value() : json::value(now_ms - since_ms)},
+            {"voters", voters},
+            {"primary_has_no_successor", has_no_successor},
+            {"majority_left",
+             primary.enabled ? json::value(2 * left > primary.voters.size()) : json::value()},
+            {"parts", std::move(parts)},
+            {"unknown", json::array(one.unknown.begin(), one.unknown.end())}};
+}
+
+// The output of a runbook's programs may hold anything, also a fresh access token. So only those who may run
+// a runbook see it.
+json::value runbook_of(const runbook_format& reader, const std::string& kept, const grant& by) {
+    if (kept.empty() || !reader.describe) return nullptr;
+    return json::parse(reader.describe(kept, by.role >= access_role::operate));
+}
+
+} // namespace
+
+http_response api::disaster_report(const grant& by) const {
+    auto status = node_.status();
+    std::optional<std::string> archive_region;
+    for (const auto& [address, region] : dr_.places) {
+        if (status && status->archive && status->archive->place.find(address) != std::string::npos)
+            archive_region = region;
+    }
+    if (status && dr_.archive_is_inside) archive_region = status->region;
+    auto regions = node_.exposure(archive_region);
+    if (!regions) return refusal(regions.error());
+    primary_status primary = node_.primary();
+    json::array all;
+    for (const region_exposure& one : *regions)
+        all.push_back(json_of(one, primary, node_.wall_ms()));
+    json::object places;
+    for (const auto& [address, region] : dr_.places) places[address] = region;
+    json::array stores;
+    for (const archive_options& one : dr_.stores) {
+        if (!one.url.empty() && by.role >= access_role::operate)
+            stores.push_back(json::object{
+                {"url", one.url}, {"interval_ms", one.interval_ms}, {"store", json_of(one.store)}});
+    }
+    return ok(json::object{{"regions", std::move(all)},
+                           {"areas", status ? status->areas.held : 0},
+                           {"only_here_in_areas", status ? status->areas.only_here : 0},
+                           {"rto_s", dr_.rto_s == 0 ? json::value() : json::value(dr_.rto_s)},
+                           {"rpo_s", dr_.rpo_s == 0 ? json::value() : json::value(dr_.rpo_s)},
+                           {"primary_moves", dr_.primary_moves},
+                           {"places", std::move(places)},
+                           {"configured", dr_.configured},
+                           {"stores", std::move(stores)},
+                           {"runbook", runbook_of(runbooks, primary.runbook, by)},
+                           {"runbook_runs", primary.runbook_runs},
+                           {"last_failover", primary.past.empty()
+                                                 ? json::value()
+                                                 : json::value(json_of(primary.past.front()))}});
+}
+
+void api::run_runbook(const http_request& request, const reply_function& reply) {
+    if (request.body.size() > limits::runbook_bytes_max)
+        return reply(
+            refusal({errc::over_limit, "a runbook of " + std::to_string(request.body.size()) +
+                                           " bytes with its variables, limit " +
+                                           std::to_string(limits::runbook_bytes_max)}));
+    if (!runbooks.accept)
+        return reply(refusal(
+            {errc::not_found,
+             "this replica's application works through no runbooks: use 'weft dr run --here'"}));
+    auto text = runbooks.accept(request.body, node_.wall_ms());
+    if (!text) return reply(refusal(text.error()));
+    node_.run_runbook(std::move(*text), [this, alive = alive_, reply,
+                                         by = request.by](const result<void>& begun) {
+        alive->pass([&] { reply(begun ? disaster_report(by) : refusal(begun.error())); });
+    });
+}
+
+} // namespace weft

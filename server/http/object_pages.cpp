@@ -1,0 +1,88 @@
+#include "server/http/object_pages.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "json/exported_object.hpp"
+#include "json/values.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace json = boost::json;
+
+void describe_bound(json::object& out, const object& there, const own_rights& rights) {
+    const auto& chosen = *there.as<bounded_store>().chosen();
+    out[chosen.spec.at_most ? "at_most" : "at_least"] = chosen.spec.bound;
+    out["rights"] = chosen.rights_of(rights.spendable());
+    if (std::uint64_t unclaimed = chosen.rights_of(rights.unclaimed()); unclaimed > 0)
+        out["unclaimed_rights"] = unclaimed;
+}
+
+std::optional<json::object> list_object(const state_view& state, std::string_view key, type_id type,
+                                        const object& there, listed_as how) {
+    json::object out{{"key", key}, {"type", to_string(type)}};
+    const map_store& all = state.objects.root();
+    if (text_bytes(all, {key, type}, limits::http_answer_bytes_max) >
+        limits::http_answer_bytes_max) {
+        out["error"] = json_of(too_large(key, type, there)).at("error");
+        return out;
+    }
+    if (how == listed_as::exported) return exported(all, there, type, key, state.conflicts);
+    auto content = json_of(all, there, type, {key}, state.conflicts);
+    if (!content) return std::nullopt;
+    out["value"] = std::move(*content);
+    if (type.kind == type_kind::map) add_creation(out, state.objects, key);
+    add_expiry(out, all, key, type);
+    if (type.kind == type_kind::bounded_counter) describe_bound(out, there, state.rights);
+    if (auto names = object_names(there, type)) out["objects"] = std::move(*names);
+    return out;
+}
+
+bool holds_bounded_counter(const keyspace& state, std::string_view key) {
+    return std::ranges::any_of(state.types_at({&key, 1}),
+                               [](type_id one) { return one.kind == type_kind::bounded_counter; });
+}
+
+error too_large(std::string_view key, type_id type, const object& there) {
+    std::size_t parts = 1;
+    if (const auto* map = std::get_if<map_store>(&there.data())) {
+        parts = map->live_children();
+    } else if (const auto* set = std::get_if<add_wins_store<value>>(&there.data())) {
+        parts = set->size();
+    } else if (const auto* marks = std::get_if<remove_wins_elements>(&there.data())) {
+        parts = marks->present();
+    }
+    return {errc::over_limit, "the " + to_string(type) + " '" + std::string(key) + "', of " +
+                                  std::to_string(parts) + (parts == 1 ? " part" : " parts") +
+                                  ", is more than " +
+                                  std::to_string(limits::http_answer_bytes_max) +
+                                  " bytes as JSON, and no answer holds more: read it through the "
+                                  "library, or spread it over several keys"};
+}
+
+object_page list_objects(const state_view& state, std::string_view prefix, std::string_view after,
+                         std::size_t most, listed_as how) {
+    object_page out;
+    const auto& all = state.objects.root().children();
+    std::size_t size = 0;
+    std::string_view last;
+    for (auto at = all.lower_bound(child_ref{std::max(prefix, after), before_all_types});
+         at != all.end(); ++at) {
+        std::string_view key = at->key.name();
+        if (!key.starts_with(prefix)) break;
+        if (!at->value.live() || is_reserved(key) || (!after.empty() && key <= after)) continue;
+        bool full = out.objects.size() >= most || size >= limits::http_page_bytes;
+        if (full && key != last) {
+            out.next = last;
+            break;
+        }
+        last = key;
+        type_id type = at->key.type();
+        if (auto one = list_object(state, key, type, at->value, how))
+            out.objects.push_back(std::move(*one));
+        size += key.size() + text_bytes(state.objects.root(), {key, type}, limits::http_page_bytes);
+    }
+    return out;
+}
+
+} // namespace weft

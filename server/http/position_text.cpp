@@ -1,0 +1,44 @@
+#include "server/http/position_text.hpp"
+
+#include "base/ids.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view before_all = "0";
+
+} // namespace
+
+std::string position_text(const version_vector& seen) {
+    if (seen.empty()) return std::string(before_all);
+    std::string out;
+    for (const auto& e : seen.entries())
+        out += (out.empty() ? "" : ",") + to_string(e.replica) + ":" + std::to_string(e.counter);
+    return out;
+}
+
+result<version_vector> parse_position(std::string_view text) {
+    version_vector out;
+    if (text == before_all) return out;
+    for (std::string_view rest = text; !rest.empty();) {
+        std::string_view one = rest.substr(0, rest.find(','));
+        rest.remove_prefix(std::min(one.size() + 1, rest.size()));
+        auto id = parse_replica_id(one.substr(0, one.find(':')));
+        std::string_view digits = one.substr(std::min(one.find(':'), one.size() - 1) + 1);
+        std::uint64_t counter = 0;
+        auto read = std::from_chars(digits.data(), digits.data() + digits.size(), counter);
+        bool whole = read.ec == std::errc() && read.ptr == digits.data() + digits.size();
+        if (!id || !whole || text.ends_with(',')) {
+            return fail(errc::invalid_argument,
+                        "expected a \"position\" that a watch returned, not '" + std::string(text) +
+                            "'");
+        }
+        out.advance(*id, counter);
+    }
+    return out;
+}
+
+} // namespace weft

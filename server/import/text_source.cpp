@@ -1,0 +1,196 @@
+#include "server/import/text_source.hpp"
+
+#include "base/path_text.hpp"
+#include "server/gzip_text.hpp"
+#include "server/import/utf8_text.hpp"
+
+#include <zstd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utility>
+
+namespace weft {
+namespace {
+
+// Turns what is read into text. At the end of the file `finished` says whether that was also the end of
+// what was packed.
+class unpacker {
+public:
+    virtual ~unpacker() = default;
+    // Appends what `packed` stands for; false if it is damaged.
+    virtual bool put(std::string_view packed, std::string& text) = 0;
+    [[nodiscard]] virtual bool finished() const = 0;
+};
+
+class plain_text final : public unpacker {
+public:
+    bool put(std::string_view packed, std::string& text) override {
+        text += packed;
+        return true;
+    }
+    [[nodiscard]] bool finished() const override { return true; }
+};
+
+class gzip final : public unpacker {
+public:
+    bool put(std::string_view packed, std::string& text) override {
+        return stream_.put(packed, text, text.max_size()) == gzip_text::outcome::good;
+    }
+    [[nodiscard]] bool finished() const override { return stream_.finished(); }
+
+private:
+    gzip_text stream_;
+};
+
+class zstd final : public unpacker {
+public:
+    zstd() { // also what `zstd --long=31` packed
+        ZSTD_DCtx_setParameter(stream_.get(), ZSTD_d_windowLogMax,
+                               ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound);
+    }
+    bool put(std::string_view packed, std::string& text) override {
+        ZSTD_inBuffer in{packed.data(), packed.size(), 0};
+        for (bool more = !packed.empty(); more;) {
+            ZSTD_outBuffer out{part_.data(), part_.size(), 0};
+            std::size_t wanted = ZSTD_decompressStream(stream_.get(), &out, &in);
+            if (ZSTD_isError(wanted) != 0) return false;
+            at_end_ = wanted == 0;
+            text.append(part_.data(), out.pos);
+            more = in.pos < in.size || (out.pos == out.size && !at_end_);
+        }
+        return true;
+    }
+    [[nodiscard]] bool finished() const override { return at_end_; }
+
+private:
+    struct release {
+        void operator()(ZSTD_DStream* stream) const { ZSTD_freeDStream(stream); }
+    };
+    std::unique_ptr<ZSTD_DStream, release> stream_{ZSTD_createDStream()};
+    std::array<char, 131'072> part_;
+    bool at_end_ = false;
+};
+
+std::unique_ptr<unpacker> unpacker_for(std::string_view first) {
+    if (first.starts_with("\x1f\x8b")) return std::make_unique<gzip>();
+    // A frame that is to be skipped may come first.
+    bool skipped = first.size() > 3 && first.substr(1).starts_with("\x2a\x4d\x18") &&
+                   (static_cast<unsigned char>(first[0]) & 0xf0U) == 0x50U;
+    if (skipped || first.starts_with("\x28\xb5\x2f\xfd")) return std::make_unique<zstd>();
+    return std::make_unique<plain_text>();
+}
+
+} // namespace
+
+struct text_source::state {
+    std::string name;
+    int descriptor = -1;
+    std::string_view memory = {}; // read if there is no descriptor
+    std::uint64_t packed_bytes = 0;
+    std::uint64_t packed_bytes_read = 0;
+    std::unique_ptr<unpacker> unpack;
+    std::optional<utf8_text> decode;
+    std::string first; // unpacked bytes, until they tell what the file holds
+    bool at_end = false;
+
+    ~state() {
+        if (descriptor > STDIN_FILENO) ::close(descriptor);
+    }
+
+    [[nodiscard]] auto system_error(const char* what) const {
+        int why = errno;
+        return fail(why == ENOENT ? errc::not_found : errc::io_failed,
+                    std::string(what) + " " + (descriptor < 0 ? path_text(name) : name) + ": " +
+                        std::strerror(why));
+    }
+
+    ssize_t from_memory(std::span<char> to) {
+        std::size_t size = memory.copy(to.data(), to.size());
+        memory.remove_prefix(size);
+        return static_cast<ssize_t>(size);
+    }
+
+    // Unpacks what comes next; `at_end` after the last byte.
+    result<void> read_on(std::string& into) {
+        std::array<char, 65'536> part;
+        std::size_t size = 0;
+        // The first bytes tell how the file is packed, and a pipe may give them one by one.
+        do {
+            auto got = descriptor < 0 ? from_memory(std::span(part).subspan(size))
+                                      : ::read(descriptor, part.data() + size, part.size() - size);
+            if (got < 0 && errno == EINTR) continue;
+            if (got < 0) return system_error("read");
+            size += static_cast<std::size_t>(got);
+            at_end = got == 0;
+        } while (!unpack && !at_end && size < 4);
+        packed_bytes_read += size;
+        std::string_view packed(part.data(), size);
+        if (!unpack) unpack = unpacker_for(packed);
+        if (!unpack->put(packed, into))
+            return fail(errc::io_failed,
+                        name + " is damaged near byte " + std::to_string(packed_bytes_read));
+        if (at_end && packed_bytes_read > 0 && !unpack->finished())
+            return fail(errc::io_failed, name + " ends in the middle; fetch it again");
+        return {};
+    }
+};
+
+text_source::text_source(std::unique_ptr<state> owned) : state_(std::move(owned)) {}
+text_source::text_source(text_source&&) noexcept = default;
+text_source& text_source::operator=(text_source&&) noexcept = default;
+text_source::~text_source() = default;
+
+result<text_source> text_source::open(const std::string& file) {
+    auto owned = std::make_unique<state>();
+    owned->name = file == "-" ? "standard input" : file;
+    owned->descriptor = file == "-" ? STDIN_FILENO : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    if (owned->descriptor < 0) return owned->system_error("open");
+    struct stat status{};
+    if (::fstat(owned->descriptor, &status) == 0 && S_ISREG(status.st_mode))
+        owned->packed_bytes = static_cast<std::uint64_t>(status.st_size);
+    return text_source(std::move(owned));
+}
+
+text_source text_source::of(std::string_view text, std::string name) {
+    auto owned = std::make_unique<state>();
+    owned->name = std::move(name);
+    owned->memory = text;
+    owned->unpack = std::make_unique<plain_text>();
+    return text_source(std::move(owned));
+}
+
+result<bool> text_source::read(std::string& to) {
+    constexpr std::size_t sniffed_bytes = 512;
+    state& s = *state_;
+    if (s.at_end) return false;
+    if (s.decode) {
+        std::string unpacked;
+        // What came before the damage is good: it is given first, and the error with the next call.
+        auto more = s.read_on(unpacked);
+        if (auto put = s.decode->put(unpacked, to); !put) return fail(put.error());
+        if (!more) return fail(more.error());
+    } else {
+        result<void> more;
+        while (more && !s.at_end && s.first.size() < sniffed_bytes) more = s.read_on(s.first);
+        s.decode.emplace(s.name);
+        if (auto put = s.decode->put(s.first, to); !put) return fail(put.error());
+        s.first = {};
+        if (!more) return fail(more.error());
+    }
+    if (s.at_end) s.decode->end(to);
+    return true;
+}
+
+const std::string& text_source::name() const { return state_->name; }
+std::uint64_t text_source::packed_bytes() const { return state_->packed_bytes; }
+std::uint64_t text_source::packed_bytes_read() const { return state_->packed_bytes_read; }
+
+} // namespace weft

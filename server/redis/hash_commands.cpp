@@ -1,0 +1,146 @@
+// The commands of Redis for hashes, which are maps of registers.
+#include "server/redis/elements.hpp"
+
+#include <cmath>
+
+namespace weft {
+namespace {
+
+// The content of a field. It is valid until the next write.
+struct found_field {
+    found_field(redis_database& in, std::string_view key, std::string_view name) {
+        const child_entry* hash = in.find_as(key, redis_type::hash);
+        there = hash == nullptr ? nullptr : first_live(hash->value.as<map_store>(), name);
+        if (there != nullptr) content = &in.content(*hash, *there, made);
+    }
+    found_field(const found_field&) = delete;
+    found_field& operator=(const found_field&) = delete;
+
+    [[nodiscard]] std::string_view bytes() {
+        return content == nullptr ? "" : bytes_of(*content, store);
+    }
+    void answer(redis_reply_writer& out) { content == nullptr ? out.null() : out.bulk(bytes()); }
+
+    const child_entry* there = nullptr;
+    const value* content = nullptr;
+    value made;
+    std::string store;
+};
+
+const child_entry* field_at(redis_database& in, std::string_view key, std::string_view name) {
+    const child_entry* hash = in.find_as(key, redis_type::hash);
+    return hash == nullptr ? nullptr : first_live(hash->value.as<map_store>(), name);
+}
+
+void answer_field(redis_call& c, const child_entry& hash, const child_entry& field) {
+    value made;
+    std::string store;
+    c.out.bulk(bytes_of(c.db().content(hash, field, made), store));
+}
+
+std::size_t put_fields(redis_call& c) {
+    if (c.size() % 2 == 1) c.refuse_count();
+    std::string_view key = c.key(1);
+    for (std::size_t at = 4; at < c.size(); at += 2) { // a refusal comes before the first write
+        (void)c.field(at);
+        check_value_size(c.args[at + 1].size());
+    }
+    std::size_t added = 0;
+    for (std::size_t at = 2; at < c.size(); at += 2) {
+        std::string_view name = c.field(at);
+        const child_entry* there = field_at(c.db(), key, name);
+        added += there == nullptr ? 1 : 0;
+        c.db().put({key, name}, there, c.content(at + 1));
+    }
+    return added;
+}
+
+void put_new_field(redis_call& c) {
+    c.out.count(field_at(c.db(), c.key(1), c.field(2)) == nullptr ? put_fields(c) : 0);
+}
+
+void get_fields(redis_call& c) {
+    c.reads(c.size());
+    c.out.array(c.size() - 2);
+    for (std::size_t at = 2; at < c.size(); ++at)
+        found_field(c.db(), c.key(1), c.field(at)).answer(c.out);
+}
+
+void delete_fields(redis_call& c) {
+    std::string_view key = c.key(1);
+    std::vector<std::string_view> names;
+    for (std::size_t at = 2; at < c.size(); ++at) names.push_back(c.field(at));
+    std::size_t removed = 0;
+    for (std::string_view name : names) {
+        if (field_at(c.db(), key, name) == nullptr) continue;
+        c.db().must(c.db().change().map(key).remove_field(name));
+        ++removed;
+    }
+    c.db().tidy(key);
+    c.out.count(removed);
+}
+
+template <bool Names, bool Values>
+void list_fields(redis_call& c) {
+    const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
+    redis_elements fields(hash);
+    c.reads(fields.size());
+    std::vector<redis_element> all = fields.all(c);
+    (Names && Values) ? c.out.map(all.size()) : c.out.array(all.size());
+    for (const redis_element& one : all) {
+        if (Names) answer_name(c.out, one.name);
+        if (Values) answer_field(c, *hash, *one.entry);
+    }
+}
+
+void add_to_field(redis_call& c) {
+    std::int64_t by = c.integer(3);
+    found_field now(c.db(), c.key(1), c.field(2));
+    add_integer(c, {c.key(1), c.field(2)}, now.there, now.content, by,
+                "hash value is not an integer");
+}
+
+void add_fraction_to_field(redis_call& c) {
+    auto by = long_real_in(c.args[3]);
+    if (!by) refuse("value is not a valid float");
+    if (std::isinf(*by)) refuse("value is NaN or Infinity");
+    found_field now(c.db(), c.key(1), c.field(2));
+    add_real(c, {c.key(1), c.field(2)}, now.there, now.content, *by, "hash value is not a float");
+}
+
+using enum redis_command::flag;
+constexpr std::array hash_table = std::to_array<redis_command>({
+    {"hset", -4, writes, [](redis_call& c) { c.out.count(put_fields(c)); }},
+    {"hmset", -4, writes,
+     [](redis_call& c) {
+         (void)put_fields(c);
+         c.out.ok();
+     }},
+    {"hsetnx", 4, writes, put_new_field},
+    {"hget", 3, reads,
+     [](redis_call& c) { found_field(c.db(), c.key(1), c.field(2)).answer(c.out); }},
+    {"hmget", -3, reads, get_fields},
+    {"hdel", -3, writes, delete_fields},
+    {"hlen", 2, reads,
+     [](redis_call& c) {
+         c.out.count(redis_elements(c.db().find_as(c.key(1), redis_type::hash)).size());
+     }},
+    {"hexists", 3, reads,
+     [](redis_call& c) { c.out.truth(field_at(c.db(), c.key(1), c.field(2)) != nullptr); }},
+    {"hstrlen", 3, reads,
+     [](redis_call& c) { c.out.count(found_field(c.db(), c.key(1), c.field(2)).bytes().size()); }},
+    {"hkeys", 2, reads, list_fields<true, false>},
+    {"hvals", 2, reads, list_fields<false, true>},
+    {"hgetall", 2, reads, list_fields<true, true>},
+    {"hincrby", 4, writes, add_to_field},
+    {"hincrbyfloat", 4, writes, add_fraction_to_field},
+    {"hrandfield", -2, reads,
+     [](redis_call& c) { draw_with_values(c, redis_type::hash, "withvalues", answer_field); }},
+    {"hscan", -3, reads, [](redis_call& c) { scan_key(c, redis_type::hash, answer_field); }},
+});
+
+} // namespace
+
+std::span<const redis_command> hash_commands() { return hash_table; }
+
+} // namespace weft

@@ -1,0 +1,178 @@
+#include "server/serve.hpp"
+
+#include "base/descriptors.hpp"
+#include "recovery/accept_stream.hpp"
+#include "replica/runtime/engine_port.hpp"
+#include "server/http/origin.hpp"
+#include "server/http/server.hpp"
+#include "server/listen_places.hpp"
+#include "server/redis/server.hpp"
+#include "server/whole_url.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
+
+#include <future>
+
+namespace weft {
+namespace {
+
+// Warns of a certificate that expires soon, while there is time to get another one.
+own_check certificate_check(const std::shared_ptr<tls_keys>& keys) {
+    auto probe = [keys]() -> result<void> {
+        auto ends_ms = keys->ends_ms();
+        auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+            std::chrono::system_clock::now().time_since_epoch());
+        constexpr std::int64_t one_day_ms = 86'400'000;
+        std::int64_t left = ends_ms.value_or(INT64_MAX) - now.count();
+        if (left > 14 * one_day_ms) return {};
+        return fail(errc::outdated, left < 0 ? "this member's certificate has expired: --tls-cert"
+                                             : "this member's certificate expires in " +
+                                                   std::to_string(left / one_day_ms) +
+                                                   " days: --tls-cert");
+    };
+    return {"certificate", "tls", probe, std::chrono::hours(1), std::chrono::seconds(5), false};
+}
+
+// A wrong --listen would look healthy otherwise: the node waits for its address.
+own_check address_check(std::vector<std::string> places) {
+    auto probe = [places = std::move(places)]() -> result<void> {
+        auto missing = missing_places(places, place_names::looked_up);
+        if (missing.empty()) return {};
+        return fail(errc::unreachable,
+                    fmt::format("{}: this machine does not have that address now",
+                                fmt::join(missing, ", ")));
+    };
+    return {.name = "listen", .look = probe};
+}
+
+// Takes events on any thread. The replica's sink takes them on the loop.
+std::function<void(const log_event&)> events_of(engine_port& port) {
+    return [&port](const log_event& event) {
+        port.run().post([weak = std::weak_ptr(port.shared()), event] {
+            if (auto to = weak.lock()) to->environment().events.on(event);
+        });
+    };
+}
+
+http_response answer_of(const result<reloaded>& changed) {
+    if (!changed) return refusal(changed.error());
+    return ok(
+        boost::json::object{{"applied", boost::json::value_from(changed->applied)},
+                            {"need_restart", boost::json::value_from(changed->need_restart)}});
+}
+
+dr_settings with_stores(dr_settings dr, engine_port& port) {
+    const replica_options& options = port.options();
+    dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
+    dr.archive_is_inside =
+        whole_url(options.archive.url).starts_with(whole_url(port.files().place()));
+    return dr;
+}
+
+} // namespace
+
+struct servers::parts {
+    explicit parts(replica& of) : node(of), checks(of), routes(of) {}
+    [[nodiscard]] result<void> open(const serve_options& options);
+    void end_supervised_programs();
+
+    home_process home;
+    replica& node;
+    weft::health checks;
+    api routes;
+    std::string control_path;
+    std::unique_ptr<http_server> http;
+    std::unique_ptr<redis_server> redis;
+};
+
+result<void> servers::parts::open(const serve_options& options) {
+    engine_port& port = engine_port::of(node);
+    for (const own_check& one : options.checks) checks.add(one);
+    routes.set_health(checks);
+    routes.expects(with_stores(options.dr, port));
+    routes.runbooks = options.runbooks;
+    routes.on_stop = options.on_stop;
+    if (options.on_reload)
+        routes.on_reload = [reload = options.on_reload] { return answer_of(reload()); };
+    routes.on_link = [this](int socket) { accept_stream(node, own_stream(socket), "stdio:"); };
+
+    std::shared_ptr<tls_keys> keys;
+    if (port.options().tls.given()) { // without events: the replica's own keys report changed files
+        auto loaded = tls_keys::load(port.options().tls, [](const log_event&) {});
+        if (!loaded) return fail(loaded.error());
+        keys = std::move(*loaded);
+        routes.key_pin = [keys] { return keys->pin(); };
+        routes.curl_pin = [keys] { return keys->curl_pin(); };
+        checks.add(certificate_check(keys));
+    }
+    if (options.control_socket) control_path = port.files().place() + "/control.sock";
+    auto for_http = http_server::open(
+        routes, {control_path, options.http, options.probe,
+                 limits::buffer_share(port.options().buffer_bytes_max), events_of(port), keys,
+                 options.insecure_listen, options.http_names});
+    if (!for_http) return fail(for_http.error());
+    http = std::move(*for_http);
+    if (options.redis.listen.empty()) return {};
+    auto for_redis =
+        redis_server::open(node, {options.redis, events_of(port), keys, options.insecure_listen});
+    if (!for_redis) return fail(for_redis.error());
+    redis = std::move(*for_redis);
+    return {};
+}
+
+// A program of 'weft primary run' counts as ended with its connection. So it is stopped before that.
+void servers::parts::end_supervised_programs() {
+    if (!http || !http->has_supervisors() || !engine_port::of(node).may_wait()) return;
+    auto left = std::make_shared<std::promise<void>>();
+    auto done = left->get_future();
+    engine_port::begin_awaited(
+        [&] { node.leave_primary([left](const result<void>&) { left->set_value(); }); });
+    left.reset();
+    done.wait();
+}
+
+void servers::destroy(parts* owned) {
+    if (owned->home.left()) return; // the threads and the socket's file are the parent's
+    owned->end_supervised_programs();
+    delete owned;
+}
+
+result<servers> serve(replica& of, const serve_options& options) {
+    if (!of.area_name().empty())
+        return fail(errc::invalid_argument, "serve takes the whole replica, and not its area '" +
+                                                of.area_name() + "': the servers reach all areas");
+    if (engine_port& port = engine_port::of(of); port.closed()) return fail(port.why_closed());
+    for (const std::string& name : options.http_names) {
+        if (auto good = check_http_name(name); !good) return fail(good.error());
+    }
+    servers out(new servers::parts(of));
+    if (auto opened = out.parts_->open(options); !opened) return fail(opened.error());
+    if (!out.http_url().empty()) of.advertise_http(out.http_url());
+    std::vector<std::string> places = of.listening();
+    places.insert(places.end(), {out.http_url(), out.probe_url(), out.redis_url()});
+    out.health().add(address_check(std::move(places)));
+    return out;
+}
+
+std::string servers::control_path() const { return parts_->control_path; }
+std::string servers::http_url() const { return parts_->http->tcp_url(); }
+std::string servers::probe_url() const { return parts_->http->probe_url(); }
+std::string servers::redis_url() const { return parts_->redis ? parts_->redis->url() : ""; }
+health& servers::health() const { return parts_->checks; }
+
+std::size_t servers::clients() const {
+    return parts_->http->clients() + (parts_->redis ? parts_->redis->clients() : 0);
+}
+
+void servers::finish(std::chrono::milliseconds patience) {
+    if (parts_->redis) parts_->redis->stop();
+    parts_->http->finish(patience);
+}
+
+void servers::on_each_thread(const std::function<void()>& task) {
+    parts_->http->on_each_thread(task);
+    if (parts_->redis) parts_->redis->on_its_thread(task);
+}
+
+} // namespace weft

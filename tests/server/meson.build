@@ -1,0 +1,1 @@
+server_tests = files('serve_test.cpp')

@@ -1,0 +1,126 @@
+// weft::serve in an application. tests/node/ has what the servers answer.
+#include "server/serve.hpp"
+#include "tests/forked.hpp"
+#include "tests/recovery/temporary_directory.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include <array>
+#include <filesystem>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <thread>
+
+namespace weft {
+namespace {
+
+// Sends a request to a Unix socket.
+class socket_client {
+public:
+    socket_client(const std::string& path, const std::string& request) {
+        sockaddr_un to{AF_UNIX, {}};
+        path.copy(to.sun_path, sizeof to.sun_path - 1);
+        BOOST_REQUIRE(::connect(socket_, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
+        BOOST_REQUIRE(::write(socket_, request.data(), request.size()) == std::ssize(request));
+    }
+    socket_client(const socket_client&) = delete;
+    ~socket_client() { ::close(socket_); }
+
+    // Reads until that text comes. False if the connection ends before.
+    [[nodiscard]] bool reads(std::string_view text) const {
+        std::array<char, 4'096> part{};
+        for (std::string all; all.find(text) == all.npos;) {
+            auto size = ::read(socket_, part.data(), part.size());
+            if (size <= 0) return false;
+            all.append(part.data(), static_cast<std::size_t>(size));
+        }
+        return true;
+    }
+
+private:
+    int socket_ = ::socket(AF_UNIX, SOCK_STREAM, 0);
+};
+
+struct served_replica : temporary_directory {
+    [[nodiscard]] socket_client ask(const std::string& line) const {
+        return {control, line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"};
+    }
+
+    std::string control = path + "/a/control.sock";
+    durable_replica r =
+        open_replica(path + "/a", {.name = "a", .listen = {"inproc:served"}}).value();
+};
+
+bool is_refused(const result<servers>& outcome, errc code, std::string_view text) {
+    return !outcome && outcome.error().code == code &&
+           outcome.error().detail.find(text) != std::string::npos;
+}
+
+BOOST_FIXTURE_TEST_SUITE(serving, served_replica)
+
+BOOST_AUTO_TEST_CASE(an_open_address_without_tls_is_refused) {
+    BOOST_TEST(is_refused(serve(r, {.http = "0.0.0.0:0"}), errc::invalid_argument, "needs TLS"));
+    BOOST_TEST(is_refused(serve(r, {.redis = {"0.0.0.0:0"}}), errc::invalid_argument, "needs TLS"));
+    BOOST_TEST(!std::filesystem::exists(control));
+}
+
+BOOST_AUTO_TEST_CASE(an_area_and_a_closed_replica_are_refused) {
+    replica area = r->area("shop");
+    BOOST_TEST(is_refused(serve(area), errc::invalid_argument, "shop"));
+    BOOST_REQUIRE(r->close());
+    BOOST_TEST(is_refused(serve(r), errc::closed, "closed"));
+}
+
+BOOST_AUTO_TEST_CASE(other_servers_and_a_forked_child_leave_the_control_socket_alone) {
+    std::optional<servers> admin = serve(r).value();
+    BOOST_TEST(is_refused(serve(r), errc::io_failed, "already"));
+    BOOST_TEST(
+        serve(r, {.control_socket = false, .http = "127.0.0.1:0"}).value().control_path().empty());
+    BOOST_TEST(tests::holds_in_child([&] {
+        admin.reset();
+        return !serve(r);
+    }));
+    BOOST_TEST(ask("GET /livez").reads("200 OK"));
+}
+
+BOOST_AUTO_TEST_CASE(what_the_application_does_not_offer_is_refused) {
+    auto admin = serve(r).value();
+    BOOST_TEST(ask("POST /v1/stop").reads("stops with its program"));
+    BOOST_TEST(ask("POST /v1/reload").reads("no configuration"));
+    BOOST_TEST(ask("POST /v1/dr").reads("--here"));
+}
+
+BOOST_AUTO_TEST_CASE(a_check_of_the_application_decides_whether_it_is_ready) {
+    auto broken = []() -> result<void> { return fail(errc::unreachable, "no paper"); };
+    auto admin =
+        serve(r, {.checks = {{.name = "printer", .look = broken, .needed = true}}}).value();
+    while (!ask("GET /health").reads("no paper")) std::this_thread::yield();
+    BOOST_TEST(ask("GET /readyz").reads(" 503 "));
+}
+
+BOOST_AUTO_TEST_CASE(the_replica_outlives_servers_whose_clients_wait) {
+    auto b = open_replica(path + "/b", {.name = "b", .join = {"inproc:served"}}).value();
+    BOOST_REQUIRE(b->wait_until_synced(""));
+    BOOST_REQUIRE(b->counter("n").increment());
+    BOOST_REQUIRE(b->last_commit()->wait(ack_level::replicated(2)));
+    for (std::string key : {"first", "second"}) {
+        BOOST_REQUIRE(b->pause_peer("a"));
+        std::optional<servers> admin =
+            serve(r, {.redis = {path + "/redis", "", "replicated=2"}}).value();
+        socket_client watcher = ask("GET /v1/watch");
+        BOOST_REQUIRE(watcher.reads("200 OK"));
+        socket_client writer(path + "/redis", "SET " + key + " 1\r\n");
+        while (r->keys(key).value().empty()) std::this_thread::yield();
+        admin.reset();
+        BOOST_TEST(!std::filesystem::exists(control));
+        BOOST_REQUIRE(b->resume_peer("a"));
+        BOOST_REQUIRE(r->counter("n").increment());
+        BOOST_REQUIRE(r->last_commit()->wait(ack_level::replicated(2)));
+        BOOST_TEST(b->keys(key).value().size() == 1U);
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace
+} // namespace weft
