@@ -25,3 +25,4 @@ endforeach
 # Other systems on the same work. They must be installed to run it: ./dev bench peers
 executable('bench_redis', 'peers/redis.cpp', 'peers/redis_server.cpp', link_whole: bench_support,
   dependencies: [weft, benchmark_dep], include_directories: root, build_by_default: false)
+executable('counted_work', 'support/counted_work.cpp', dependencies: [weft_server, mimalloc], build_by_default: false)

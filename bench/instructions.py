@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""Counts the instructions of single operations with callgrind. Fails if one takes 3 % more than
+bench/instructions.json records for the same compiler and kind of processor.
+
+usage: bench/instructions.py [--write]      --write records the counts"""
+import concurrent.futures
+import json
+import pathlib
+import platform
+import re
+import subprocess
+import sys
+
+BUILD = pathlib.Path("build/release")
+RECORD = pathlib.Path("bench/instructions.json")
+OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET"]
+MORE_MAX = 0.03
+
+
+def count(name: str) -> int:
+    profile = BUILD / f"bench/callgrind.{name.split()[0]}"
+    done = subprocess.run(["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}",
+                           "--toggle-collect=*::counted(*", str(BUILD / "bench/counted_work"), name],
+                          capture_output=True, text=True)
+    collected = int(done.stderr.split("Collected :")[1].split()[0]) if done.returncode == 0 else 0
+    if collected == 0:
+        raise SystemExit(f"{name}: nothing was counted\n{done.stdout}{done.stderr}")
+    return collected // int(done.stdout)
+
+
+def main() -> int:
+    command = json.loads((BUILD / "compile_commands.json").read_text())[0]["command"].split(" -")[0].split()
+    version = subprocess.run([*command, "-v"], capture_output=True, text=True, check=True).stderr
+    compiler = re.findall(r"\w+ version [\d.]+", version)[0] + " on " + platform.machine()
+    records = json.loads(RECORD.read_text())
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        counts = dict(zip(OPERATIONS, pool.map(count, OPERATIONS)))
+    if "--write" in sys.argv:
+        records[compiler] = counts
+        RECORD.write_text(json.dumps(records, indent=2) + "\n")
+    if compiler not in records:
+        print(f"{counts}\nnot compared: {RECORD} has no counts for {compiler}; --write records them")
+        return 0
+    more = {name: counts[name] / records[compiler][name] - 1 for name in OPERATIONS}
+    for name in OPERATIONS:
+        print(f"{name:14} {counts[name]:6}, recorded {records[compiler][name]:6}: {more[name]:+.1%}")
+    if max(more.values()) < MORE_MAX:
+        return 0
+    print(f"{MORE_MAX:.0%} more is too much: see callgrind_annotate {BUILD}/bench/callgrind.NAME")
+    return 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

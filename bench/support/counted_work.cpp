@@ -1,0 +1,100 @@
+// The work whose instructions bench/instructions.py counts. In the simulator every run is the same.
+// usage: counted_work NAME      prints how many operations `counted` has made
+#include "base/check.hpp"
+#include "base/random.hpp"
+#include "server/redis/session.hpp"
+
+#include <fmt/core.h>
+
+#include <weft/simulator.hpp>
+
+using namespace weft;
+
+namespace {
+
+constexpr std::size_t keys = 10'000;
+constexpr std::size_t operations = 32'000;
+
+[[gnu::noinline]] void counted(const std::function<void()>& work) {
+    work();
+    fmt::print("{}\n", operations);
+}
+
+std::vector<std::string> random_names(std::string_view pattern) {
+    random_generator random(1);
+    std::vector<std::string> out;
+    while (out.size() < operations)
+        out.push_back(fmt::format(fmt::runtime(pattern), random.below(keys)));
+    return out;
+}
+
+// Registers of 100 bytes, one a transaction. They lie in an area, because the simulator subscribes to the
+// common one.
+void registers(sim::simulation& world, replica& member, std::string_view what) {
+    replica a = member.area("site");
+    const std::vector<std::string> names = random_names("key:{:06}");
+    const value content(std::string(100, 'x'));
+    auto write = [&] {
+        for (const std::string& key : names) WEFT_CHECK(a.lww_register(key).set(content));
+    };
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+    WEFT_CHECK(b.start());
+    world.run_ms(1'000);
+    write();
+    world.run_ms(5'000);
+    if (what == "write") return counted(write);
+    if (what == "read") {
+        return counted([&] {
+            for (const std::string& key : names) WEFT_CHECK(a.lww_register(key).get().value());
+        });
+    }
+    write();
+    counted([&] { world.run_ms(5'000); });
+    WEFT_CHECK(a.status()->vector == b->area("site").status()->vector);
+}
+
+// Pipelines of 16, from their bytes to the answers.
+void redis_commands(sim::simulation& world, replica& a, std::string_view pattern) {
+    const std::vector<std::string> requests = random_names(pattern);
+    auto drop = [](const std::function<void()>&) {};
+    redis_hub hub(a, {}, {drop, drop, drop, drop}, 1);
+    WEFT_CHECK(hub.prepare_area());
+    world.run_ms(1'000);
+    auto session = std::make_shared<redis_session>(hub, ack_level::memory(), "client", false);
+    auto ask = [&] {
+        for (std::size_t at = 0; at < requests.size();) {
+            for (int i = 0; i < 16; ++i) session->take(requests[at++]);
+            WEFT_CHECK(!session->work());
+            std::string& answers = session->client.out.bytes;
+            WEFT_CHECK(!answers.empty() && answers.find('-') == answers.npos);
+            answers.clear();
+        }
+    };
+    ask();
+    world.run_ms(5'000);
+    counted(ask);
+    session->end();
+}
+
+} // namespace
+
+int main(int argc, char** argv) try {
+    const std::map<std::string_view, std::string_view> commands{
+        {"INCR", "*2\r\n$4\r\nINCR\r\n$20\r\ncounter:{:012}\r\n"},
+        {"SADD", "*3\r\n$4\r\nSADD\r\n$5\r\nmyset\r\n$20\r\nelement:{:012}\r\n"},
+        {"HSET", "*4\r\n$4\r\nHSET\r\n$6\r\nmyhash\r\n$20\r\nelement:{:012}\r\n$3\r\nxxx\r\n"},
+        {"SET", "*3\r\n$3\r\nSET\r\n$16\r\nkey:{:012}\r\n$3\r\nxxx\r\n"}};
+    WEFT_CHECK(argc == 2);
+    std::string_view what = argv[1];
+    sim::simulation world({.seed = 1});
+    sim::host& a = world.add({.name = "a"});
+    WEFT_CHECK(a.start());
+    if (what == "write" || what == "read" || what == "remote change") {
+        registers(world, *a, what);
+    } else {
+        redis_commands(world, *a, commands.at(what));
+    }
+} catch (const std::exception& why) {
+    std::puts(why.what());
+    return 1;
+}
