@@ -38,6 +38,9 @@ public:
     [[nodiscard]] const sequence& items() const override { return items_; }
     [[nodiscard]] author_id author() const override { return by_; }
     result<void> insert(const item_run& run) override {
+        if (static_cast<std::uint64_t>(by_) > author_id_max)
+            return fail(errc::invalid_argument, "an author has at most 53 bits, or nobody could "
+                                                "read its edits: cut it with author_id_max");
         item_run placed = run;
         placed.first = {by_, items_.next_clock(by_)};
         if (edits_ != nullptr) {

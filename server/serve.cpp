@@ -13,6 +13,7 @@
 #include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
 
 #include <future>
+#include <sys/stat.h>
 
 namespace weft {
 namespace {
@@ -70,6 +71,17 @@ dr_settings with_stores(dr_settings dr, engine_port& port) {
     return dr;
 }
 
+// After a chdir, the replica's relative paths lead elsewhere.
+result<void> check_unmoved(disk& files) {
+    auto own = files.facts();
+    if (!own) return fail(own.error());
+    struct stat there{};
+    if (::stat(files.place().c_str(), &there) == 0 && there.st_ino == own->inode) return {};
+    return fail(errc::not_found,
+                files.place() + " is not the replica's directory any more: open it by an absolute "
+                                "path, or call serve before the working directory changes");
+}
+
 } // namespace
 
 struct servers::parts {
@@ -88,6 +100,8 @@ struct servers::parts {
 
 result<void> servers::parts::open(const serve_options& options) {
     engine_port& port = engine_port::of(node);
+    if (auto there = options.control_socket ? check_unmoved(port.files()) : result<void>(); !there)
+        return there;
     for (const own_check& one : options.checks) checks.add(one);
     routes.set_health(checks);
     routes.expects(with_stores(options.dr, port));

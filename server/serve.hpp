@@ -48,6 +48,7 @@ private:
 //   invalid_argument  an address that other machines reach, without TLS; a wrong address; a path of the
 //                     control socket above 107 bytes; the replica is an area
 //   io_failed         an address is in use, or the replica has a control socket already
+//   not_found         the path by which the replica was opened leads elsewhere now
 //   closed
 [[nodiscard]] result<servers> serve(replica& of, const serve_options& options = {});
 [[nodiscard]] inline result<servers> serve(const durable_replica& of,

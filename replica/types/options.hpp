@@ -75,7 +75,7 @@ struct replica_options {
     std::uint64_t buffer_bytes_max = limits::buffer_bytes_max;
     // A snapshot is taken when the log has grown by `snapshot_log_bytes` since the last one. One is also
     // taken after `snapshot_interval_ms`, if the log has grown at all; that time counts across starts.
-    // 0 means never.
+    // 0 means never. Named areas take snapshots only by the size of their log.
     std::uint64_t snapshot_log_bytes = limits::snapshot_log_bytes;
     std::uint64_t snapshot_interval_ms = limits::snapshot_interval_ms;
     // Log that snapshots have made superfluous is kept for members that have not confirmed it, until the log

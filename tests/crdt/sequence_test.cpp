@@ -373,6 +373,13 @@ BOOST_AUTO_TEST_CASE(an_author_who_edits_an_older_save_is_reported) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(an_author_that_no_save_can_hold_is_refused) {
+    text t;
+    BOOST_TEST(!t.insert(author_id{author_id_max + 1}, 0, "a"));
+    BOOST_REQUIRE(t.insert(author_id{author_id_max}, 0, "b"));
+    BOOST_TEST(text::decoded(t.encoded()).value().str() == "b");
+}
+
 BOOST_AUTO_TEST_CASE(repeated_edits_and_older_saves_are_no_reuse_of_an_author) {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         random_generator random(seed);
