@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/codec.hpp"
 #include "base/limits.hpp"
+#include "base/part_checksums.hpp"
 
 #include <boost/crc.hpp>
 
@@ -99,6 +100,19 @@ WEFT_CRC std::uint32_t crc32c_by_instructions(byte_view data, std::uint32_t befo
 }
 #endif
 
+template <class Checksum>
+void append_header(bytes& out, std::span<const shared_bytes> body, Checksum of) {
+    std::size_t size = 0;
+    for (const shared_bytes& part : body) size += part.view.size();
+    WEFT_CHECK(size <= limits::frame_bytes_max);
+    std::array<std::byte, limits::frame_header_bytes> header{};
+    store_u32(header.data(), static_cast<std::uint32_t>(size));
+    std::uint32_t crc = crc32c(byte_view(header).first(4));
+    for (const shared_bytes& part : body) crc = of(part, crc);
+    store_u32(header.data() + 4, crc);
+    out.insert(out.end(), header.begin(), header.end());
+}
+
 } // namespace
 
 // Boost keeps the register uninverted between calls only inside its object, so a continued checksum
@@ -127,15 +141,28 @@ std::uint32_t crc32c(byte_view data, std::uint32_t before) {
 }
 
 void append_frame_header(bytes& out, std::span<const shared_bytes> body) {
-    std::size_t size = 0;
-    for (const shared_bytes& part : body) size += part.view.size();
-    WEFT_CHECK(size <= limits::frame_bytes_max);
-    std::array<std::byte, limits::frame_header_bytes> header{};
-    store_u32(header.data(), static_cast<std::uint32_t>(size));
-    std::uint32_t crc = crc32c(byte_view(header).first(4));
-    for (const shared_bytes& part : body) crc = crc32c(part.view, crc);
-    store_u32(header.data() + 4, crc);
-    out.insert(out.end(), header.begin(), header.end());
+    append_header(out, body, [](const shared_bytes& part, std::uint32_t crc) {
+        return crc32c(part.view, crc);
+    });
+}
+
+void part_checksums::append_frame_header(bytes& out, std::span<const shared_bytes> body) {
+    append_header(out, body, [this](const shared_bytes& part, std::uint32_t crc) {
+        return crc_of(part, crc);
+    });
+}
+
+std::uint32_t part_checksums::crc_of(const shared_bytes& part, std::uint32_t before) {
+    constexpr std::size_t kept_bytes_min = 16U << 10U;
+    if (part.view.size() < kept_bytes_min) return crc32c(part.view, before);
+    for (const known_part& one : known_) {
+        if (one.view.data() == part.view.data() && one.view.size() == part.view.size() &&
+            one.before == before && !one.owner.expired())
+            return one.after;
+    }
+    known_part& oldest = known_[count_++ % known_.size()];
+    oldest = {part.owner, part.view, before, crc32c(part.view, before)};
+    return oldest.after;
 }
 
 void append_frame_header(bytes& out, byte_view body) {

@@ -32,9 +32,8 @@ std::vector<shared_bytes> encode_in_parts(const runs_message& what) {
     std::size_t words = fixed_words;
     for (std::size_t i = 0; i < what.runs.size(); ++i) {
         byte_view run = what.runs[i].view;
-        bool aligned = reinterpret_cast<std::uintptr_t>(run.data()) % word_bytes == 0;
-        bool stays = aligned && run.size() >= worth_no_copy &&
-                     in_place.size() + 1 < limits::message_segments_max;
+        bool stays =
+            run.size() >= worth_no_copy && in_place.size() + 1 < limits::message_segments_max;
         if (stays) in_place.push_back(i);
         // A run in another segment takes three words: a pointer, and where that leads.
         words += 3 + (stays ? 0 : words_for(run.size()));
@@ -48,6 +47,11 @@ std::vector<shared_bytes> encode_in_parts(const runs_message& what) {
     for (capnp::uint i = 0; i < what.runs.size(); ++i) {
         auto run = data_of(what.runs[i]);
         bool stays = std::binary_search(in_place.begin(), in_place.end(), i);
+        // The builder wants a segment to begin at a word, and uses only its size.
+        // Runs from the log begin anywhere.
+        if (stays)
+            run = {run.begin() - reinterpret_cast<std::uintptr_t>(run.begin()) % word_bytes,
+                   run.size()};
         auto orphan = stays ? orphans.referenceExternalData(run) : orphans.newOrphanCopy(run);
         if (one) {
             root.adoptRun(std::move(orphan));

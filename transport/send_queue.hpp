@@ -2,6 +2,7 @@
 #include "base/bytes.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
+#include "base/part_checksums.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -14,6 +15,8 @@ namespace weft {
 // Small frames share a chunk. The body of a large frame is not copied.
 class send_queue {
 public:
+    explicit send_queue(part_checksums& shared) : checksums_(&shared) {}
+
     [[nodiscard]] bool empty() const { return chunks_.empty(); }
     [[nodiscard]] std::size_t bytes() const { return bytes_; } // not written yet
 
@@ -25,7 +28,7 @@ public:
     void add(std::vector<shared_bytes>&& parts) {
         std::size_t size = frame_size(parts);
         chunk& last = chunk_for(size);
-        append_frame_header(last.frames, parts);
+        checksums_->append_frame_header(last.frames, parts);
         last.large = std::move(parts);
         last.large_size = size - limits::frame_header_bytes;
     }
@@ -70,7 +73,7 @@ public:
         std::size_t stay = std::max<std::size_t>(in_write_, written_of_first_ > 0 ? 1 : 0);
         for (; chunks_.size() > stay; chunks_.pop_back()) bytes_ -= chunks_.back().size();
     }
-    void clear() { *this = {}; }
+    void clear() { *this = send_queue(*checksums_); }
 
 private:
     static constexpr std::size_t large_bytes = 16U << 10U; // a body of this size is not copied
@@ -95,6 +98,7 @@ private:
         return chunks_.back();
     }
 
+    part_checksums* checksums_;
     std::deque<chunk> chunks_;
     std::size_t written_of_first_ = 0;
     std::size_t in_write_ = 0; // chunks, from the front

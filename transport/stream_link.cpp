@@ -292,7 +292,7 @@ private:
     arrivals::part part_; // of the next frame
     std::uint64_t frames_read_ = 0;
     bytes first_; // the first bytes that came
-    send_queue queue_;
+    send_queue queue_{shared_->checksums};
     std::uint64_t sent_bytes_ = 0;  // all that was queued, or dropped from the queue
     std::uint64_t taken_bytes_ = 0; // how many of them the peer took, when that was last asked
     std::size_t peak_bytes_ = 0;    // since on_drained was last due

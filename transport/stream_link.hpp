@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "base/part_checksums.hpp"
 #include "transport/arrivals.hpp"
 #include "transport/byte_stream.hpp"
 #include "transport/link.hpp"
@@ -19,6 +20,7 @@ struct stream_links {
     event_sink* events = nullptr;      // may be null
     std::size_t greeting = 0;          // how many connections are being upgraded now
     bytes scratch = bytes(read_bytes); // all links read into it, so idle ones need no buffer
+    part_checksums checksums = {};
 };
 
 // A link over a connection. It holds `slot` as long as the connection lives, so a listener can count its

@@ -1,5 +1,6 @@
 #include "base/frame.hpp"
 #include "base/limits.hpp"
+#include "base/part_checksums.hpp"
 #include "base/random.hpp"
 #include "tests/seeds.hpp"
 
@@ -140,6 +141,25 @@ BOOST_AUTO_TEST_CASE(a_body_of_exactly_the_limit_passes) {
     auto got = decoder.next();
     BOOST_REQUIRE(got);
     BOOST_TEST(equal(got->value_or(bytes{}), body));
+}
+
+BOOST_AUTO_TEST_CASE(a_remembered_checksum_is_only_for_the_same_bytes) {
+    part_checksums known;
+    bytes reused(20'000);
+    for (std::uint8_t round = 0; round < 40; ++round) {
+        reused.back() = std::byte{round};
+        shared_bytes large; // a new owner of the same address
+        large.owner = std::make_shared<const bytes>();
+        large.view = reused;
+        for (auto head : {std::byte{1}, std::byte{1}, std::byte{2}}) {
+            const std::array body{shared_bytes(bytes{head}), large};
+            bytes remembered;
+            bytes computed;
+            known.append_frame_header(remembered, body);
+            append_frame_header(computed, body);
+            BOOST_REQUIRE(remembered == computed);
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(an_error_is_final) {
