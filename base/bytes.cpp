@@ -37,15 +37,25 @@ std::optional<bytes> parse_hex_bytes(std::string_view digits) {
     return out;
 }
 
-bool is_utf8(std::string_view text) {
+[[gnu::flatten]] bool is_utf8(std::string_view text) {
+    constexpr std::size_t word = sizeof(std::uint64_t);
+    constexpr std::uint64_t high_bits = 0x8080808080808080;
+    // Most text is ASCII. Its last word may overlap the one before.
+    std::uint64_t bits = first_bytes(text.substr(text.size() - std::min(text.size(), word)));
+    for (std::size_t end = word; end < text.size(); end += word) {
+        std::uint64_t eight = 0;
+        std::memcpy(&eight, text.data() + end - word, word);
+        bits |= eight;
+    }
+    if ((bits & high_bits) == 0) return true;
+
     auto at = [&](std::size_t i) -> unsigned { return static_cast<unsigned char>(text[i]); };
     std::size_t i = 0;
     while (i < text.size()) {
-        if (text.size() - i >=
-            sizeof(std::uint64_t)) { // most text is ASCII: eight characters at once
+        if (text.size() - i >= word) {
             std::uint64_t eight = 0;
             std::memcpy(&eight, text.data() + i, sizeof eight);
-            if ((eight & 0x8080808080808080) == 0) {
+            if ((eight & high_bits) == 0) {
                 i += sizeof eight;
                 continue;
             }

@@ -43,12 +43,20 @@ struct shared_bytes {
 
 // The first eight bytes as a big-endian number; missing bytes count as zeros. The numbers keep the order of
 // the texts: if a < b, then first_bytes(a) <= first_bytes(b).
-[[nodiscard]] inline std::uint64_t first_bytes(std::string_view text) {
+[[nodiscard, gnu::flatten]] inline std::uint64_t first_bytes(std::string_view text) {
     std::uint64_t out = 0;
-    if (text.size() < sizeof out) {
-        for (std::size_t i = 0; i < text.size(); ++i)
-            out |= std::uint64_t{static_cast<unsigned char>(text[i])} << (56 - 8 * i);
-        return out;
+    if (std::size_t size = text.size();
+        size < sizeof out) { // in parts that may overlap, without a loop
+        const auto* all = reinterpret_cast<const unsigned char*>(text.data());
+        auto one = [all](std::size_t at) { return std::uint64_t{all[at]} << (56 - 8 * at); };
+        auto four = [all](std::size_t at) {
+            std::uint32_t part = 0;
+            std::memcpy(&part, all + at, sizeof part);
+            if (std::endian::native == std::endian::little) part = __builtin_bswap32(part);
+            return std::uint64_t{part} << (32 - 8 * at);
+        };
+        if (size >= 4) return four(0) | four(size - 4);
+        return size == 0 ? 0 : one(0) | one(size / 2) | one(size - 1);
     }
     std::memcpy(&out, text.data(), sizeof out);
     return std::endian::native == std::endian::little ? __builtin_bswap64(out) : out;
@@ -81,7 +89,7 @@ struct shared_bytes {
     std::uint64_t one = 0;
     std::uint64_t other = 0;
     if (a.size() != b.size()) return false;
-    if (a.size() < sizeof one) return a == b;
+    if (a.size() < sizeof one) return first_bytes(a) == first_bytes(b);
     auto differ = [&](std::size_t at) {
         std::memcpy(&one, a.data() + at, sizeof one);
         std::memcpy(&other, b.data() + at, sizeof other);
@@ -92,6 +100,18 @@ struct shared_bytes {
         if (differ(at)) return false;
     }
     return !differ(last);
+}
+
+// Has the sign of a.compare(b). For names, like same_name.
+[[nodiscard]] inline int compare_names(std::string_view a, std::string_view b) {
+    constexpr std::size_t word = sizeof(std::uint64_t);
+    for (;; a.remove_prefix(word), b.remove_prefix(word)) {
+        std::uint64_t one = first_bytes(a);
+        std::uint64_t other = first_bytes(b);
+        if (one != other) return one < other ? -1 : 1;
+        if (a.size() <= word || b.size() <= word)
+            return a.size() < b.size() ? -1 : a.size() > b.size() ? 1 : 0;
+    }
 }
 
 // Compares the contents, not the addresses.

@@ -39,8 +39,9 @@ inline void store_u32(std::byte* to, std::uint32_t number) {
 class byte_writer {
 public:
     // `u8`, `u32` and `u64` append a number of fixed size.
-    [[gnu::flatten]] void u8(std::uint8_t number) {
-        out_.push_back(static_cast<std::byte>(number));
+    [[gnu::always_inline]] void u8(std::uint8_t number) {
+        const auto one = static_cast<std::byte>(number);
+        out_.push_back(one);
     }
     void u32(std::uint32_t number);
     void u64(std::uint64_t number);

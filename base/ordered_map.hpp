@@ -1,10 +1,10 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/check.hpp"
-#include "base/count_below.hpp"
 #include "base/counted_pointer.hpp"
 #include "base/map_entry.hpp"
 #include "base/map_iterator.hpp"
+#include "base/map_search.hpp"
 
 #include <algorithm>
 #include <array>
@@ -32,7 +32,8 @@ namespace weft {
 //            it: then a search in a leaf compares tags, and mostly one key or none. `head(key)` gives 64 bits
 //            that are never greater for the lesser key: then the way to the leaf mostly compares these.
 //            In its place `text(key)` may give bytes with that property: then the heads of a node are the
-//            eight bytes behind what all its keys begin with
+//            eight bytes behind what all its keys begin with. With `hash(key)`, whose highest eight bits
+//            are the tag, a thread finds a key faster that it has just found: base/map_search.hpp
 //   timers   an entry can have a due time beside it: base/map_timer.hpp
 //   copy     O(1): one atomic increment. Later each of the two maps copies a leaf before it changes it
 //   threads  one map belongs to one thread at a time; different copies are independent
@@ -45,6 +46,8 @@ public:
     using entry = map_entry<Key, Value>; // a key with its value
 
 private:
+    using search = detail::map_search<ordered_map, Less>;
+    friend search;
     struct fence;
     // A node is this header, then the marks of its items, then the items. There is room for `room` items, and
     // `count` of them are there. The items of a leaf (height 0) are entries; those of other nodes are fences.
@@ -121,8 +124,10 @@ private:
         return node_pointer(out);
     }
     struct fence { // no key below is less than `first`, but for the first fence of a node
-        Key first;
         node_pointer below;
+        // Aligns the pointer at the end of a key of 15 bytes: leak detectors find no other pointers.
+        [[no_unique_address]] std::conditional_t<sizeof(Key) == 15, std::byte, std::false_type> gap;
+        Key first;
         static constexpr bool trivially_relocatable = weft::trivially_relocatable<Key>;
     };
 
@@ -149,7 +154,7 @@ public:
 
     template <class K>
     [[nodiscard]] const_iterator lower_bound(const K& key) const { // the first not less than `key`
-        place where = descend(key);
+        place where = search::descend(*this, key);
         if (where.leaf != nullptr) where.at[0] = lower_bound(where.leaf, key);
         return {root_.get(), where.at};
     }
@@ -167,7 +172,7 @@ public:
 
     template <class K>
     [[nodiscard]] Value* find(const K& key) { // null if it is not there
-        place where = seek(key);
+        place where = search::seek(*this, key);
         return where.found ? &items<entry>(own(where))[where.at[0]].value : nullptr;
     }
     template <class K>
@@ -177,14 +182,14 @@ public:
     }
     template <class K>
     [[nodiscard]] const entry* find_entry(const K& key) const { // the same, with the key
-        place where = seek(key);
+        place where = search::seek(*this, key);
         return where.found ? &items<entry>(where.leaf)[where.at[0]] : nullptr;
     }
     // `last` is the last entry, and last_below the last one that is less than `key`. Null if there is none.
     [[nodiscard]] const entry* last() const { return last_in(root_.get()); }
     template <class K>
     [[nodiscard]] const entry* last_below(const K& key) const {
-        place where = descend(key);
+        place where = search::descend(*this, key);
         if (where.leaf == nullptr) return nullptr;
         if (std::size_t at = lower_bound(where.leaf, key); at > 0)
             return items<entry>(where.leaf) + at - 1;
@@ -213,6 +218,7 @@ public:
     // for memory together. Nothing may change the map between `approach` and `sight`.
     class glimpse {
         friend class ordered_map;
+        friend search;
         mutable place where_;
         std::uint32_t moves_ = 0;
         mutable bool seen_ = false; // where_ also has the entry that `sight` gave
@@ -237,7 +243,7 @@ public:
         }
         for (std::uint32_t height = root_ ? root_->height : 0; height > 0; --height) {
             for (std::size_t i = 0; i < all.size(); ++i)
-                step_down(all[i].where_, height, key_of(i));
+                search::step_down(*this, all[i].where_, height, key_of(i));
         }
     }
     template <class K>
@@ -268,10 +274,16 @@ public:
         return out;
     }
 
+    // Makes this thread's next searches for `key` begin at the entry that `sight` gave.
+    template <class K>
+    void remember(const glimpse& from, const K& key) const {
+        search::remember(*this, Less::hash(key), from.where_);
+    }
+
     // The place of `key`, or `end()`. `from` is as in find_or_insert.
     template <class K>
     [[nodiscard]] const_iterator locate(const K& key, const glimpse* from = nullptr) const {
-        place where = seek(key, from);
+        place where = search::seek(*this, key, from);
         return {where.found ? root_.get() : nullptr, where.at};
     }
     // The value under `key`; if there is none, `make()` gives the entry's value and `Key(key)` its key.
@@ -285,7 +297,7 @@ public:
     // moved since.
     template <class K, class Make, class Between>
     Value& find_or_insert(const K& key, Make make, Between between, const glimpse* from = nullptr) {
-        place where = seek(key, from);
+        place where = search::seek(*this, key, from);
         if (where.found) return items<entry>(own(where))[where.at[0]].value;
         entry fresh{make(), Key(key)};
         if (!root_) root_ = make_node<entry>(0, 1, false);
@@ -309,7 +321,7 @@ public:
 
     template <class K>
     bool erase(const K& key) { // false if it was not there
-        place where = seek(key);
+        place where = search::seek(*this, key);
         if (!where.found) return false;
         erase_at(root_, where.at);
         --size_;
@@ -342,46 +354,6 @@ private:
         while (of != nullptr && of->height > 0) of = items<fence>(of)[of->count - 1].below.get();
         return of == nullptr ? nullptr : items<entry>(of) + of->count - 1;
     }
-    // Of a key that does not begin as the node's fences do: the least or the greatest.
-    template <class K>
-    [[nodiscard]] static std::uint64_t head_in(const node* of, const K& key) {
-        if constexpr (with_texts) {
-            std::string_view text = Less::text(key);
-            if (of->common == 0 || of->count < 2) return first_bytes(text);
-            std::string_view other = Less::text(items<fence>(of)[1].first);
-            int order = text.compare(0, of->common, other, 0, of->common);
-            return order == 0 ? first_bytes(text.substr(of->common)) : order < 0 ? 0 : UINT64_MAX;
-        } else {
-            return Less::head(key);
-        }
-    }
-    // Goes from the node `where.leaf`, which has that height, to the node below it that is for `key`.
-    template <class K>
-    void step_down(place& where, std::uint32_t height, const K& key) const {
-        const fence* first = items<fence>(where.leaf);
-        const fence* begin = first + 1;
-        const fence* end = first + where.leaf->count;
-        if constexpr (headed) { // only those of the same head are left to compare
-            auto [below, same] = count_below_and_same(
-                marks<fence>(where.leaf) + 1, where.leaf->count - 1U, head_in(where.leaf, key));
-            begin += below;
-            end = begin + same;
-        }
-        auto after = std::upper_bound(
-            begin, end, key, [this](const K& k, const fence& f) { return less_(k, f.first); });
-        where.at[height] = static_cast<std::uint16_t>(after - first - 1);
-        where.leaf = (after - 1)->below.get();
-    }
-    // The leaf that holds or would hold `key`.
-    template <class K>
-    [[nodiscard]] place descend(const K& key) const {
-        place out;
-        out.leaf = root_.get();
-        // Heights are counted, not read: the leaf, which is mostly not in a cache, is not looked at here.
-        for (std::uint32_t height = root_ ? root_->height : 0; height > 0; --height)
-            step_down(out, height, key);
-        return out;
-    }
     // Before an insertion. Its search would wait for one entry after the other, and half of them move anyway.
     [[gnu::always_inline]] static void fetch_entries(const node* leaf) {
         const auto* first = reinterpret_cast<const std::byte*>(items<entry>(leaf));
@@ -396,43 +368,6 @@ private:
             std::lower_bound(first, first + leaf->count, key,
                              [this](const entry& e, const K& k) { return less_(e.key, k); });
         return static_cast<std::uint16_t>(found - first);
-    }
-    // Where `key` is. If it is not there and entries have no tags, where it would be.
-    template <class K>
-    [[nodiscard, gnu::always_inline]] place seek(const K& key, const glimpse* from = {}) const {
-        bool is_known = from != nullptr && from->moves_ == moves_;
-        place out = is_known ? from->where_ : descend(key);
-        out.found = is_known && from->seen_ && is_at(out, key);
-        if (!out.found && out.leaf != nullptr) seek_in_leaf(out, key);
-        return out;
-    }
-    template <class K>
-    [[nodiscard]] static bool is_at(const place& where, const K& key) {
-        if constexpr (tagged)
-            return where.at[0] < where.leaf->count &&
-                   Less::equal(items<entry>(where.leaf)[where.at[0]].key, key);
-        return false;
-    }
-    // The same as `seek` within the leaf that `where` names.
-    template <class K>
-    void seek_in_leaf(place& where, const K& key) const {
-        const entry* all = items<entry>(where.leaf);
-        if constexpr (tagged) {
-            const std::uint8_t* first = marks<entry>(where.leaf);
-            std::uint8_t tag = Less::tag(key);
-            for (std::size_t at = 0; at < where.leaf->count; ++at) {
-                const void* found = std::memchr(first + at, tag, where.leaf->count - at);
-                if (found == nullptr) return;
-                at = static_cast<std::size_t>(static_cast<const std::uint8_t*>(found) - first);
-                if (!Less::equal(all[at].key, key)) continue;
-                where.at[0] = static_cast<std::uint16_t>(at);
-                where.found = true;
-                return;
-            }
-        } else {
-            where.at[0] = lower_bound(where.leaf, key);
-            where.found = where.at[0] < where.leaf->count && !less_(key, all[where.at[0]].key);
-        }
     }
 
     template <class Between>
@@ -472,7 +407,7 @@ private:
         if constexpr (marked<Item> && std::same_as<Item, entry>) {
             marks<entry>(into)[at] = Less::tag(item.key);
         } else if constexpr (marked<Item>) {
-            if (!renew_heads(into)) marks<fence>(into)[at] = head_in(into, item.first);
+            if (!renew_heads(into)) marks<fence>(into)[at] = search::head_in(into, item.first);
         }
     }
     // True if the fences have another beginning in common than their heads leave out, and so get new heads.
@@ -553,7 +488,7 @@ private:
         fence& down = own_fence(which, at);
         node_pointer split = insert(down.below, at, fresh, last && here + 1U == which->count);
         if (!split || split->height + 1 != which->height) return split;
-        fence next{first_of(split.get()), split};
+        fence next{split, {}, first_of(split.get())};
         node_pointer right = insert_item(which, here + 1, next, last);
         return right ? right : split;
     }
@@ -578,10 +513,13 @@ private:
             put(right.get(), 0, fresh);
             return right;
         }
-        std::size_t half = count / 2;
-        auto right = taken<Item>(which, half, count, roomy<Item>(count - half, timed));
-        which = taken<Item>(which, 0, half, roomy<Item>(half, timed));
-        if (at <= half) {
+        // The half without the new item gets no spare room: of keys that come in order it gets none any more.
+        bool goes_left = at <= count / 2;
+        std::size_t half = goes_left ? count - count / 2 : count / 2;
+        auto right =
+            taken<Item>(which, half, count, roomy<Item>(count - half - (goes_left ? 1 : 0), timed));
+        which = taken<Item>(which, 0, half, roomy<Item>(half - (goes_left ? 0 : 1), timed));
+        if (goes_left) {
             put(which.get(), at, fresh);
         } else {
             put(right.get(), at - half, fresh);
@@ -604,8 +542,9 @@ private:
     void raise(node_pointer right) {
         WEFT_CHECK(root_->height < height_max);
         auto top = make_node<fence>(root_->height + 1U, items_max<fence>, root_->timed);
-        fence left{first_of(root_.get()), root_};
-        fence next{first_of(right.get()), std::move(right)};
+        fence left{root_, {}, first_of(root_.get())};
+        const Key& first = first_of(right.get());
+        fence next{std::move(right), {}, first};
         put(top.get(), 0, left);
         put(top.get(), 1, next);
         root_ = std::move(top);

@@ -49,14 +49,21 @@ constexpr std::uint32_t bit_of(type_kind kind) { return 1U << static_cast<unsign
 
 } // namespace
 
-child_key::child_key(const child_ref& of) {
-    std::string both;
-    both.reserve(of.name.size() + 2);
-    both = of.name;
-    both += static_cast<char>(of.type.kind);
-    both += static_cast<char>(of.type.element);
-    name_and_type_ = short_bytes(as_bytes(both));
+child_key::child_key(const child_ref& of) : type_(of.type) {
+    char* to = store_.data();
+    if (of.name.size() <= store_.size()) {
+        size_ = static_cast<std::uint8_t>(of.name.size());
+    } else {
+        WEFT_CHECK(of.name.size() <= UINT32_MAX);
+        auto size = static_cast<std::uint32_t>(of.name.size());
+        to = new char[size];
+        std::memcpy(store_.data(), &size, sizeof size);
+        std::memcpy(store_.data() + sizeof size, static_cast<const void*>(&to), sizeof to);
+    }
+    of.name.copy(to, of.name.size());
 }
+
+void child_key::release() { delete[] name().data(); }
 
 std::string to_string(type_id type) {
     std::string out = "unknown";

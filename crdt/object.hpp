@@ -125,30 +125,47 @@ struct child_ref { // borrowed
 };
 class child_key {
 public:
-    static constexpr bool trivially_relocatable =
-        short_bytes::trivially_relocatable; // see ordered_map
+    static constexpr bool trivially_relocatable = true; // see ordered_map
     explicit child_key(const child_ref& of);
+    child_key(const child_key& other) : child_key(child_ref{other.name(), other.type_}) {}
+    child_key(child_key&& other) noexcept
+        : type_(other.type_), size_(std::exchange(other.size_, std::uint8_t{0})),
+          store_(other.store_) {}
+    child_key& operator=(child_key other) noexcept {
+        type_ = other.type_;
+        std::swap(size_, other.size_);
+        std::swap(store_, other.store_);
+        return *this;
+    }
+    ~child_key() {
+        if (size_ == on_heap) release();
+    }
 
     // A view into this key.
     [[nodiscard, gnu::always_inline]] std::string_view name() const {
-        std::string_view both = both_parts();
-        return {both.data(), both.size() - 2};
+        if (size_ != on_heap) return {store_.data(), size_};
+        std::uint32_t size = 0;
+        const char* first = nullptr;
+        std::memcpy(&size, store_.data(), sizeof size);
+        std::memcpy(static_cast<void*>(&first), store_.data() + sizeof size, sizeof first);
+        return {first, size};
     }
     // The second half of the child's identity.
-    [[nodiscard]] type_id type() const {
-        std::string_view both = both_parts();
-        return {static_cast<type_kind>(both[both.size() - 2]),
-                static_cast<element_kind>(both[both.size() - 1])};
+    [[nodiscard]] type_id type() const { return type_; }
+    bool operator==(const child_key& other) const {
+        return type_ == other.type_ && name() == other.name();
     }
-    bool operator==(const child_key& other) const { return both_parts() == other.both_parts(); }
 
 private:
-    [[nodiscard, gnu::always_inline]] std::string_view both_parts() const {
-        return as_text(name_and_type_.view());
-    }
+    static constexpr std::uint8_t on_heap = 0xFF;
+    void release();
 
-    short_bytes name_and_type_; // the name, and two more characters
+    type_id type_;
+    std::uint8_t size_ = on_heap;
+    std::array<char, 12>
+        store_{}; // the name; or its size, and a pointer to a block with nothing else
 };
+static_assert(sizeof(child_key) == 15);
 // The order of a map's children: by name, then by type. It compares child_key and child_ref alike.
 struct child_less {
     // `name` and `type` give the two parts of either kind of key.
@@ -156,7 +173,8 @@ struct child_less {
     static std::string_view name(const child_ref& k) { return k.name; }
     static type_id type(const child_key& k) { return k.type(); }
     static type_id type(const child_ref& k) { return k.type; }
-    // See ordered_map.
+    // `hash` and `tag`: see ordered_map.
+    static std::uint64_t hash(const auto& of) { return hash_of(name(of)); }
     static std::uint8_t tag(const auto& of) { return tag_of(name(of)); }
     // The bytes that decide the order first.
     static std::string_view text(const auto& of) { return name(of); }
@@ -164,8 +182,8 @@ struct child_less {
     [[gnu::always_inline]] static bool equal(const auto& a, const auto& b) {
         return same_name(name(a), name(b)) && type(a) == type(b);
     }
-    bool operator()(const auto& a, const auto& b) const {
-        int order = name(a).compare(name(b));
+    [[gnu::flatten]] bool operator()(const auto& a, const auto& b) const {
+        int order = compare_names(name(a), name(b));
         return order < 0 || (order == 0 && type(a) < type(b));
     }
 };

@@ -245,7 +245,7 @@ void summed_register::join(const register_store<value>& their_writes,
 }
 
 // Drops the tombstones that a later row of their replica stands for, and works out what readers see.
-void summed_register::settle() {
+[[gnu::flatten]] void summed_register::settle() {
     std::vector<sum_row>& all = body_->rows;
     const sum_row* newest = nullptr;
     for (std::size_t at = 0; at < all.size();) {

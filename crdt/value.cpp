@@ -99,11 +99,6 @@ std::optional<bool> value::as_bool() const {
     return content_.load<bool>();
 }
 
-std::optional<std::int64_t> value::as_int() const {
-    if (kind_ != value_kind::integer) return std::nullopt;
-    return content_.load<std::int64_t>();
-}
-
 std::optional<std::uint64_t> value::as_uint() const {
     bool natural = kind_ == value_kind::integer && content_.load<std::int64_t>() >= 0;
     if (!natural && kind_ != value_kind::uinteger) return std::nullopt;

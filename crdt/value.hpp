@@ -184,7 +184,10 @@ public:
     // The content, if the kind is that one; else nothing. Views live as long as this value.
     [[nodiscard]] std::optional<bool> as_bool() const;
     // Nothing for a double, also if it is whole: see whole_number.
-    [[nodiscard]] std::optional<std::int64_t> as_int() const;
+    [[nodiscard]] std::optional<std::int64_t> as_int() const {
+        if (kind_ != value_kind::integer) return std::nullopt;
+        return content_.load<std::int64_t>();
+    }
     // An integer or uinteger that is not negative.
     [[nodiscard]] std::optional<std::uint64_t> as_uint() const;
     [[nodiscard]] std::optional<double> as_double() const; // nothing for an integer
@@ -267,9 +270,12 @@ struct value_less : std::less<> {
                : of.kind() < value_kind::text ? ""
                                               : "\xff";
     }
-    // `tag` and `equal` speed up the search in a leaf: see ordered_map.
+    // `hash`, `tag` and `equal` speed up the search: see ordered_map.
+    static std::uint64_t hash(const value& of) { return hash_of(as_text(of.content())); }
     static std::uint8_t tag(const value& of) { return tag_of(as_text(of.content())); }
-    static bool equal(const value& a, const value& b) { return std::is_eq(a <=> b); }
+    static bool equal(const value& a, const value& b) {
+        return a.kind() == b.kind() && same_name(as_text(a.content()), as_text(b.content()));
+    }
 };
 
 // JSON text of `v`; binary as {"bytes":"hex"}, timestamp as {"time":Unix milliseconds}, what JSON

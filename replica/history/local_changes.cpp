@@ -373,7 +373,7 @@ result<void> local_changes::write(operation&& op) {
         history_.add_pending(std::move(op));
         return {};
     }
-    history_.apply_pending();
+    if (history_.own().has_pending()) history_.apply_pending();
     // Of a bounded counter; the ids before may have what lacks.
     auto refused = [&](const object& counter, error why) -> result<void> {
         const auto* one = counter.as<bounded_store>().find(op.extra->spec);

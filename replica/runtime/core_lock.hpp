@@ -39,11 +39,11 @@ public:
     // For callers. The bodies are not analysed, because a child of fork() keeps the mutex locked.
     void enter() WEFT_ACQUIRE() WEFT_NO_THREAD_SAFETY_ANALYSIS {
         mutex_.lock();
-        holder_ = std::this_thread::get_id();
+        holder_.store(std::this_thread::get_id(), std::memory_order_relaxed);
     }
     void leave() WEFT_RELEASE() WEFT_NO_THREAD_SAFETY_ANALYSIS {
         left_ = nullptr;
-        holder_ = std::thread::id();
+        holder_.store({}, std::memory_order_relaxed);
         if (!home_.left())
             mutex_.unlock(); // else the holder forked: the loop's work is the parent's
     }
@@ -65,7 +65,8 @@ public:
 private:
     home_process home_;
     loop_first_mutex mutex_;
-    std::atomic<std::thread::id> holder_;
+    std::atomic<std::thread::id>
+        holder_; // needs no order: a thread only compares it with its own id
     left_inside* left_ = nullptr;
 };
 

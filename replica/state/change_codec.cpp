@@ -358,7 +358,7 @@ void run_encoder::begin_change(hlc stamp, std::span<const version_vector::entry>
 [[gnu::flatten]] void run_encoder::write_path(std::span<const std::string_view> path) {
     std::size_t kept = 0;
     while (kept < path.size() && kept < path_.size()) {
-        if (name(path_[kept]) != path[kept]) break;
+        if (!same_name(name(path_[kept]), path[kept])) break;
         ++kept;
     }
     encode_path_lead(body_, {kept, path.size()});

@@ -43,6 +43,7 @@ const child_entry* first_live(const map_store& in, std::string_view name) {
     const auto& all = in.children();
     const child_entry* usual = all.find_entry(child_ref{name, {type_kind::lww_register}});
     if (usual != nullptr && usual->value.live()) return usual;
+    if (in.holds_only(type_kind::lww_register)) return nullptr;
     for (auto at = all.lower_bound(child_ref{name, before_all_types});
          at != all.end() && at->key.name() == name; ++at) {
         if (at->value.live()) return &*at;

@@ -45,7 +45,10 @@ type_id type_at(const operation& op, std::size_t depth) {
 } // namespace
 
 void undo_log::add(std::span<const std::string_view> path, type_id type) {
-    steps.push_back({name_ends.size(), path.size(), type, {}, {}});
+    undo_step& step = steps.emplace_back();
+    step.path_at = name_ends.size();
+    step.path_size = path.size();
+    step.type = type;
     for (std::string_view part : path) {
         names += part;
         name_ends.push_back(names.size());

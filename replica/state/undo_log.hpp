@@ -13,6 +13,8 @@ namespace weft {
 
 // How to take back one operation of a local transaction.
 struct undo_step {
+    undo_step() {} // with `= default` a vector would fill all of its bytes with zeros
+
     std::size_t path_at = 0; // its parts are names of the log
     std::size_t path_size = 0;
     type_id type;

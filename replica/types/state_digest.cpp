@@ -137,7 +137,7 @@ object_weight weigh(const path_hash& path, const register_store<value>& store) {
 }
 
 // Leftovers are not covered.
-object_weight weigh(const path_hash& path, const summed_register& store) {
+[[gnu::flatten]] object_weight weigh(const path_hash& path, const summed_register& store) {
     object_weight out = weigh(path, store.writes());
     out.state_bytes += 2 * sizeof(register_store<value>) + sizeof store.rows() + 8;
     for (const sum_row& row : store.rows()) {
@@ -238,7 +238,8 @@ object_weight weigh(const path_hash& path, const sequence_store& store) {
     return out;
 }
 
-object_weight weigh_element(const path_hash& path, const value& element, const dot_set* adds) {
+[[gnu::flatten]] object_weight weigh_element(const path_hash& path, const value& element,
+                                             const dot_set* adds) {
     object_weight out;
     if (adds == nullptr || adds->empty()) return out;
     out.state_bytes = element_bytes + element.allocated_bytes() +

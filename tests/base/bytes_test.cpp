@@ -119,6 +119,25 @@ BOOST_AUTO_TEST_CASE(a_replica_id_is_sixteen_lower_case_digits_and_nothing_else)
     }
 }
 
+BOOST_AUTO_TEST_CASE(names_of_each_length_are_read_to_their_last_byte) {
+    std::vector<std::string> names{""};
+    for (std::size_t size = 1; size <= 18; ++size) {
+        for (std::size_t at = 0; at < size; ++at) {
+            for (char odd : {'\0', '\xFF'}) {
+                std::string& name = names.emplace_back(size, 'a');
+                name[at] = odd;
+                BOOST_REQUIRE(is_utf8(name) == (odd == '\0'));
+                BOOST_REQUIRE(first_bytes(name) == first_bytes(name + std::string(8, '\0')));
+            }
+        }
+    }
+    for (const std::string& a : names) {
+        BOOST_REQUIRE(std::ranges::all_of(names, [&](const std::string& b) {
+            return (compare_names(a, b) <=> 0) == (a <=> b) && same_name(a, b) == (a == b);
+        }));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(first_bytes_are_in_the_order_of_texts) {
     const std::string_view ordered[] = {"", "a", "ab", "abcdefgh", "b"};
     for (std::size_t i = 1; i < std::size(ordered); ++i) {

@@ -35,6 +35,9 @@ struct with_tags : std::less<> { // few different ones, so that they are often t
     static bool equal(std::string_view a, std::string_view b) { return a == b; }
 };
 using tagged = ordered_map<std::string, wide, with_tags>;
+struct with_hashes : with_tags { // so most hints lead to another key
+    static std::uint64_t hash(std::string_view key) { return std::uint64_t{tag(key)} << 56U; }
+};
 using reference_map = std::map<std::string, std::string, std::less<>>;
 
 std::string key_of(std::uint32_t choice) { return "key " + std::to_string(choice % 97 + 1'000); }
@@ -175,6 +178,9 @@ BOOST_AUTO_TEST_SUITE(ordered_map_test)
 
 BOOST_AUTO_TEST_CASE(it_does_what_a_map_does) { does_what_a_map_does<untagged>(); }
 BOOST_AUTO_TEST_CASE(with_tags_it_does_the_same) { does_what_a_map_does<tagged>(); }
+BOOST_AUTO_TEST_CASE(with_hints_it_does_the_same) {
+    does_what_a_map_does<ordered_map<std::string, wide, with_hashes>>();
+}
 
 BOOST_AUTO_TEST_CASE(a_glimpse_may_be_used_again_after_the_map_was_emptied) {
     tagged mine;
