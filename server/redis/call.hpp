@@ -27,6 +27,9 @@ struct redis_command {
         while_subscribed = 16, // in version 2 of the protocol
         at_once = 32,          // not queued behind MULTI
         of_session = 64,       // outside of MULTI redis_session does it by itself
+        // With its fewest arguments it writes one key, or one field or element, and reads no other.
+        one_key = 128,
+        one_element = 256,
     };
     std::string_view name; // in lower case
     int arity;             // the number of arguments with the name; if negative, the minimum

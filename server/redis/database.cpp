@@ -68,8 +68,8 @@ redis_database::redis_database(const frozen_state& state, std::int64_t now_ms)
     state_->now_ms = now_ms;
 }
 
-const state_view& redis_database::state() {
-    if (!state_) must(area_->read([this](const state_view& now) { state_.emplace(now); }));
+const state_view& redis_database::read_state() {
+    must(area_->read([this](const state_view& now) { state_.emplace(now); }));
     return *state_;
 }
 
@@ -83,6 +83,7 @@ std::size_t redis_database::size() {
 }
 
 const child_entry* redis_database::find(std::string_view key, redis_type likely) {
+    if (likely == redis_type::string) return first_live(root(), key); // it tries a register first
     const child_entry* usual = root().children().find_entry(child_ref{key, usual_type(likely)});
     return usual != nullptr && usual->value.live() ? usual : first_live(root(), key);
 }
@@ -91,8 +92,10 @@ const child_entry* redis_database::find_as(std::string_view key, redis_type want
     const child_entry* there = find(key, wanted);
     if (there == nullptr) return nullptr;
     type_id type = there->key.type();
-    if (redis_type_of(type) != wanted || type.kind == type_kind::remove_wins_set) refuse_type();
-    return there;
+    if (redis_type_of(type) == wanted && type.kind != type_kind::remove_wins_set) return there;
+    if (!is_behind_) refuse_type();
+    catch_up(); // in a type clash, the wanted object may live only by a deferred write
+    return find_as(key, wanted);
 }
 
 const value& redis_database::content(const child_entry& string, value& made) {
@@ -133,7 +136,11 @@ void redis_database::must(const result<void>& done) {
 
 void redis_database::apply(redis_path where, type_id type, action what, value argument,
                            std::int64_t amount) {
-    must(change().apply({where, type, what, false, std::move(argument), amount, nullptr}));
+    bool is_deferred =
+        defers_ && (what == action::add || (what == action::write && is_register(type.kind)));
+    is_behind_ = is_behind_ || is_deferred;
+    must((is_deferred ? *change_ : change())
+             .apply({where, type, what, false, std::move(argument), amount, nullptr}));
 }
 
 void redis_database::put(redis_path where, const child_entry* there, value content) {

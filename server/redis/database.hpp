@@ -43,7 +43,14 @@ public:
     redis_database(const replica& locked, transaction* change) : area_(&locked), change_(change) {}
     redis_database(const frozen_state& state, std::int64_t now_ms);
 
-    [[nodiscard]] const state_view& state();
+    // While `defers` holds, reads need not show the values and elements that were written, until `catch_up`.
+    // The engine then applies these writes together at the end, and keeps nothing to undo them.
+    void defer_writes(bool defers) { defers_ = defers; }
+    void catch_up() {
+        if (std::exchange(is_behind_, false)) state_.reset();
+    }
+
+    [[nodiscard]] const state_view& state() { return state_ ? *state_ : read_state(); }
     [[nodiscard]] const map_store& root() { return state().objects.root(); }
     [[nodiscard]] std::int64_t now_ms() { return state().now_ms; }
     [[nodiscard]] std::size_t size(); // of users' objects
@@ -87,13 +94,16 @@ public:
     void must(const result<void>& done);
 
 private:
+    [[nodiscard]] const state_view& read_state();
     [[nodiscard]] const value& content_at(const map_store& around, const child_entry& one,
                                           redis_path where, value& made);
     [[nodiscard]] std::optional<double> number_at(redis_path where);
 
     const replica* area_ = nullptr;
     transaction* change_ = nullptr;
-    std::optional<state_view> state_; // nothing while writes may be pending
+    std::optional<state_view> state_; // nothing while writes may be pending, except deferred ones
+    bool defers_ = false;
+    bool is_behind_ = false; // `state_` may lack deferred writes
 };
 
 // Throw the errors of Redis.

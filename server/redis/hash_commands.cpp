@@ -110,7 +110,8 @@ void add_fraction_to_field(redis_call& c) {
 
 using enum redis_command::flag;
 constexpr std::array hash_table = std::to_array<redis_command>({
-    {"hset", -4, writes, [](redis_call& c) { c.out.count(put_fields(c)); }},
+    {"hset", -4, writes | redis_command::one_element,
+     [](redis_call& c) { c.out.count(put_fields(c)); }},
     {"hmset", -4, writes,
      [](redis_call& c) {
          (void)put_fields(c);

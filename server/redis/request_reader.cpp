@@ -48,6 +48,15 @@ redis_request_reader::outcome redis_request_reader::read(std::span<char>& input,
 redis_request_reader::outcome
 redis_request_reader::read_length(std::string_view input, std::int64_t& length, bool of_array) {
     std::size_t end = at_ + 1;
+    if (input.size() - end >= 4 && input[end] >= '1' &&
+        input[end] <= '9') { // most have one or two digits
+        length = input[end++] - '0';
+        if (input[end] >= '0' && input[end] <= '9') length = 10 * length + (input[end++] - '0');
+        if (input[end] == '\r') {
+            at_ = end + 2;
+            return outcome::whole;
+        }
+    }
     while (end < input.size() && input[end] != '\r' && end - at_ < length_line_bytes_max) ++end;
     if (end + 1 >= input.size()) return outcome::unfinished;
     auto number = integer_in(input.substr(at_ + 1, end - at_ - 1));

@@ -21,6 +21,29 @@ std::string unknown_command(std::span<const std::string_view> args) {
            "', with args beginning with: " + others;
 }
 
+// Finds commands in a row that cannot see each other's writes: the same command, each time for another name.
+class independent_writes {
+public:
+    void before(const redis_command& next, std::span<const std::string_view> args,
+                redis_database& in) {
+        bool defers = next.is(flag::one_key | flag::one_element) && std::ssize(args) == -next.arity;
+        std::size_t name =
+            defers ? hash_of(args[next.is(flag::one_key) ? 1 : 2]) >> (64 - name_bits) : 0;
+        if (command_ != nullptr && (!defers || &next != command_ || names_[name])) {
+            in.catch_up();
+            names_.reset();
+        }
+        in.defer_writes(defers);
+        command_ = defers ? &next : nullptr;
+        if (defers) names_.set(name);
+    }
+
+private:
+    static constexpr unsigned name_bits = 11;
+    const redis_command* command_ = nullptr;
+    std::bitset<1U << name_bits> names_; // by their hashes
+};
+
 } // namespace
 
 redis_session::redis_session(redis_hub& hub, ack_level ack, std::string address,
@@ -77,9 +100,11 @@ bool redis_session::read_requests() {
             break;
         }
     }
-    for (std::size_t at = 0, first = 0; at < count; first = ends[at++])
-        requests_.push_back(
-            {find_redis_command(args_[first]), std::span(args_).subspan(first, ends[at] - first)});
+    for (std::size_t at = 0, first = 0; at < count; first = ends[at++]) {
+        bool repeats = at > 0 && same_name(args_[first], requests_.back().args[0]);
+        requests_.push_back({repeats ? requests_.back().command : find_redis_command(args_[first]),
+                             std::span(args_).subspan(first, ends[at] - first)});
+    }
     if (count == 0 && !reader_.problem().empty()) {
         client.out.error(reader_.problem());
         client.leaves = true;
@@ -226,14 +251,16 @@ void redis_session::run_together(std::size_t count) {
     std::size_t done = 0;
     bool moves_aside = false;
     auto made = locked(which, writes, [&](const redis_databases& with) {
+        redis_database& selected = *with.at(static_cast<std::size_t>(client.database));
+        independent_writes series;
         if (count > 1) {
             std::array<std::span<const std::string_view>, redis_bounds::commands_at_once> args;
             std::ranges::transform(some, args.begin(), &request::args);
-            prefetch_commands(with.at(static_cast<std::size_t>(client.database))->root(),
-                              std::span(args).first(count));
+            prefetch_commands(selected.root(), std::span(args).first(count));
         }
         for (; done < count && answers.size() - from < redis_bounds::answer_bytes_at_once; ++done) {
             std::size_t before = answers.size();
+            series.before(*some[done].command, some[done].args, selected);
             try {
                 perform(some[done], with, !some[done].command->is(flag::writes));
             } catch (const too_much_at_once&) {

@@ -18,13 +18,15 @@ public:
     [[nodiscard]] redis_elements elements() const {
         return redis_elements(in_.find_as(key_, redis_type::set));
     }
-    // The element that these bytes stand for; nothing if the set's kind of elements has none.
+    // The element that these bytes stand for; nothing if the set's kind of elements has none. It may borrow
+    // the bytes.
     [[nodiscard]] std::optional<value> element_for(std::string_view raw) const {
         std::string store;
         auto whole = type_.element == element_kind::text ? std::nullopt : integer_in(raw);
         if (whole && (type_.element == element_kind::integer || holds(*whole))) return *whole;
         if (type_.element == element_kind::binary) return value::of_bytes(as_bytes(raw));
-        value text = escaped(raw, store);
+        std::string_view name = escaped(raw, store);
+        value text = store.empty() ? value::lent(value_kind::text, as_bytes(name)) : value(name);
         return admits(type_.element, text) ? std::optional(std::move(text)) : std::nullopt;
     }
     [[nodiscard]] bool has(std::string_view raw) const {
@@ -228,7 +230,7 @@ void count_common(redis_call& c) {
 
 using enum redis_command::flag;
 constexpr std::array set_table = std::to_array<redis_command>({
-    {"sadd", -3, writes, add_members},
+    {"sadd", -3, writes | redis_command::one_element, add_members},
     {"srem", -3, writes, remove_members},
     {"smove", 4, writes, move_member, 1, 2},
     {"smembers", 2, reads, list_members},

@@ -242,7 +242,7 @@ void get_range(redis_call& c) {
 
 using enum redis_command::flag;
 constexpr std::array string_table = std::to_array<redis_command>({
-    {"set", -3, writes, set_string},
+    {"set", -3, writes | redis_command::one_key, set_string},
     {"setnx", 3, writes, set_several<true>},
     {"setex", 4, writes, set_expiring<1'000>},
     {"psetex", 4, writes, set_expiring<1>},

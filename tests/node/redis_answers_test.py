@@ -134,6 +134,21 @@ class Answers(Case):
             client("hello", 3)
         self.compare(SEED + 1_000_000)
 
+    def test_pipelines_of_one_kind_of_write(self):
+        chance = random.Random(SEED)
+        keys = ["a", "b", "c"]
+        names = [*keys, 1, 2, b"\xff", "a name of some length", "x" * 600]
+        for _ in range(300):
+            key = chance.choice(keys)
+            commands = [chance.choice([["del", key], ["expireat", key, YEAR_2100], ["expireat", key, 1],
+                                       ["incr", key], ["hincrby", key, "a", 1]])]
+            for kind, words in chance.choices([("set", 1), ("sadd", 1), ("hset", 2)], [1, 5, 5], k=2):
+                commands += [[kind, chance.choice(keys), *chance.choices(names, k=words)]
+                             for _ in range(chance.randint(1, 8))]
+            commands += [[read, key] for read in ("get", "smembers", "hgetall", "expiretime") for key in keys]
+            self.assertEqual(self.answers(self.ours, commands, False), self.answers(self.real, commands, False),
+                             commands)
+
     def test_every_command_about_data_is_drawn_or_has_a_test_of_its_own(self):
         own = set("auth hello client quit reset multi exec discard wait info config command time hscan sscan zscan "
                   "scan pexpire ttl pttl randomkey flushdb flushall subscribe psubscribe unsubscribe punsubscribe "
