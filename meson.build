@@ -224,6 +224,7 @@ endif
 # The tests start thousands of commands. With sanitizers each takes a fourth less if its addresses are fixed.
 quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
 subdir('node')
+subdir('c_api')
 if get_option('tests')
   subdir('tests')
 endif

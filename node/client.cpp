@@ -1,5 +1,6 @@
 #include "node/client.hpp"
 
+#include "base/error_names.hpp"
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
@@ -205,8 +206,9 @@ struct client::state {
         std::string silent = "no node answers at " + path_text(where) + " (" + failure.message();
         if (is_locked(directory + "/lock"))
             return fail(errc::unreachable,
-                        silent + "), though a process has locked that directory: it is starting or "
-                                 "stopping, or it is not 'weft serve'");
+                        silent +
+                            "), though a process has locked that directory: it is starting or "
+                            "stopping, or it is not 'weft serve', and does not call weft::serve");
         return fail(errc::unreachable,
                     silent + "); start one with 'weft serve --dir DIR', or name the directory "
                              "of a running one with --dir or WEFT_DIR");
@@ -541,13 +543,6 @@ error answer_deadline::explain(error why) const {
     if (silent_s_ < 0) return why;
     return {errc::unreachable, "the node has not answered for " + std::to_string(silent_s_) +
                                    " s: it hangs, or is stopped"};
-}
-
-errc errc_named(std::string_view name) {
-    for (unsigned at = 0; to_string(static_cast<errc>(at)) != "unknown"; ++at) {
-        if (to_string(static_cast<errc>(at)) == name) return static_cast<errc>(at);
-    }
-    return errc::bad_message;
 }
 
 } // namespace weft

@@ -21,9 +21,6 @@ namespace weft {
 target_of(std::initializer_list<std::string_view> path,
           std::initializer_list<std::pair<std::string_view, std::string_view>> query = {});
 
-// The error code of that name in an answer; bad_message for a name that this program does not know.
-[[nodiscard]] errc errc_named(std::string_view name);
-
 // Talks to the node that runs in a directory, through its control socket; or to one on another machine, by
 // the URL of its --http, with the token of the file that WEFT_TOKEN_FILE names. One thread.
 //

@@ -303,6 +303,17 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
           [&](const toml::node& there) { return reader.read_rules(there, o.conflict_rules); }}});
 }
 
+serve_options serve_options_of(const serve_command& from) {
+    serve_options out{.http = from.http,
+                      .probe = from.probe,
+                      .http_names = from.http_names,
+                      .redis = from.redis,
+                      .insecure_listen = from.insecure_listen,
+                      .dr = from.dr};
+    for (const configured_check& one : from.checks) out.checks.push_back(check_of(one));
+    return out;
+}
+
 result<std::string> read_config_text(const std::string& file_name) {
     return read_small_file(file_name);
 }

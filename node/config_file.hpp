@@ -18,6 +18,8 @@ namespace weft {
                                         serve_command& into);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
+// The part of a configuration that is for the servers.
+[[nodiscard]] serve_options serve_options_of(const serve_command& from);
 
 // "commit", "interval" or "none"; nothing for another name.
 [[nodiscard]] std::optional<sync_policy> parse_sync_policy(std::string_view name);

@@ -58,6 +58,13 @@ test('yjs', import('python').find_installation(),
 test('compiler_messages', import('python').find_installation(),
   args: [files('compiler_messages_test.py'), meson.get_compiler('cpp').cmd_array()], timeout: 600)
 
+c_compiler = meson.get_compiler('cpp').cmd_array()
+if get_option('b_sanitize') != 'none'
+  c_compiler += '-fsanitize=' + get_option('b_sanitize')
+endif
+test('c', import('python').find_installation(), args: [files('c/c_test.py'), weft_exe, c_shared, ' '.join(c_compiler)],
+  timeout: 1800, suite: 'c')
+
 test('docs', import('python').find_installation(), args: files('docs/docs_test.py'), suite: 'docs')
 
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.

@@ -40,6 +40,7 @@ LAYERS = {
     "find": ["json"],
     "server": ["find", "health", "recovery", "transport"],
     "node": ["server", "simulator"],
+    "c_api": ["server", "node/config_file.hpp", "include/weft/weft.h"],
     # The library's own builder of the real environment: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
@@ -100,7 +101,8 @@ FOREIGN = [
                              "recovery/stores/s3_connection.cpp"]),
     (r"boost/version", ["server/http/reader.hpp"]),
     (r"boost/url", ["transport/*.cpp", "node/*.cpp", "server/*.cpp", "recovery/stores/s3_settings.cpp"]),
-    (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "server/*", "node/*"]),
+    (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "server/*", "node/*",
+                              "c_api/*"]),
     (r"boost/archive", ["transport/http_proxy.cpp"]),
     (r"boost/crc", ["base/frame.cpp"]),
     (r"capnp/|kj/|.*\.capnp\.", ["transport/wire.cpp", "transport/wire_writer.cpp", "transport/run_parts.cpp",
@@ -110,7 +112,8 @@ FOREIGN = [
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
-                   "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp"]),
+                   "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp",
+                   "c_api/replicas.cpp"]),
     (r"fmt/", ["*.cpp"]),
     (r"expat", ["recovery/stores/s3_document.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
@@ -122,7 +125,8 @@ FOREIGN = [
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
                  "transport/adapter/*.cpp", "transport/conformance/check.cpp",
-                 "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "server/*.cpp", "node/*.cpp"]),
+                 "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "server/*.cpp", "node/*.cpp",
+                 "c_api/*.cpp"]),
 ]
 STANDARD = r"[a-z_0-9]+$"
 
@@ -150,7 +154,7 @@ LINUX = re.compile(
 BANNED_NAMES = {"util", "utils", "common", "manager", "impl", "misc", "helper", "helpers"}
 BANNED_MARKS = re.compile(r"\b(TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b")
 SKIPPED_FOLDERS = {"build", ".git", ".cache", "subprojects", "__pycache__", "data", "golden", "debian"}
-CODE = (".cpp", ".hpp", ".capnp")
+CODE = (".cpp", ".hpp", ".capnp", "weft.h")
 TEXT = (*CODE, ".py", ".build", ".sh")
 
 

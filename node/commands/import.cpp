@@ -1,5 +1,6 @@
 #include "server/import/import.hpp"
 
+#include "base/error_names.hpp"
 #include "base/file_owner.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"

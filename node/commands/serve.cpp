@@ -2,6 +2,7 @@
 
 #include "base/offer_line.hpp"
 #include "node/commands.hpp"
+#include "node/config_file.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
 #include "node/runbooks/runbook_runner.hpp"
@@ -134,25 +135,17 @@ int run(const serve_command& args) {
     live_config config(args, node, log);
     std::mutex stop_mutex;
     stop_request asked;
-    auto on_stop = [&](const stop_request& what) {
+    serve_options serving = serve_options_of(args);
+    serving.on_stop = [&](const stop_request& what) {
         {
             std::lock_guard hold(stop_mutex);
             asked = what;
         }
         ::kill(::getpid(), SIGTERM);
     };
-    std::vector<own_check> checks;
-    for (const configured_check& one : args.checks) checks.push_back(check_of(one));
-    auto server = serve(node, {.http = args.http,
-                               .probe = args.probe,
-                               .http_names = args.http_names,
-                               .redis = args.redis,
-                               .insecure_listen = args.insecure_listen,
-                               .checks = std::move(checks),
-                               .dr = args.dr,
-                               .on_stop = on_stop,
-                               .on_reload = [&config] { return config.reload(); },
-                               .runbooks = toml_runbooks()});
+    serving.on_reload = [&config] { return config.reload(); };
+    serving.runbooks = toml_runbooks();
+    auto server = serve(node, serving);
     if (!server) return refuse(server.error());
     health& how = server->health();
 

@@ -1,0 +1,151 @@
+#include "c_api/batch.hpp"
+
+#include "base/limits.hpp"
+#include "c_api/calls.hpp"
+#include "c_api/values.hpp"
+#include "json/text.hpp"
+
+namespace weft::c {
+namespace {
+
+using write_kind = write_list::kind;
+
+weft_code add_write(weft_batch* to, write_kind what, weft_names path, const weft_value& content,
+                    std::uint64_t at = 0, std::uint64_t count = 0) {
+    return guarded([&] {
+        auto batch = find<batch_handle>(to);
+        std::lock_guard hold(batch->mutex);
+        write_list& writes = batch->writes;
+        if (writes.refused) std::rethrow_exception(writes.refused);
+        try {
+            writes.add(what, path, content, at, count);
+        } catch (...) {
+            writes.refused = std::current_exception();
+            throw;
+        }
+    });
+}
+
+void apply_json(std::string_view operations, transaction& to) {
+    boost::json::value parsed = must(parse_json(operations, verbatim::values));
+    json_writer writer(to);
+    if (!parsed.is_array()) return (void)must(writer.apply(parsed));
+    for (const auto& one : parsed.get_array()) must(writer.apply(one));
+}
+
+} // namespace
+
+place_below place_of(const object_scope& in, std::span<const std::string_view> path) {
+    if (path.empty()) misuse("the path is empty: it needs a key");
+    if (!std::ranges::all_of(path, is_utf8)) misuse("a key or field is not UTF-8");
+    boost::json::value fields = boost::json::array(path.begin() + 1, path.end());
+    return must(find_below(in, path[0], path.size() > 1 ? &fields : nullptr));
+}
+
+void write_list::add(kind what, weft_names path, const weft_value& content, std::uint64_t at,
+                     std::uint64_t count) {
+    write one{what, 0, lent_value(content), 0, at, count};
+    for (; path != nullptr && path[one.depth] != nullptr; ++one.depth)
+        bytes_.append(path[one.depth], std::strlen(path[one.depth]) + 1);
+    if (one.depth == 0 && what != kind::area && what != kind::json)
+        misuse("the path is empty: it needs a key");
+    if (what == kind::edit && content.kind != WEFT_TEXT) misuse("weft_edit takes a text");
+    bool has_bytes = content.kind == WEFT_TEXT || content.kind == WEFT_BYTES;
+    one.size = has_bytes ? content.size : 0;
+    if (bytes_.size() + one.size > 4 * limits::change_bytes_max ||
+        writes_.size() > 2 * limits::change_operations_max)
+        throw error{errc::over_limit, "the batch is too large for one change: commit it in parts"};
+    if (has_bytes) {
+        bytes_.append(data_of(content));
+        one.content = value::lent(one.content.kind(), {});
+    }
+    if (what == kind::area) areas_.emplace_back(data_of(content));
+    writes_.push_back(std::move(one));
+}
+
+write_list write_list::take() {
+    write_list out = std::exchange(*this, {});
+    writes_.reserve(std::min<std::size_t>(out.writes_.size(), 1'000));
+    bytes_.reserve(std::min<std::size_t>(out.bytes_.size(), 100'000));
+    return out;
+}
+
+void write_list::apply_to(transaction& change) const {
+    if (refused) std::rethrow_exception(refused);
+    transaction* to = &change;
+    const char* next = bytes_.data();
+    std::vector<std::string_view> path;
+    for (const write& one : writes_) {
+        path.clear();
+        while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
+        std::string_view data(next, one.size);
+        next += one.size;
+        value content =
+            data.empty() ? one.content : value::lent(one.content.kind(), as_bytes(data));
+        if (one.what == kind::set) {
+            must(to->apply(
+                operation_at(path, type_kind::lww_register, action::write, std::move(content))));
+        } else if (one.what == kind::area) {
+            to = &change.area(data);
+        } else if (one.what == kind::json) {
+            apply_json(data, *to);
+        } else {
+            apply_untyped(one, path, content, *to);
+        }
+    }
+}
+
+void write_list::apply_untyped(const write& one, std::span<const std::string_view> path,
+                               const value& content, transaction& to) {
+    const transaction::blind_reads of_types(to);
+    place_below place = place_of(to, path);
+    if (one.what == kind::erase)
+        return must(place.position ? place.list.erase(*place.position, 1) : place.at.remove());
+    if (place.is_value)
+        throw error{errc::wrong_type,
+                    "that element of " + place.at.place() + " is a value, and no object"};
+    if (one.what == kind::increment) return (void)must(place.at.add_number(content));
+    if (one.what == kind::add) return must(place.at.add({&content, 1}));
+    if (one.what == kind::remove) return must(place.at.remove_members({&content, 1}));
+    std::vector<type_id> there = must(place.at.types());
+    if (!there.empty() && std::ranges::count(there, type_id{type_kind::text}) == 0)
+        throw error{errc::wrong_type, place.at.place() + " holds a " + to_string(there[0]) +
+                                          ", and no text; delete or convert it first"};
+    untyped_handle text = place.at.as(type_id{type_kind::text});
+    if (one.count > 0) must(text.erase(one.at, one.count));
+    must(text.insert(one.at, {&content, 1}));
+}
+
+extern "C" weft_code weft_batch_new(weft_batch** out) {
+    return guarded([&] {
+        given(out, "out");
+        *out = static_cast<weft_batch*>(hand_out(std::make_shared<batch_handle>()));
+    });
+}
+extern "C" weft_code weft_batch_area(weft_batch* batch, const char* name) {
+    return add_write(batch, write_kind::area, nullptr, weft_text(name));
+}
+extern "C" weft_code weft_set(weft_batch* batch, weft_names path, weft_value content) {
+    return add_write(batch, write_kind::set, path, content);
+}
+extern "C" weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by) {
+    return add_write(batch, write_kind::increment, path, weft_int(by));
+}
+extern "C" weft_code weft_add(weft_batch* batch, weft_names path, weft_value element) {
+    return add_write(batch, write_kind::add, path, element);
+}
+extern "C" weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
+                               weft_value text) {
+    return add_write(batch, write_kind::edit, path, text, at, count);
+}
+extern "C" weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element) {
+    return add_write(batch, write_kind::remove, path, element);
+}
+extern "C" weft_code weft_delete(weft_batch* batch, weft_names path) {
+    return add_write(batch, write_kind::erase, path, weft_null());
+}
+extern "C" weft_code weft_ops(weft_batch* batch, const char* json) {
+    return add_write(batch, write_kind::json, nullptr, weft_text(json));
+}
+
+} // namespace weft::c

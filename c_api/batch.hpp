@@ -1,0 +1,51 @@
+#pragma once
+#include "c_api/handles.hpp"
+#include "include/weft/weft.h"
+#include "json/writer.hpp"
+
+#include <exception>
+#include <mutex>
+
+namespace weft::c {
+
+// Writes that wait for their commit. Their names and texts lie in one buffer.
+class write_list {
+public:
+    enum class kind : std::uint8_t { area, set, increment, add, edit, remove, erase, json };
+
+    void add(kind what, weft_names path, const weft_value& content, std::uint64_t at = 0,
+             std::uint64_t count = 0);
+    // The areas that the writes name.
+    [[nodiscard]] const std::vector<std::string>& areas() const { return areas_; }
+    void apply_to(transaction& change) const;
+    // Moves the writes out, and leaves room for about as many.
+    [[nodiscard]] write_list take();
+
+    std::exception_ptr refused; // of the first write that could not be added
+
+private:
+    struct write {
+        kind what;
+        std::size_t depth;
+        value content;    // text and bytes are empty here, and follow the names in `bytes_`
+        std::size_t size; // of these
+        std::uint64_t at, count;
+    };
+    static void apply_untyped(const write& one, std::span<const std::string_view> path,
+                              const value& content, transaction& to);
+
+    std::vector<write> writes_;
+    std::string bytes_; // each name ends with a 0
+    std::vector<std::string> areas_;
+};
+
+struct batch_handle final : owned {
+    static constexpr const char* noun = "batch";
+    std::mutex mutex;
+    write_list writes;
+};
+
+// What a path names. Below the key it may name members of a sorted set, and positions in lists.
+[[nodiscard]] place_below place_of(const object_scope& in, std::span<const std::string_view> path);
+
+} // namespace weft::c

@@ -1,0 +1,196 @@
+// Events wait here until the application takes them.
+#include "c_api/calls.hpp"
+#include "c_api/limits.hpp"
+#include "c_api/replicas.hpp"
+#include "c_api/transactions.hpp"
+#include "c_api/values.hpp"
+
+#include <deque>
+#include <fcntl.h>
+#include <sstream>
+#include <unistd.h>
+
+namespace weft::c {
+namespace {
+
+// A JSON line, or a change that becomes lines when it is taken.
+using queued_event = std::variant<std::string, change_event>;
+
+std::size_t bytes_of(const queued_event& one) {
+    const auto* line = std::get_if<std::string>(&one);
+    return sizeof one +
+           (line != nullptr ? line->size() : std::get<change_event>(one).objects.memory_bytes());
+}
+
+// Its pipe holds a byte while there is an event or the end. From any thread.
+class event_queue {
+public:
+    event_queue() {
+        streams_reserved meanwhile;
+        if (::pipe2(pipe_.data(), O_CLOEXEC | O_NONBLOCK) != 0)
+            throw error{errc::io_failed,
+                        std::string("the pipe of a queue: ") + std::strerror(errno)};
+    }
+    event_queue(const event_queue&) = delete;
+    event_queue& operator=(const event_queue&) = delete;
+    ~event_queue() {
+        for (int end : pipe_) ::close(end);
+    }
+
+    [[nodiscard]] int descriptor() const { return pipe_[0]; }
+    void put(queued_event one) {
+        std::lock_guard hold(mutex_);
+        if (!end_ && bytes_ > limits::c_queue_bytes_max)
+            end_ = {errc::over_budget, "events came faster than they were taken, and later ones "
+                                       "are missing: watch anew, and then read the state"};
+        if (end_) return;
+        bytes_ += bytes_of(events_.emplace_back(std::move(one)));
+        signal();
+    }
+    void put_first(const std::vector<std::string>& lines) {
+        std::lock_guard hold(mutex_);
+        for (auto line = lines.rbegin(); line != lines.rend(); ++line)
+            bytes_ += bytes_of(events_.emplace_front(*line));
+        signal();
+    }
+    void end(error why) {
+        std::lock_guard hold(mutex_);
+        if (!end_) end_ = std::move(why);
+        signal();
+    }
+    // False if neither an event nor the end has come by then.
+    bool wait_until(std::chrono::steady_clock::time_point last) {
+        std::unique_lock hold(mutex_);
+        return changed_.wait_until(hold, last, [this] { return is_ready_; });
+    }
+    // Throws the end, after the last event.
+    std::optional<queued_event> take() {
+        std::lock_guard hold(mutex_);
+        if (events_.empty() && end_) throw error(*end_);
+        if (events_.empty()) return std::nullopt;
+        bytes_ -= std::min(bytes_, bytes_of(events_.front()));
+        queued_event out = std::move(events_.front());
+        events_.pop_front();
+        signal();
+        return out;
+    }
+
+private:
+    void signal() {
+        bool is_ready = !events_.empty() || end_;
+        if (std::exchange(is_ready_, is_ready) == is_ready) return;
+        char byte = 0;
+        (void)!(is_ready ? ::write(pipe_[1], &byte, 1) : ::read(pipe_[0], &byte, 1));
+        changed_.notify_all();
+    }
+
+    std::array<int, 2> pipe_{};
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    std::deque<queued_event> events_;
+    std::size_t bytes_ = 0;
+    std::optional<error> end_;
+    bool is_ready_ = false;
+};
+
+struct queue_handle final : owned {
+    static constexpr const char* noun = "queue";
+
+    [[nodiscard]] member::use use() const {
+        auto there = of.lock();
+        if (!there) throw error{errc::closed, "the replica is closed"};
+        return member::use(there);
+    }
+    void on_free() override try {
+        events->end({errc::closed, "the queue was freed"});
+        member::use open = use();
+        std::scoped_lock hold(taking, open->mutex);
+        if (auto watch = open->watches.extract(events.get())) watch.mapped()();
+    } catch (const error&) { // the replica's close ends the watch
+        return;
+    }
+    [[nodiscard]] std::vector<std::string> lines_of(const change_event& change) const {
+        member::use open = use();
+        std::vector<std::string> out;
+        auto of_watch = feed.lock();
+        for (std::size_t at = 0; of_watch && at < change.objects.size();) {
+            std::istringstream some(of_watch->lines(change, at));
+            for (std::string line; std::getline(some, line);) out.push_back(line);
+        }
+        return out;
+    }
+
+    const std::shared_ptr<event_queue> events = std::make_shared<event_queue>();
+    std::mutex taking; // keeps the events in order while a change becomes lines
+    // Of a watch. A queue keeps no replica open.
+    std::weak_ptr<member> of;
+    std::weak_ptr<change_feed> feed;
+};
+
+} // namespace
+
+extern "C" weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out) {
+    return guarded([&] {
+        replica_call call(replica);
+        given(out, "out");
+        http_request request = call.request("GET", {"watch"}, parameters);
+        if (request.query.contains("topic")) request.path[1] = "messages";
+        if (request.query.contains("from") || request.query.contains("alive"))
+            misuse("weft_watch takes neither 'from' nor 'alive': begin to watch, and then read the "
+                   "state");
+        auto queue = std::make_shared<queue_handle>();
+        auto put = [to = queue->events](queued_event one) { to->put(std::move(one)); };
+        auto end = [to = queue->events](error why) { to->end(std::move(why)); };
+        std::lock_guard hold(call.open->mutex);
+        api::watching begun = must(call.open->routes.watch(request, put, put, end));
+        queue->of = call.handle->of;
+        queue->feed = begun.feed;
+        call.open->watches[queue->events.get()] = [begun, end] {
+            begun.end();
+            end({errc::closed, "the replica is closed"});
+        };
+        *out = static_cast<weft_queue*>(hand_out(queue));
+    });
+}
+
+extern "C" weft_code weft_when(weft_change* change, const char* ack, int64_t timeout_ms,
+                               weft_queue** out) {
+    return guarded([&] {
+        auto handle = find_outside<change_handle>(change);
+        given(out, "out");
+        auto queue = std::make_shared<queue_handle>();
+        handle->made.when(
+            ack_of(ack), wait_ms(timeout_ms), [to = queue->events](const result<void>& done) {
+                if (done) to->put(R"({"acknowledged":true})");
+                to->end(done ? error{errc::closed, "this queue has only one event"} : done.error());
+            });
+        *out = static_cast<weft_queue*>(hand_out(queue));
+    });
+}
+
+extern "C" weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft_value** out) {
+    return guarded([&] {
+        auto from = find_outside<queue_handle>(queue);
+        given(out, "out");
+        auto last =
+            std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms(timeout_ms));
+        const weft_value* taken = nullptr;
+        while (taken == nullptr && from->events->wait_until(last)) {
+            std::lock_guard hold(from->taking);
+            std::optional<queued_event> next = from->events->take();
+            if (!next) continue;
+            if (const auto* line = std::get_if<std::string>(&*next)) {
+                taken = hand_out_json(*line);
+            } else {
+                from->events->put_first(from->lines_of(std::get<change_event>(*next)));
+            }
+        }
+        *out = taken;
+    });
+}
+
+extern "C" weft_code weft_descriptor(weft_queue* queue, int* out) {
+    return guarded([&] { *given(out, "out") = find<queue_handle>(queue)->events->descriptor(); });
+}
+
+} // namespace weft::c

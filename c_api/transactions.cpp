@@ -1,0 +1,114 @@
+#include "c_api/transactions.hpp"
+
+#include "c_api/batch.hpp"
+#include "c_api/calls.hpp"
+#include "c_api/replicas.hpp"
+
+namespace weft::c {
+namespace {
+
+struct open_transaction {
+    const member* of;
+    transaction* change;
+    std::exception_ptr failure = nullptr; // of the first commit that failed in it
+};
+thread_local open_transaction* inside = nullptr;
+
+template <class Change>
+void make_change(replica& in, std::vector<std::string> areas, Change change, weft_change** out) {
+    std::ranges::sort(areas);
+    areas.erase(std::unique(areas.begin(), areas.end()), areas.end());
+    std::erase(areas, in.area_name());
+    commit made = must(areas.empty() ? in.transact(change) : in.transact(std::move(areas), change));
+    if (out == nullptr) return;
+    auto handle = std::make_shared<change_handle>();
+    handle->made = std::move(made);
+    *out = static_cast<weft_change*>(hand_out(handle));
+}
+
+// The batch is not locked while the replica is: another thread's transaction may use it.
+void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
+    auto batch = find<batch_handle>(which);
+    std::unique_lock hold(batch->mutex);
+    const write_list writes = batch->writes.take();
+    hold.unlock();
+    if (transaction* part = open_part(replica)) {
+        if (out != nullptr)
+            misuse("inside weft_transact a commit gives no change: `out` must be null");
+        return writes.apply_to(*part);
+    }
+    replica_call call(replica);
+    make_change(call.area(), writes.areas(), [&](transaction& t) { writes.apply_to(t); }, out);
+}
+
+} // namespace
+
+void check_outside() {
+    if (inside == nullptr) return;
+    throw error{errc::nested_transaction,
+                "inside weft_transact only weft_get and weft_commit reach a replica, and only that "
+                "one: make this call before or after it"};
+}
+
+transaction* open_part(weft_replica* area) {
+    if (inside == nullptr) return nullptr;
+    auto handle = find<replica_handle>(area);
+    if (handle->of.get() != inside->of) check_outside();
+    transaction& part = inside->change->area(handle->area_name);
+    if (part.failure()) throw error(*part.failure());
+    return &part;
+}
+
+ack_level ack_of(const char* text) {
+    auto level = parse_ack(given(text, "ack"));
+    if (!level)
+        misuse(std::string("ack must be memory, disk, replicated=K or majority, not '") + text +
+               "'");
+    return *level;
+}
+
+extern "C" weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_change** out) {
+    return guarded([&] {
+        try {
+            commit_batch(replica, batch, out);
+        } catch (...) {
+            if (inside != nullptr && !inside->failure) inside->failure = std::current_exception();
+            throw;
+        }
+    });
+}
+
+extern "C" weft_code weft_transact(weft_replica* replica, weft_names areas,
+                                   weft_code (*body)(weft_replica*, void*), void* context,
+                                   weft_change** out) {
+    weft_code of_body = WEFT_OK;
+    weft_code code = guarded([&] {
+        replica_call call(replica);
+        given(body, "the transaction's function");
+        later_frees until_the_end;
+        auto change = [&](transaction& t) {
+            open_transaction now{call.handle->of.get(), &t};
+            auto leave = [](open_transaction*) { inside = nullptr; };
+            std::unique_ptr<open_transaction, decltype(leave)> entered(inside = &now);
+            std::uint64_t errors = errors_of_thread();
+            weft_code returned = body(replica, context);
+            if (now.failure) std::rethrow_exception(now.failure);
+            if (returned == WEFT_OK) return;
+            of_body = returned;
+            throw error{
+                errc::aborted,
+                "the transaction's function returned " + std::to_string(returned) +
+                    (errors == errors_of_thread() ? "" : std::string(" after: ") + weft_why())};
+        };
+        make_change(call.area(), texts_of(areas), change, out);
+    });
+    return of_body != WEFT_OK ? of_body : code;
+}
+
+extern "C" weft_code weft_wait(weft_change* change, const char* ack, int64_t timeout_ms) {
+    return guarded([&] {
+        must(find_outside<change_handle>(change)->made.wait(ack_of(ack), wait_ms(timeout_ms)));
+    });
+}
+
+} // namespace weft::c

@@ -1,0 +1,388 @@
+// The cases of the C interface. c_test.py runs each in a process and a directory of its own.
+// usage: cases [NAME]      without a name it lists the names of the errors
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <weft/weft.h>
+
+static void check(int holds, const char* claim, int line) {
+    if (holds) return;
+    fprintf(stderr, "cases.c:%d: %s\nthe last error: %s\n", line, claim, weft_why());
+    _exit(1);
+}
+#define CHECK(claim) check((claim) != 0, #claim, __LINE__)
+#define OK(call) CHECK((call) == WEFT_OK)
+#define FAILS(call, code, text) CHECK((call) == WEFT_##code && strstr(weft_why(), text) != NULL)
+#define N WEFT_NAMES
+
+static weft_replica* r;
+static weft_batch* b;
+
+// The tests leave most values to the end of the process.
+static const weft_value* get(weft_replica* from, weft_names path) {
+    const weft_value* out;
+    OK(weft_get(from, path, &out));
+    return out;
+}
+static const weft_value* ask(const char* method, weft_names path, const char* body) {
+    const weft_value* out;
+    OK(weft_ask(r, method, path, NULL, weft_text(body), &out));
+    return out;
+}
+static const weft_value* next(weft_queue* from) {
+    const weft_value* out;
+    OK(weft_next(from, -1, &out));
+    return out;
+}
+static int is(const weft_value* one, const char* text) {
+    return one != NULL && strcmp(one->data, text) == 0;
+}
+static int is_readable(weft_queue* queue, int timeout_ms) {
+    struct pollfd asked = {-1, POLLIN, 0};
+    OK(weft_descriptor(queue, &asked.fd));
+    return poll(&asked, 1, timeout_ms) == 1;
+}
+
+static void values_keep_their_kinds(void) {
+    weft_value all[] = {weft_null(),
+                        weft_bool(7),
+                        weft_int(INT64_MIN),
+                        weft_real(2),
+                        weft_real(1e308 * 10),
+                        weft_text(""),
+                        weft_text("{\"time\":5} \xc3\xa9, and longer"),
+                        weft_bytes("\xff\0a", 3),
+                        weft_bytes(NULL, 0),
+                        weft_value_of(WEFT_TIME, 5, 0, NULL, 0),
+                        weft_value_of(WEFT_UINT, -1, 0, NULL, 0),
+                        weft_value_of(WEFT_JSON, 0, 0, "[1,{}]", 6)};
+    for (size_t i = 0; i < sizeof all / sizeof *all; ++i) {
+        weft_set(b, N("map", "time"), all[i]);
+        OK(weft_commit(r, b, NULL));
+        const weft_value* both[] = {get(r, N("map", "time")), weft_field(get(r, N("map")), "time")};
+        for (int k = 0; k < 2; ++k) {
+            CHECK(both[k]->kind == all[i].kind && both[k]->integer == all[i].integer &&
+                  both[k]->size == all[i].size);
+            CHECK(all[i].kind != WEFT_REAL || both[k]->real == all[i].real);
+            CHECK(all[i].size == 0 || memcmp(both[k]->data, all[i].data, all[i].size) == 0);
+        }
+    }
+}
+
+static void every_type_is_written_and_read(void) {
+    const weft_value* none;
+    weft_add(b, N("set"), weft_bytes("a", 1));
+    weft_add(b, N("set"), weft_bytes("b", 1));
+    weft_remove(b, N("set"), weft_bytes("a", 1));
+    weft_edit(b, N("text"), 0, 0, weft_text("h\xc3\xa9llo you"));
+    weft_edit(b, N("text"), 1, 4, weft_text("i"));
+    weft_edit(b, N("text"), 2, 1, weft_text(""));
+    weft_ops(
+        b,
+        "[{\"op\":\"set\",\"key\":\"flag\",\"type\":\"flag\",\"value\":true},"
+        "{\"op\":\"set\",\"key\":\"mv\",\"type\":\"mv_register\",\"value\":4},"
+        "{\"op\":\"incr\",\"key\":\"stock\",\"by\":2,\"at_least\":0},"
+        "{\"op\":\"insert\",\"key\":\"list\",\"values\":[7,8]},"
+        "{\"op\":\"insert\",\"key\":\"list\",\"as\":\"map\",\"values\":[{\"time\":1,\"n\":1}]},"
+        "{\"op\":\"put\",\"key\":\"doc\",\"type\":\"remove_wins_map\",\"value\":{\"a\":1}},"
+        "{\"op\":\"put\",\"key\":\"top\",\"type\":\"sorted_set\",\"field\":\"ann\",\"value\":3}]");
+    weft_set(b, N("doc", "b"), weft_int(2));
+    weft_increment(b, N("top", "ann"), 2);
+    weft_delete(b, N("list", "0"));
+    weft_delete(b, N("list", "1", "n"));
+    OK(weft_commit(r, b, NULL));
+    CHECK(get(r, N("set"))->count == 1 && get(r, N("set"))->items[0].kind == WEFT_BYTES);
+    CHECK(is(get(r, N("text")), "hiyou"));
+    CHECK(get(r, N("flag"))->kind == WEFT_BOOL && get(r, N("mv"))->items[0].integer == 4);
+    CHECK(get(r, N("list", "0"))->integer == 8 && get(r, N("list"))->items[1].kind == WEFT_OBJECT);
+    CHECK(get(r, N("doc"))->count == 2 && weft_field(get(r, N("top")), "ann")->real == 5);
+
+    weft_increment(b, N("stock"), -3);
+    FAILS(weft_commit(r, b, NULL), BOUND_EXCEEDED, "stock");
+    weft_increment(b, N("set"), 1);
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "set");
+    weft_edit(b, N("mv"), 0, 0, weft_text("x"));
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "mv");
+    weft_ops(b, "{\"op\":\"expire\",\"key\":\"doc\",\"expires_at_ms\":1}");
+    OK(weft_commit(r, b, NULL));
+    FAILS(weft_get(r, N("doc"), &none), NOT_FOUND, "doc");
+    FAILS(weft_get(r, N("doc", "a"), &none), NOT_FOUND, "doc");
+}
+
+static weft_code move_one(weft_replica* from, void* to) {
+    int64_t before = get(from, N("n"))->integer;
+    weft_increment(b, N("n"), -1);
+    OK(weft_commit(from, b, NULL));
+    CHECK(get(from, N("n"))->integer == before - 1);
+    FAILS(weft_close(from), NESTED_TRANSACTION, "inside");
+    FAILS(weft_transact(from, NULL, move_one, to, NULL), NESTED_TRANSACTION, "inside");
+    weft_increment(b, N("n"), 1);
+    weft_commit(to, b, NULL); // a failure counts, though it is ignored
+    return before > 0 ? WEFT_OK : 1000;
+}
+
+static void a_transaction_over_areas_is_all_or_nothing(void) {
+    weft_replica* site;
+    const weft_value* keys;
+    OK(weft_area(r, "site", &site));
+    weft_increment(b, N("n"), 1);
+    weft_batch_area(b, "site");
+    weft_increment(b, N("n"), 10);
+    weft_set(b, N("other"), weft_null());
+    OK(weft_commit(r, b, NULL));
+    FAILS(weft_transact(r, NULL, move_one, site, NULL), INVALID_ARGUMENT, "site");
+    OK(weft_transact(r, N("site"), move_one, site, NULL));
+    CHECK(weft_transact(r, N("site"), move_one, site, NULL) == 1000);
+    CHECK(get(r, N("n"))->integer == 0 && get(site, N("n"))->integer == 11);
+    OK(weft_ask(site, "GET", N("keys"), NULL, weft_null(), &keys));
+    CHECK(weft_field(keys, "keys")->count == 2);
+}
+
+static void sql_status_and_servers_answer(void) {
+    const weft_value* out;
+    weft_value name = weft_text("it's a rather long name");
+    weft_set(b, N("city:1", "name"), name);
+    weft_set(b, N("city:1", "size"), weft_int(7));
+    OK(weft_commit(r, b, NULL));
+    OK(weft_sql(r, "select size, x'00' from city where name = ?", &name, 1, &out));
+    const weft_value* row = weft_field(out, "rows")->items[0].items;
+    CHECK(is(weft_field(out, "columns")->items, "size") && row[0].integer == 7 &&
+          row[1].kind == WEFT_BYTES);
+    FAILS(weft_sql(r, "selec", NULL, 0, &out), INVALID_ARGUMENT, "selec");
+    CHECK(is(weft_field(ask("GET", N("status"), ""), "name"), "a"));
+    FAILS(weft_serve(r, "http = '0.0.0.0:0'", NULL), INVALID_ARGUMENT, "TLS");
+    OK(weft_serve(r, "http = '127.0.0.1:0'", &out));
+    FAILS(weft_serve(r, NULL, NULL), IO_FAILED, "already");
+    CHECK(strstr(weft_field(out, "http")->data, "http://127.0.0.1:"));
+    CHECK(system("test \"$(\"$WEFT\" get --dir a city:1 --field size)\" = 7") == 0);
+}
+
+static void events_wait_in_their_queues(void) {
+    weft_queue *changes, *presence, *messages, *durable;
+    weft_change* change;
+    const weft_value* event;
+    OK(weft_watch(r, N("prefix", "a&b"), &changes));
+    OK(weft_watch(r, N("presence", "true"), &presence));
+    OK(weft_watch(r, N("topic", "door"), &messages));
+    OK(weft_next(changes, 0, &event));
+    CHECK(event == NULL && !is_readable(changes, 0));
+    weft_set(b, N("a&b1"), weft_int(1));
+    weft_set(b, N("a"), weft_int(1));
+    weft_set(b, N("a&b2"), weft_int(2));
+    OK(weft_commit(r, b, &change));
+    OK(weft_when(change, "disk", -1, &durable));
+    CHECK(weft_field(next(durable), "acknowledged"));
+    CHECK(is_readable(changes, -1) && is(weft_field(next(changes), "key"), "a&b1"));
+    CHECK(is_readable(changes, 0) && is(weft_field(next(changes), "key"), "a&b2") &&
+          !is_readable(changes, 0));
+    ask("POST", N("presence", "at"), "{\"value\":\"dock\"}");
+    CHECK(is(weft_field(weft_field(next(presence), "entries"), "at"), "dock"));
+    ask("POST", N("messages"), "{\"topic\":\"door\",\"text\":\"open\"}");
+    CHECK(is(weft_field(next(messages), "text"), "open"));
+    OK(weft_free(presence));
+    OK(weft_free(r));
+    CHECK(is_readable(changes, 0));
+    FAILS(weft_next(changes, -1, &event), CLOSED, "closed");
+    OK(weft_free(changes));
+}
+
+static void a_queue_that_nobody_reads_ends(void) {
+    static char large[1000000];
+    weft_queue *unread, *last;
+    const weft_value* event;
+    OK(weft_watch(r, NULL, &unread));
+    OK(weft_watch(r, N("prefix", "last"), &last));
+    for (int i = 0; i < 20; ++i) {
+        weft_set(b, N("large"), weft_bytes(large, sizeof large));
+        weft_set(b, N("last"), weft_int(i));
+        OK(weft_commit(r, b, NULL));
+        next(last);
+    }
+    while (weft_next(unread, 0, &event) == WEFT_OK)
+        CHECK(event != NULL && weft_free(event) == WEFT_OK);
+    FAILS(weft_next(unread, 0, &event), OVER_BUDGET, "watch anew");
+}
+
+static void a_stream_of_ones_own_brings_a_conflict(void) {
+    weft_replica* away;
+    weft_queue* conflicts;
+    weft_change* change;
+    const weft_value* none;
+    int ends[2];
+    char choice[100];
+    OK(weft_open("b", "name = 'b' \n peer = ['own:cable']", &away));
+    FAILS(weft_get(away, N("k"), &none), NOT_HERE_YET, "");
+    OK(weft_watch(r, N("conflicts", "true"), &conflicts));
+    weft_ops(b, "{\"op\":\"set\",\"key\":\"k\",\"type\":\"mv_register\",\"value\":1}");
+    OK(weft_commit(r, b, NULL));
+    weft_ops(b, "{\"op\":\"set\",\"key\":\"k\",\"type\":\"mv_register\",\"value\":2}");
+    OK(weft_commit(away, b, &change));
+    FAILS(weft_wait(change, "replicated=2", 1), TIMED_OUT, "");
+    CHECK(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+    FAILS(weft_link(away, "cabel", ends[0], ends[0]), NOT_FOUND, "own:cabel");
+    OK(weft_link(away, "cable", ends[0], ends[0]));
+    OK(weft_link(r, NULL, ends[1], ends[1]));
+    CHECK(close(ends[0]) == 0 && close(ends[1]) == 0);
+    OK(weft_wait(change, "replicated=2", -1));
+    CHECK(strstr(next(conflicts)->data, "\"k\"") && get(r, N("k"))->count == 2);
+    const weft_value* open = weft_field(ask("GET", N("conflicts"), ""), "conflicts")->items;
+    snprintf(choice, sizeof choice, "{\"id\":\"%s\",\"value\":3,\"who\":\"me\"}",
+             weft_field(open, "id")->data);
+    ask("POST", N("conflicts", "k"), choice);
+    CHECK(get(r, N("k"))->count == 1 && get(r, N("k"))->items[0].integer == 3);
+    OK(weft_free(away));
+}
+
+static void misuse_is_an_error_and_sets_no_output(void) {
+    weft_replica* other = r;
+    weft_value own = weft_null();
+    const weft_value* out = &own;
+    weft_queue* queue = NULL;
+    FAILS(weft_open(NULL, NULL, &other), INVALID_ARGUMENT, "null");
+    FAILS(weft_open("x", "name = 'x'", NULL), INVALID_ARGUMENT, "null");
+    FAILS(weft_open("x", "nam = 'x'", &other), INVALID_ARGUMENT, "name");
+    FAILS(weft_open("x", "http = ':1'", &other), INVALID_ARGUMENT, "weft_serve");
+    FAILS(weft_open("a", NULL, &other), LOCKED, "");
+    FAILS(weft_area(r, "*", &other), INVALID_ARGUMENT, "");
+    FAILS(weft_get(NULL, N("k"), &out), INVALID_ARGUMENT, "null");
+    FAILS(weft_get((weft_replica*)b, N("k"), &out), INVALID_ARGUMENT, "another kind");
+    FAILS(weft_get(r, NULL, &out), INVALID_ARGUMENT, "empty");
+    FAILS(weft_sql(r, "select ?", NULL, 1, &out), INVALID_ARGUMENT, "null");
+    FAILS(weft_ask(r, "GET", NULL, NULL, own, &out), NOT_FOUND, "no such path");
+    FAILS(weft_ask(r, "GET", N("watch"), NULL, own, &out), INVALID_ARGUMENT, "weft_watch");
+    FAILS(weft_watch(r, N("prefix"), &queue), INVALID_ARGUMENT, "no value");
+    FAILS(weft_transact(r, NULL, NULL, NULL, NULL), INVALID_ARGUMENT, "null");
+    FAILS(weft_link(r, NULL, -1, -1), INVALID_ARGUMENT, "descriptor");
+    FAILS(weft_free(&own), INVALID_ARGUMENT, "none of weft's");
+    weft_value wrong[] = {weft_text(NULL), weft_text("\xff"), weft_bytes("", SIZE_MAX),
+                          weft_value_of(99, 0, 0, NULL, 0), weft_value_of(WEFT_JSON, 0, 0, "[", 1)};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; ++i) {
+        OK(weft_set(b, N("k"), own));
+        weft_set(b, N("wrong"), wrong[i]);
+        CHECK(weft_commit(r, b, NULL) != WEFT_OK);
+        FAILS(weft_get(r, N("k"), &out), NOT_FOUND, "k");
+    }
+    OK(weft_free(b));
+    FAILS(weft_free(b), INVALID_ARGUMENT, "freed");
+    FAILS(weft_set(b, N("k"), own), INVALID_ARGUMENT, "freed");
+    CHECK(other == r && out == &own && queue == NULL && access("x", F_OK) != 0);
+}
+
+static weft_code free_inside(weft_replica* last, void* queue) {
+    weft_increment(b, N("n"), 1);
+    return weft_commit(last, b, NULL) | weft_free(queue) | weft_free(last);
+}
+
+static void handles_are_freed_in_any_order(void) {
+    for (int i = 0; i < 5; ++i) {
+        weft_replica* site;
+        weft_change* change;
+        weft_queue* queue;
+        OK(weft_area(r, "site", &site));
+        OK(weft_watch(site, NULL, &queue));
+        weft_increment(b, N("n"), 1);
+        OK(weft_commit(site, b, &change));
+        const weft_value* count = get(site, N("n"));
+        CHECK(count->integer == i + 1);
+        const void* all[] = {r, site, change, queue, count};
+        for (int k = 0; k < 5; ++k) {
+            OK(weft_free(all[(i + k) % 5]));
+            if (i == 0 && k == 1) FAILS(weft_wait(change, "disk", -1), CLOSED, "closed");
+        }
+        OK(weft_open("a", NULL, &r));
+    }
+    weft_queue* queue;
+    OK(weft_watch(r, NULL, &queue));
+    OK(weft_transact(r, NULL, free_inside, queue, NULL));
+    OK(weft_open("a", NULL, &r));
+    CHECK(get(r, N("n"))->integer == 1);
+}
+
+static void* write_until_closed(void* commits) {
+    weft_batch* own;
+    OK(weft_batch_new(&own));
+    for (;; ++*(int64_t*)commits) {
+        weft_change* change;
+        weft_queue* queue = NULL;
+        weft_increment(own, N("n"), 1);
+        weft_code code = weft_commit(r, own, &change);
+        if (code == WEFT_CLOSED) return NULL;
+        OK(code);
+        weft_watch(r, NULL, &queue);
+        weft_wait(change, "disk", -1);
+        weft_ask(r, "GET", N("status"), NULL, weft_null(), NULL);
+        OK(weft_free(change) | weft_free(queue));
+    }
+}
+
+static void a_close_ends_the_calls_of_other_threads(void) {
+    pthread_t threads[3];
+    int64_t commits[3] = {0};
+    weft_queue* changes;
+    OK(weft_watch(r, NULL, &changes));
+    for (int i = 0; i < 3; ++i)
+        CHECK(pthread_create(&threads[i], NULL, write_until_closed, &commits[i]) == 0);
+    for (int i = 0; i < 50; ++i) next(changes);
+    OK(weft_close(r));
+    for (int i = 0; i < 3; ++i) pthread_join(threads[i], NULL);
+    OK(weft_close(r));
+    OK(weft_open("a", NULL, &r));
+    CHECK(get(r, N("n"))->integer == commits[0] + commits[1] + commits[2]);
+}
+
+static void write_at_exit(void) {
+    weft_increment(b, N("n"), 1);
+    OK(weft_commit(r, b, NULL));
+    FAILS(weft_close(NULL), INVALID_ARGUMENT, "null");
+}
+
+static void fork_and_exit_leave_the_replica_alone(void) {
+    int status = -1;
+    write_at_exit();
+    if (fork() == 0) {
+        FAILS(weft_close(r), CLOSED, "fork");
+        _exit(weft_free(r));
+    }
+    CHECK(wait(&status) > 0 && status == 0);
+    atexit(write_at_exit);
+    exit(0);
+}
+
+#define CASE(name) {#name, name}
+static const struct {
+    const char* name;
+    void (*run)(void);
+} cases[] = {
+    CASE(values_keep_their_kinds),
+    CASE(every_type_is_written_and_read),
+    CASE(a_transaction_over_areas_is_all_or_nothing),
+    CASE(sql_status_and_servers_answer),
+    CASE(events_wait_in_their_queues),
+    CASE(a_queue_that_nobody_reads_ends),
+    CASE(a_stream_of_ones_own_brings_a_conflict),
+    CASE(misuse_is_an_error_and_sets_no_output),
+    CASE(handles_are_freed_in_any_order),
+    CASE(a_close_ends_the_calls_of_other_threads),
+    CASE(fork_and_exit_leave_the_replica_alone),
+};
+
+int main(int argc, char** argv) {
+    if (argc == 1) {
+        for (weft_code code = 0; strcmp(weft_code_name(code), "unknown") != 0; ++code)
+            puts(weft_code_name(code));
+        return 0;
+    }
+    OK(weft_open("a", "name = 'a'", &r));
+    OK(weft_batch_new(&b));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; ++i) {
+        if (strcmp(argv[1], cases[i].name) != 0) continue;
+        cases[i].run();
+        weft_close(r);
+        return 0;
+    }
+    return 2;
+}

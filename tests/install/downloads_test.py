@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""What `./dev package` makes, as somebody uses it who has nothing else.
+
+usage: tests/install/downloads_test.py build/packages/weft [unittest arguments]"""
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(TESTS / "node"))
+from program import WEFT, Case, Node, main
+
+
+class Downloads(Case):
+    def unpacked(self, pattern):
+        (archive,) = WEFT.parent.glob(pattern)
+        shutil.unpack_archive(archive, self.place)
+        return self.place / archive.name.removesuffix(".tar.gz")
+
+    def test_the_checksums_hold(self):
+        checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=WEFT.parent, text=True)
+        self.assertEqual(len(checked.splitlines()), 3)
+
+    def test_a_c_program_needs_only_the_archive(self):
+        folder = self.unpacked("weft-c-*.tar.gz")
+        library = folder / "lib/libweft_c.so.1"
+        needed = re.findall(r"NEEDED.*\[(\w+)", subprocess.check_output(["readelf", "-d", library], text=True))
+        self.assertEqual(set(needed) - {"libm", "ld"}, {"libc"})
+        commands = "cc -std=c99 examples/two_replicas.c -Iinclude -Llib -lweft_c -Wl,-rpath,$PWD/lib && ./a.out"
+        self.assertEqual(subprocess.check_output(commands, shell=True, cwd=folder, text=True),
+                         "berlin counts 7, first tag red\n")
+        done = subprocess.run([TESTS / "c/c_test.py", WEFT, library, "cc"], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_two_nodes_sync_in_an_empty_root(self):
+        root = self.place / "root"
+        inside = root / self.place.relative_to("/")
+        inside.mkdir(parents=True)
+        shutil.copy(self.unpacked("weft-[0-9]*.tar.gz") / "weft", root)
+        under = ["unshare", *["--map-root-user"] * (os.geteuid() != 0), f"--root={root}"]
+        subprocess.run([*under, "/weft", "secret", "new", "/secret"], check=True, capture_output=True)
+
+        def node(name, *options):
+            (self.place / name).symlink_to(inside / name)
+            return Node(self, name, "--secret", "/secret", *options, listen="tls://127.0.0.1:0", under=under,
+                        program="/weft")
+
+        a = node("a")
+        b = node("b", "--join", a.url)
+        for one in (a, b):
+            subprocess.run([*under, "/weft", "incr", "--dir", one.dir, "visits"], check=True, capture_output=True)
+        self.converged(a, b)
+        self.assertEqual((a.value("visits"), b.value("visits"), a.stop(), b.stop()), (2, 2, 0, 0))
+
+
+if __name__ == "__main__":
+    main()
