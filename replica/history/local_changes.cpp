@@ -142,10 +142,10 @@ bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
 // The live counters, incremented registers, texts and lists at and below a path. A removal says of each what
 // it takes away: dots alone do not tell.
 void find_counted(const object& here, type_id type, std::vector<std::string_view>& path,
-                  std::vector<std::pair<std::vector<std::string_view>, type_id>>& out) {
+                  std::vector<std::pair<std::vector<std::string>, type_id>>& out) {
     if (std::holds_alternative<counter_store>(here.data()) || here.summed() != nullptr ||
         std::holds_alternative<sequence_store>(here.data())) {
-        if (here.live()) out.emplace_back(path, type);
+        if (here.live()) out.emplace_back(owned_path(path), type);
     } else if (const auto* map = std::get_if<map_store>(&here.data())) {
         for (const auto& child : map->children()) {
             path.push_back(child.key.name());
@@ -503,9 +503,11 @@ result<void> local_changes::write(operation&& op) {
                 if (keeps_removes(op.path, op.type)) return retract(kept);
             }
             std::vector<std::string_view> path(op.path.begin(), op.path.end());
-            std::vector<std::pair<std::vector<std::string_view>, type_id>> counted;
+            // Owns the names: after a write, those in the state may belong to a frozen copy alone.
+            std::vector<std::pair<std::vector<std::string>, type_id>> counted;
             find_counted(*there, op.type, path, counted);
-            for (const auto& [at, type] : counted) {
+            for (const auto& [names, type] : counted) {
+                std::vector<std::string_view> at = path_views(names);
                 auto done =
                     is_register(type.kind) ? take_sums(at) : history_.apply_own(emptying(at, type));
                 if (!done) return done;

@@ -220,6 +220,23 @@ BOOST_AUTO_TEST_CASE(what_was_freed_before_the_start_goes_back_to_the_system) {
 }
 #endif
 
+BOOST_FIXTURE_TEST_CASE(a_frozen_state_may_end_while_a_map_of_counters_is_deleted, application) {
+    durable_replica r = open("a");
+    for (int pause_us = 100; pause_us < 100'000; pause_us *= 3) {
+        BOOST_REQUIRE(r->transact([](transaction& t) {
+            for (int i = 0; i < 2'000; ++i)
+                (void)t.map("m").map("a name on the heap").counter(std::to_string(i)).increment();
+        }));
+        std::optional<frozen_state> copy = r->freeze().value();
+        std::jthread reader([&] {
+            std::this_thread::sleep_for(std::chrono::microseconds(pause_us));
+            copy.reset();
+        });
+        BOOST_REQUIRE(r->untyped("m").remove());
+        BOOST_TEST(r->keys().value().empty());
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace
