@@ -38,7 +38,7 @@ void c_beside_cpp(benchmark::State& state) {
             for (int i = 0; i < 100; ++i) {
                 std::string name = key();
                 const std::array<const char*, 2> path{name.c_str(), nullptr};
-                weft_set(batch, path.data(), weft_text(content.c_str()));
+                weft_set_register(batch, path.data(), weft_text(content.c_str()));
             }
             return weft_commit(of_c, batch, nullptr) == WEFT_OK;
         }));

@@ -82,7 +82,7 @@ void write_list::apply_to(transaction& change) const {
         next += one.size;
         value content =
             data.empty() ? one.content : value::lent(one.content.kind(), as_bytes(data));
-        if (one.what == kind::set) {
+        if (one.what == kind::set_register) {
             must(to->apply(
                 operation_at(path, type_kind::lww_register, action::write, std::move(content))));
         } else if (one.what == kind::area) {
@@ -101,6 +101,9 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
     place_below place = place_of(to, path);
     if (one.what == kind::erase)
         return must(place.position ? place.list.erase(*place.position, 1) : place.at.remove());
+    if (one.what == kind::set)
+        return must(place.is_value ? place.list.replace(*place.position, content)
+                                   : place.at.set(content));
     if (place.is_value)
         throw error{errc::wrong_type,
                     "that element of " + place.at.place() + " is a value, and no object"};
@@ -127,6 +130,9 @@ extern "C" weft_code weft_batch_area(weft_batch* batch, const char* name) {
 }
 extern "C" weft_code weft_set(weft_batch* batch, weft_names path, weft_value content) {
     return add_write(batch, write_kind::set, path, content);
+}
+extern "C" weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value content) {
+    return add_write(batch, write_kind::set_register, path, content);
 }
 extern "C" weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by) {
     return add_write(batch, write_kind::increment, path, weft_int(by));

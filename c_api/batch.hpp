@@ -11,7 +11,17 @@ namespace weft::c {
 // Writes that wait for their commit. Their names and texts lie in one buffer.
 class write_list {
 public:
-    enum class kind : std::uint8_t { area, set, increment, add, edit, remove, erase, json };
+    enum class kind : std::uint8_t {
+        area,
+        set,
+        set_register,
+        increment,
+        add,
+        edit,
+        remove,
+        erase,
+        json
+    };
 
     void add(kind what, weft_names path, const weft_value& content, std::uint64_t at = 0,
              std::uint64_t count = 0);

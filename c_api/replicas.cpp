@@ -4,6 +4,7 @@
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "node/config_file.hpp"
+#include "recovery/archive/restore.hpp"
 #include "server/http/routes.hpp"
 
 #include <cstring>
@@ -19,15 +20,15 @@ constexpr std::string_view own_scheme = "own:";
 
 // weft_open and weft_serve each take their part of a node's configuration.
 serve_command read_options(const char* options, bool of_servers) {
-    const std::set<std::string_view> for_servers{
-        "http",      "http_name",       "probe", "redis", "redis_area",
-        "redis_ack", "insecure_listen", "dr",    "health"};
+    const std::set<std::string_view> for_servers{"http",       "http_name", "probe", "redis",
+                                                 "redis_area", "redis_ack", "dr",    "health"};
     std::string_view text = options == nullptr ? "" : options;
     serve_command out;
+    out.options.cluster.clear();
     out.log.least = severity::warning;
     must(parse_config(text, "options", out));
     for (const std::string& name : must(changed_options("", text))) {
-        if (for_servers.contains(name) != of_servers)
+        if (for_servers.contains(name) != of_servers && name != "insecure_listen")
             misuse("'" + name + "' is an option of " + (of_servers ? "weft_open" : "weft_serve"));
     }
     return out;
@@ -95,6 +96,7 @@ result<void> member::close() {
     running_->routes.stop_queries();
     {
         std::lock_guard alone(running_->mutex);
+        running_->routes.set_health(running_->checks);
         running_->served.reset();
     }
     result<void> closed = running_->opened->close();
@@ -143,6 +145,10 @@ extern "C" weft_code weft_open(const char* directory, const char* options, weft_
         (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
                                   nullptr); // a program may exit with open replicas
         serve_command how = read_options(options, false);
+        must(check_places(how));
+        std::string& cluster = how.options.cluster;
+        if (cluster.empty()) cluster = cluster_of(directory);
+        if (cluster.empty()) cluster = replica_options().cluster;
         if (how.must_exist) must(check_replica_in(directory));
         auto streams = add_own_transport(how.options);
         how.options.transports["exec"] = over_programs();
@@ -176,6 +182,8 @@ extern "C" weft_code weft_serve(weft_replica* replica, const char* options,
         std::lock_guard hold(call.open->mutex);
         const servers& made =
             call.open->served.emplace(must(serve(call.open->opened, serve_options_of(how))));
+        call.open->routes.set_health(made.health());
+        call.open->routes.expects(how.dr);
         boost::json::object places{{"control", made.control_path()},
                                    {"http", made.http_url()},
                                    {"probe", made.probe_url()},

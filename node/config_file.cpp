@@ -4,6 +4,9 @@
 #include "node/line_words.hpp"
 #include "node/toml_reader.hpp"
 #include "replica/types/area_status.hpp"
+#include "server/http/origin.hpp"
+#include "server/http/request.hpp"
+#include "transport/registry.hpp"
 
 #include <set>
 #include <sstream>
@@ -199,7 +202,31 @@ public:
     }
 };
 
+// An address that other machines reach needs TLS.
+result<void> check_listen(const std::string& url) {
+    std::string scheme(url_scheme(url));
+    if ((scheme != "tcp" && scheme != "ws") || names_loopback(url_rest(url))) return {};
+    return fail(
+        errc::invalid_argument,
+        "--listen " + url + " can be reached from other machines, and " + scheme +
+            ": neither encrypts nor authenticates; listen at " +
+            (scheme == "tcp" ? "tls:" : "wss:") +
+            "//… with --secret FILE ('weft secret new FILE' makes one), or on 127.0.0.1, or "
+            "add --insecure-listen if the network is private");
+}
+
 } // namespace
+
+result<void> check_places(const serve_command& args) {
+    for (const std::string& url : args.options.listen) {
+        auto safe = check_listen(url);
+        if (!safe && !args.insecure_listen) return safe;
+    }
+    for (const std::string& name : args.http_names) {
+        if (auto good = check_http_name(name); !good) return good;
+    }
+    return {};
+}
 
 std::optional<sync_policy> parse_sync_policy(std::string_view name) {
     for (auto policy : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {

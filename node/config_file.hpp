@@ -18,6 +18,9 @@ namespace weft {
                                         serve_command& into);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
+// invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
+[[nodiscard]] result<void> check_places(const serve_command& args);
+
 // The part of a configuration that is for the servers.
 [[nodiscard]] serve_options serve_options_of(const serve_command& from);
 

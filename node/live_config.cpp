@@ -1,9 +1,6 @@
 #include "node/live_config.hpp"
 
 #include "node/config_file.hpp"
-#include "server/http/origin.hpp"
-#include "server/http/request.hpp"
-#include "transport/registry.hpp"
 
 #include <algorithm>
 
@@ -14,31 +11,7 @@ bool has(const std::vector<std::string>& all, const std::string& one) {
     return std::find(all.begin(), all.end(), one) != all.end();
 }
 
-// An address that other machines reach needs TLS.
-result<void> check_listen(const std::string& url) {
-    std::string scheme(url_scheme(url));
-    if ((scheme != "tcp" && scheme != "ws") || names_loopback(url_rest(url))) return {};
-    return fail(
-        errc::invalid_argument,
-        "--listen " + url + " can be reached from other machines, and " + scheme +
-            ": neither encrypts nor authenticates; listen at " +
-            (scheme == "tcp" ? "tls:" : "wss:") +
-            "//… with --secret FILE ('weft secret new FILE' makes one), or on 127.0.0.1, or "
-            "add --insecure-listen if the network is private");
-}
-
 } // namespace
-
-result<void> check_places(const serve_command& args) {
-    for (const std::string& url : args.options.listen) {
-        auto safe = check_listen(url);
-        if (!safe && !args.insecure_listen) return safe;
-    }
-    for (const std::string& name : args.http_names) {
-        if (auto good = check_http_name(name); !good) return good;
-    }
-    return {};
-}
 
 live_config::live_config(const serve_command& started, replica& node, event_log& log)
     : node_(node), log_(log), file_(started.config_file), started_text_(started.config_text),

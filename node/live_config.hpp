@@ -10,9 +10,6 @@
 
 namespace weft {
 
-// invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
-[[nodiscard]] result<void> check_places(const serve_command& args);
-
 // Applies what can change while a node runs: its peers, more areas to hold, and what it logs. Any thread.
 class live_config {
 public:

@@ -147,9 +147,12 @@ typedef struct weft_change weft_change;
 weft_code weft_batch_new(weft_batch** out);
 // The following writes, up to the commit, go to that area.
 weft_code weft_batch_area(weft_batch* batch, const char* name);
-// Writes a register, without looking at what is there. An object of another type stays, as a conflict.
+// Writes a register without reading, as a typed handle of C++ does: the fastest write. Use it where the path
+// holds only maps and a register. An object of another type would be hidden behind it, as a conflict.
+weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value content);
+// These write to the object that is there, or fail with WEFT_WRONG_TYPE. Where none is, they make a register,
+// a counter, a set and a text.
 weft_code weft_set(weft_batch* batch, weft_names path, weft_value content);
-// These take the type of the object that is there. Where none is, they make a counter, a set and a text.
 weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by);
 weft_code weft_add(weft_batch* batch, weft_names path, weft_value element);
 // Erases `count` code points from `at` on, and inserts `text` there.
@@ -158,7 +161,7 @@ weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t co
 // These remove an element of a set, and an object. The commit is WEFT_NOT_FOUND if the object is not there.
 weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element);
 weft_code weft_delete(weft_batch* batch, weft_names path);
-// An operation of POST /v1/ops, or an array of them: every type, expiry and conditions.
+// An operation of POST /v1/ops without "area", or an array of them: every type, expiry and conditions.
 weft_code weft_ops(weft_batch* batch, const char* json);
 // Applies all writes or none, and empties the batch either way. `out` may be null.
 weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_change** out);

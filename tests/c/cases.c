@@ -61,9 +61,10 @@ static void values_keep_their_kinds(void) {
                         weft_value_of(WEFT_UINT, -1, 0, NULL, 0),
                         weft_value_of(WEFT_JSON, 0, 0, "[1,{}]", 6)};
     for (size_t i = 0; i < sizeof all / sizeof *all; ++i) {
-        weft_set(b, N("map", "time"), all[i]);
+        weft_set(b, N("alone"), all[i]);
+        weft_set_register(b, N("map", "time"), all[i]);
         OK(weft_commit(r, b, NULL));
-        const weft_value* both[] = {get(r, N("map", "time")), weft_field(get(r, N("map")), "time")};
+        const weft_value* both[] = {get(r, N("alone")), weft_field(get(r, N("map")), "time")};
         for (int k = 0; k < 2; ++k) {
             CHECK(both[k]->kind == all[i].kind && both[k]->integer == all[i].integer &&
                   both[k]->size == all[i].size);
@@ -101,6 +102,16 @@ static void every_type_is_written_and_read(void) {
     CHECK(get(r, N("list", "0"))->integer == 8 && get(r, N("list"))->items[1].kind == WEFT_OBJECT);
     CHECK(get(r, N("doc"))->count == 2 && weft_field(get(r, N("top")), "ann")->real == 5);
 
+    weft_set(b, N("top", "bob"), weft_int(1));
+    weft_set(b, N("list", "0"), weft_int(9));
+    weft_set(b, N("list", "1", "done"), weft_bool(1));
+    OK(weft_commit(r, b, NULL));
+    CHECK(get(r, N("top"))->count == 2 && get(r, N("list"))->items[0].integer == 9);
+    CHECK(weft_field(get(r, N("list", "1")), "done"));
+    weft_set(b, N("stock"), weft_int(0));
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "stock");
+    weft_set(b, N("set", "field"), weft_int(0));
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "set");
     weft_increment(b, N("stock"), -3);
     FAILS(weft_commit(r, b, NULL), BOUND_EXCEEDED, "stock");
     weft_increment(b, N("set"), 1);
@@ -155,7 +166,9 @@ static void sql_status_and_servers_answer(void) {
     FAILS(weft_sql(r, "selec", NULL, 0, &out), INVALID_ARGUMENT, "selec");
     CHECK(is(weft_field(ask("GET", N("status"), ""), "name"), "a"));
     FAILS(weft_serve(r, "http = '0.0.0.0:0'", NULL), INVALID_ARGUMENT, "TLS");
-    OK(weft_serve(r, "http = '127.0.0.1:0'", &out));
+    OK(weft_serve(r, "http = '127.0.0.1:0' \n health = [{name = 'printer', run = ['false']}]",
+                  &out));
+    while (!strstr(ask("GET", N("health"), "")->data, "printer")) poll(NULL, 0, 10);
     FAILS(weft_serve(r, NULL, NULL), IO_FAILED, "already");
     CHECK(strstr(weft_field(out, "http")->data, "http://127.0.0.1:"));
     CHECK(system("test \"$(\"$WEFT\" get --dir a city:1 --field size)\" = 7") == 0);
@@ -214,7 +227,7 @@ static void a_stream_of_ones_own_brings_a_conflict(void) {
     const weft_value* none;
     int ends[2];
     char choice[100];
-    OK(weft_open("b", "name = 'b' \n peer = ['own:cable']", &away));
+    OK(weft_open("b", "name = 'b' \n cluster = 'c' \n peer = ['own:cable']", &away));
     FAILS(weft_get(away, N("k"), &none), NOT_HERE_YET, "");
     OK(weft_watch(r, N("conflicts", "true"), &conflicts));
     weft_ops(b, "{\"op\":\"set\",\"key\":\"k\",\"type\":\"mv_register\",\"value\":1}");
@@ -246,6 +259,8 @@ static void misuse_is_an_error_and_sets_no_output(void) {
     FAILS(weft_open("x", "name = 'x'", NULL), INVALID_ARGUMENT, "null");
     FAILS(weft_open("x", "nam = 'x'", &other), INVALID_ARGUMENT, "name");
     FAILS(weft_open("x", "http = ':1'", &other), INVALID_ARGUMENT, "weft_serve");
+    FAILS(weft_open("x", "name = 'x' \n listen = 'tcp://0.0.0.0:0'", &other), INVALID_ARGUMENT,
+          "insecure");
     FAILS(weft_open("a", NULL, &other), LOCKED, "");
     FAILS(weft_area(r, "*", &other), INVALID_ARGUMENT, "");
     FAILS(weft_get(NULL, N("k"), &out), INVALID_ARGUMENT, "null");
@@ -376,7 +391,7 @@ int main(int argc, char** argv) {
             puts(weft_code_name(code));
         return 0;
     }
-    OK(weft_open("a", "name = 'a'", &r));
+    OK(weft_open("a", "name = 'a' \n cluster = 'c'", &r));
     OK(weft_batch_new(&b));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; ++i) {
         if (strcmp(argv[1], cases[i].name) != 0) continue;
