@@ -106,9 +106,9 @@ BOOST_AUTO_TEST_CASE(a_check_of_the_application_decides_whether_it_is_ready) {
 
 BOOST_AUTO_TEST_CASE(the_replica_outlives_servers_whose_clients_wait) {
     auto b = open_replica(path + "/b", {.name = "b", .join = {"inproc:served"}}).value();
-    BOOST_REQUIRE(b->wait_until_synced(""));
     BOOST_REQUIRE(b->counter("n").increment());
     BOOST_REQUIRE(b->last_commit()->wait(ack_level::replicated(2)));
+    while (!r->check(ack_level::replicated(2))) std::this_thread::yield();
     for (std::string key : {"first", "second"}) {
         BOOST_REQUIRE(b->pause_peer("a"));
         std::optional<servers> admin =
