@@ -18,7 +18,7 @@ struct written_runs {
     std::map<replica_id, std::vector<shared_bytes>> runs;
 
     // Changes that add 1 to a counter, each with the dependencies given.
-    void add(replica_id origin, std::vector<version_vector> changes) {
+    void add(replica_id origin, const std::vector<version_vector>& changes) {
         auto& mine = runs[origin];
         auto before = mine.empty() ? run_header{} : *read_run_header(mine.back().view);
         std::uint64_t first = mine.empty() ? 1 : before.end;

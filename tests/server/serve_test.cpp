@@ -47,8 +47,7 @@ struct served_replica : temporary_directory {
     }
 
     std::string control = path + "/a/control.sock";
-    durable_replica r =
-        open_replica(path + "/a", {.name = "a", .listen = {"inproc:served"}}).value();
+    durable_replica r = open_replica(path + "/a", {.name = "a"}).value();
 };
 
 bool is_refused(const result<servers>& outcome, errc code, std::string_view text) {
@@ -105,12 +104,18 @@ BOOST_AUTO_TEST_CASE(a_check_of_the_application_decides_whether_it_is_ready) {
 }
 
 BOOST_AUTO_TEST_CASE(the_replica_outlives_servers_whose_clients_wait) {
-    auto b = open_replica(path + "/b", {.name = "b", .join = {"inproc:served"}}).value();
-    BOOST_REQUIRE(b->counter("n").increment());
-    BOOST_REQUIRE(b->last_commit()->wait(ack_level::replicated(2)));
-    while (!r->check(ack_level::replicated(2))) std::this_thread::yield();
+    r = open_replica(path + "/b", {.name = "b", .peers = {"inproc:away"}, .new_cluster = true})
+            .value();
+    control = path + "/b/control.sock";
+    auto meet = [&] {
+        auto other = open_replica(path + "/c", {.name = "c", .listen = {"inproc:away"}}).value();
+        r->network_changed();
+        r->counter("n").increment().value();
+        r->last_commit()->wait(ack_level::replicated(2)).value();
+        return other;
+    };
+    meet();
     for (std::string key : {"first", "second"}) {
-        BOOST_REQUIRE(b->pause_peer("a"));
         std::optional<servers> admin =
             serve(r, {.redis = {path + "/redis", "", "replicated=2"}}).value();
         socket_client watcher = ask("GET /v1/watch");
@@ -119,10 +124,7 @@ BOOST_AUTO_TEST_CASE(the_replica_outlives_servers_whose_clients_wait) {
         while (r->keys(key).value().empty()) std::this_thread::yield();
         admin.reset();
         BOOST_TEST(!std::filesystem::exists(control));
-        BOOST_REQUIRE(b->resume_peer("a"));
-        BOOST_REQUIRE(r->counter("n").increment());
-        BOOST_REQUIRE(r->last_commit()->wait(ack_level::replicated(2)));
-        BOOST_TEST(b->keys(key).value().size() == 1U);
+        BOOST_TEST(meet()->keys(key).value().size() == 1U);
     }
 }
 
