@@ -13,6 +13,12 @@ project('weft', 'cpp',
     'unity_size=16',
   ])
 
+wheel = get_option('wheel')
+if wheel and get_option('wheel_library') != ''
+  subdir('python/weft')
+  subdir_done()
+endif
+
 add_project_arguments('-Wshadow', '-Wconversion', language: 'cpp')
 # The standard library's own assertions stay on in release, as ours do.
 add_project_arguments('-D_GLIBCXX_ASSERTIONS', language: 'cpp')
@@ -111,7 +117,9 @@ subdir('simulator')
 subdir('health')
 subdir('json')
 subdir('find')
-subdir('include/weft')
+if not wheel
+  subdir('include/weft')
+endif
 
 # Before 1.0 versions with the same minor number are binary compatible, then those with the same major number.
 version = meson.project_version().split('-')[0]
@@ -128,15 +136,26 @@ weft_static = static_library('weft',
   dependencies: needs,
   pic: true,
   override_options: alone ? [] : ['unity=on', 'unity_size=16'] + fast,
-  install: true)
+  install: not wheel)
 version_argument = '-DWEFT_VERSION="@0@"'.format(meson.project_version())
 with_program = alone and get_option('program')
 with_servers = with_program or get_option('servers')
-server_archives = []
+weft = declare_dependency(
+  link_with: weft_static,
+  include_directories: [root, include_directories('include')],
+  dependencies: needs)
 if with_servers
   subdir('server')
-  server_archives = [server_static, server_copies]
+  weft_server = declare_dependency(link_with: server_static, dependencies: weft)
 endif
+if wheel
+  subdir('node')
+  subdir('c_api')
+  subdir('python/weft')
+  subdir_done()
+endif
+
+server_archives = with_servers ? [server_static, server_copies] : []
 public_symbols = find_program('include/weft/public_symbols')
 exports = custom_target('exports',
   input: [weft_static, server_archives],
@@ -206,12 +225,6 @@ if not with_program
   subdir_done()
 endif
 
-weft = declare_dependency(
-  link_with: weft_static,
-  include_directories: [root, include_directories('include')],
-  dependencies: needs)
-weft_server = declare_dependency(link_with: server_static, dependencies: weft)
-
 # Programs allocate with mimalloc, where it is installed: what one thread frees, others use again, and what nobody
 # uses goes back to the system.
 mimalloc = declare_dependency()
@@ -226,6 +239,7 @@ quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
 subdir('node')
 subdir('c_api')
 if get_option('tests')
+  subdir('python/weft')
   subdir('tests')
 endif
 if get_option('examples')

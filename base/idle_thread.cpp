@@ -1,5 +1,7 @@
 #include "base/idle_thread.hpp"
 
+#include "base/before_wait.hpp"
+
 #include <utility>
 
 namespace weft {
@@ -19,6 +21,7 @@ void idle_thread::end() {
 }
 
 bool idle_thread::wait() {
+    announce_wait();
     for (;;) {
         unsigned now = state_;
         if ((now & ready) != 0 && !work_done_) {

@@ -2,28 +2,55 @@
 
 #include "base/limits.hpp"
 #include "c_api/calls.hpp"
+#include "c_api/objects.hpp"
 #include "c_api/values.hpp"
 #include "json/text.hpp"
+
+#include <set>
 
 namespace weft::c {
 namespace {
 
 using write_kind = write_list::kind;
 
-weft_code add_write(weft_batch* to, write_kind what, weft_names path, const weft_value& content,
-                    std::uint64_t at = 0, std::uint64_t count = 0) {
+template <class Add>
+weft_code add_to(weft_batch* to, Add add) {
     return guarded([&] {
         auto batch = find<batch_handle>(to);
         std::lock_guard hold(batch->mutex);
         write_list& writes = batch->writes;
         if (writes.refused) std::rethrow_exception(writes.refused);
         try {
-            writes.add(what, path, content, at, count);
+            add(writes);
         } catch (...) {
             writes.refused = std::current_exception();
             throw;
         }
     });
+}
+
+weft_code add_write(weft_batch* to, write_kind what, weft_names path, const weft_value& content,
+                    std::uint64_t at = 0, std::uint64_t count = 0) {
+    return add_to(to, [&](write_list& writes) { writes.add(what, path, content, at, count); });
+}
+
+void retain(transaction& to, std::span<const std::string_view> path, const std::set<value>& kept) {
+    const transaction::blind_reads of_names(to);
+    place_below place = place_of(to, path);
+    std::vector<value> gone;
+    type_kind kind{};
+    visit_object(place.at, [&](const found_object& found) {
+        kind = found.type.kind;
+        for_each_member(found, "", [&](const value& one) {
+            if (!kept.contains(one)) gone.push_back(one.as_text() ? value(*one.as_text()) : one);
+        });
+    });
+    if (gone.empty()) return;
+    if (is_set(kind)) return must(place.at.remove_members(gone));
+    for (const value& one : gone) {
+        std::string name(*one.as_text());
+        must(place.at.field(kind == type_kind::sorted_set ? member_name(name) : name).remove());
+    }
 }
 
 void apply_json(std::string_view operations, transaction& to) {
@@ -35,19 +62,13 @@ void apply_json(std::string_view operations, transaction& to) {
 
 } // namespace
 
-place_below place_of(const object_scope& in, std::span<const std::string_view> path) {
-    if (path.empty()) misuse("the path is empty: it needs a key");
-    if (!std::ranges::all_of(path, is_utf8)) misuse("a key or field is not UTF-8");
-    boost::json::value fields = boost::json::array(path.begin() + 1, path.end());
-    return must(find_below(in, path[0], path.size() > 1 ? &fields : nullptr));
-}
-
 void write_list::add(kind what, weft_names path, const weft_value& content, std::uint64_t at,
                      std::uint64_t count) {
     write one{what, 0, lent_value(content), 0, at, count};
     for (; path != nullptr && path[one.depth] != nullptr; ++one.depth)
         bytes_.append(path[one.depth], std::strlen(path[one.depth]) + 1);
-    if (one.depth == 0 && what != kind::area && what != kind::json)
+    if (one.depth == 0 && what != kind::area && what != kind::json && what != kind::type &&
+        what != kind::kept)
         misuse("the path is empty: it needs a key");
     if (what == kind::edit && content.kind != WEFT_TEXT) misuse("weft_edit takes a text");
     bool has_bytes = content.kind == WEFT_TEXT || content.kind == WEFT_BYTES;
@@ -75,7 +96,10 @@ void write_list::apply_to(transaction& change) const {
     transaction* to = &change;
     const char* next = bytes_.data();
     std::vector<std::string_view> path;
+    std::optional<type_id> next_type;
+    std::set<value> kept;
     for (const write& one : writes_) {
+        std::optional<type_id> type = std::exchange(next_type, std::nullopt);
         path.clear();
         while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
         std::string_view data(next, one.size);
@@ -89,16 +113,24 @@ void write_list::apply_to(transaction& change) const {
             to = &change.area(data);
         } else if (one.what == kind::json) {
             apply_json(data, *to);
+        } else if (one.what == kind::type) {
+            next_type = parse_type(data);
+            if (!next_type) misuse("no type '" + std::string(data) + "'; see docs/types.md");
+        } else if (one.what == kind::kept) {
+            kept.insert(std::move(content));
+        } else if (one.what == kind::retain) {
+            retain(*to, path, std::exchange(kept, {}));
         } else {
-            apply_untyped(one, path, content, *to);
+            apply_untyped(one, path, content, type, *to);
         }
     }
 }
 
 void write_list::apply_untyped(const write& one, std::span<const std::string_view> path,
-                               const value& content, transaction& to) {
+                               const value& content, std::optional<type_id> type, transaction& to) {
     const transaction::blind_reads of_types(to);
     place_below place = place_of(to, path);
+    if (type && must(place.at.types()).empty()) place.at = place.at.as(type);
     if (one.what == kind::erase)
         return must(place.position ? place.list.erase(*place.position, 1) : place.at.remove());
     if (one.what == kind::set)
@@ -109,14 +141,20 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
                     "that element of " + place.at.place() + " is a value, and no object"};
     if (one.what == kind::increment) return (void)must(place.at.add_number(content));
     if (one.what == kind::add) return must(place.at.add({&content, 1}));
-    if (one.what == kind::remove) return must(place.at.remove_members({&content, 1}));
+    if (one.what == kind::remove) {
+        if (visit_object(place.at, [](const found_object&) {}) != finding::absent)
+            must(place.at.remove_members({&content, 1}));
+        return;
+    }
+    const type_id wanted{one.what == kind::edit ? type_kind::text : type_kind::list};
     std::vector<type_id> there = must(place.at.types());
-    if (!there.empty() && std::ranges::count(there, type_id{type_kind::text}) == 0)
+    if (!there.empty() && std::ranges::count(there, wanted) == 0)
         throw error{errc::wrong_type, place.at.place() + " holds a " + to_string(there[0]) +
-                                          ", and no text; delete or convert it first"};
-    untyped_handle text = place.at.as(type_id{type_kind::text});
-    if (one.count > 0) must(text.erase(one.at, one.count));
-    must(text.insert(one.at, {&content, 1}));
+                                          ", and no " + to_string(wanted) +
+                                          "; delete or convert it first"};
+    untyped_handle items = place.at.as(wanted);
+    if (one.count > 0) must(items.erase(one.at, one.count));
+    must(items.insert(one.at == UINT64_MAX ? std::nullopt : std::optional(one.at), {&content, 1}));
 }
 
 extern "C" weft_code weft_batch_new(weft_batch** out) {
@@ -127,6 +165,9 @@ extern "C" weft_code weft_batch_new(weft_batch** out) {
 }
 extern "C" weft_code weft_batch_area(weft_batch* batch, const char* name) {
     return add_write(batch, write_kind::area, nullptr, weft_text(name));
+}
+extern "C" weft_code weft_batch_type(weft_batch* batch, const char* type) {
+    return add_write(batch, write_kind::type, nullptr, weft_text(type));
 }
 extern "C" weft_code weft_set(weft_batch* batch, weft_names path, weft_value content) {
     return add_write(batch, write_kind::set, path, content);
@@ -143,6 +184,18 @@ extern "C" weft_code weft_add(weft_batch* batch, weft_names path, weft_value ele
 extern "C" weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                                weft_value text) {
     return add_write(batch, write_kind::edit, path, text, at, count);
+}
+extern "C" weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at,
+                                 weft_value element) {
+    return add_write(batch, write_kind::insert, path, element, at);
+}
+extern "C" weft_code weft_retain(weft_batch* batch, weft_names path, const weft_value* kept,
+                                 size_t count) {
+    return add_to(batch, [&](write_list& writes) {
+        for (std::size_t at = 0; at < count; ++at)
+            writes.add(write_kind::kept, nullptr, given(kept, "kept")[at]);
+        writes.add(write_kind::retain, path, weft_null());
+    });
 }
 extern "C" weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element) {
     return add_write(batch, write_kind::remove, path, element);

@@ -13,6 +13,10 @@ class write_list {
 public:
     enum class kind : std::uint8_t {
         area,
+        type,
+        kept, // for the next `retain`
+        retain,
+        insert,
         set,
         set_register,
         increment,
@@ -42,7 +46,7 @@ private:
         std::uint64_t at, count;
     };
     static void apply_untyped(const write& one, std::span<const std::string_view> path,
-                              const value& content, transaction& to);
+                              const value& content, std::optional<type_id> type, transaction& to);
 
     std::vector<write> writes_;
     std::string bytes_; // each name ends with a 0
@@ -54,8 +58,5 @@ struct batch_handle final : owned {
     std::mutex mutex;
     write_list writes;
 };
-
-// What a path names. Below the key it may name members of a sorted set, and positions in lists.
-[[nodiscard]] place_below place_of(const object_scope& in, std::span<const std::string_view> path);
 
 } // namespace weft::c

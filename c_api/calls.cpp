@@ -1,5 +1,6 @@
 #include "c_api/calls.hpp"
 
+#include "base/before_wait.hpp"
 #include "base/whole_characters.hpp"
 
 #include <algorithm>
@@ -48,6 +49,11 @@ weft_code report_exception() noexcept try { throw; } catch (const error& why) {
 
 extern "C" const char* weft_why() { return last_error.data(); }
 extern "C" const char* weft_version() { return WEFT_VERSION; }
+
+extern "C" weft_code weft_before_wait(void (*function)()) {
+    before_wait = function;
+    return WEFT_OK;
+}
 
 extern "C" const char* weft_code_name(weft_code code) {
     if (code == WEFT_OK) return "ok";

@@ -3,13 +3,18 @@ c_static = static_library('weft_c_calls',
   'batch.cpp',
   'calls.cpp',
   'handles.cpp',
+  'objects.cpp',
   'queues.cpp',
   'reads.cpp',
   'replicas.cpp',
+  'requests.cpp',
   'transactions.cpp',
   'values.cpp',
   link_with: node_parts, cpp_args: version_argument, dependencies: [weft_server, tomlplusplus],
   pic: true, override_options: without_work)
+if wheel
+  subdir_done()
+endif
 c_shared = shared_library('weft_c',
   link_whole: c_static,
   # It stays loaded after dlclose, because its threads may still run.

@@ -1,17 +1,21 @@
-// weft_get, weft_sql and weft_ask.
-#include "base/error_names.hpp"
-#include "c_api/batch.hpp"
+// Reads of a path.
 #include "c_api/calls.hpp"
+#include "c_api/objects.hpp"
 #include "c_api/replicas.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "json/values.hpp"
 #include "replica/state/field_value.hpp"
 
-#include <future>
-
 namespace weft::c {
 namespace {
+
+weft_value named(value_tree& tree, weft_value container, type_id type) {
+    weft_value name = tree.text(to_string(type));
+    container.data = name.data;
+    container.size = name.size;
+    return container;
+}
 
 // `shown` is what json_of gave for the object. Only the object tells {"time":5} from a map with that field.
 weft_value typed(value_tree& tree, const boost::json::value& shown, const listed_object& of,
@@ -19,118 +23,219 @@ weft_value typed(value_tree& tree, const boost::json::value& shown, const listed
     auto leaf = [&](const boost::json::value& one) {
         return one.is_object() ? tree.scalar(must(value_of(one))) : tree.plain(one);
     };
-    if (of.there == nullptr) return tree.plain(shown);
-    if (of.type.kind == type_kind::sorted_set)
-        return tree.fields(shown.as_object(),
-                           [&](std::string_view, const auto& score) { return leaf(score); });
+    if (of.there == nullptr)
+        return shown.is_structured() ? named(tree, tree.plain(shown), of.type) : tree.plain(shown);
     if (const auto* map = std::get_if<map_store>(&of.there->data())) {
-        return tree.fields(shown.as_object(), [&](std::string_view field, const auto& one) {
-            const child_entry* child = first_live(*map, field);
+        auto field = [&](std::string_view called, const auto& one) {
+            if (of.type.kind == type_kind::sorted_set) return leaf(one);
+            const child_entry* child = first_live(*map, called);
             return child == nullptr
                        ? tree.plain(one)
-                       : typed(tree, one, {map, &child->value, child->key.type()}, field);
-        });
+                       : typed(tree, one, {map, &child->value, child->key.type()}, called);
+        };
+        return named(tree, tree.fields(shown.as_object(), field), of.type);
     }
     if (!shown.is_array()) return leaf(shown);
     std::optional<boost::json::array> names = object_names(*of.there, of.type);
     std::size_t at = 0;
-    return tree.array(shown.get_array(), [&](const auto& one) {
+    auto element = [&](const auto& one) {
         const boost::json::string* inner = names ? names->at(at++).if_string() : nullptr;
         return inner == nullptr
                    ? leaf(one)
                    : typed(tree, one, object_in_list(*of.around, name, *inner), *inner);
-    });
+    };
+    return named(tree, tree.array(shown.get_array(), element), of.type);
 }
 
-const weft_value* read_object(const object_scope& in, weft_names names) {
-    std::vector<std::string_view> asked;
-    for (; names != nullptr && *names != nullptr; ++names) asked.emplace_back(*names);
-    place_below place = place_of(in, asked);
-    return hand_out_value([&](value_tree& tree) {
-        std::optional<weft_value> out;
+std::optional<weft_value> content_of(value_tree& tree, const found_object& of, bool with_items) {
+    bool is_map = std::holds_alternative<map_store>(of.there.data());
+    if (!with_items && (is_map || is_set(of.type.kind) || of.type.kind == type_kind::list))
+        return named(tree, tree.text({}, is_map ? WEFT_OBJECT : WEFT_ARRAY), of.type);
+    auto shown =
+        json_of(of.around, of.there, of.type, {of.path.begin(), of.path.end()}, of.now.conflicts);
+    if (!shown) return std::nullopt;
+    return typed(tree, *shown, {&of.around, &of.there, of.type}, of.path.back());
+}
+
+[[noreturn]] void refuse_early(const std::string& what) {
+    throw error{errc::not_here_yet, what + " yet: this replica awaits the state of its peers"};
+}
+
+void visit_known(const untyped_handle& at,
+                 const std::function<void(const found_object&)>& visitor) {
+    if (visit_object(at, visitor) == finding::not_here_yet)
+        refuse_early("nothing under " + at.place());
+}
+
+// One read of an area: in this thread's transaction, or alone.
+class reading {
+public:
+    reading(weft_replica* which, weft_names path) : part_(open_part(which)), path_(path) {
+        if (part_ == nullptr) call_.emplace(which);
+    }
+
+    [[nodiscard]] bool is_of_area() const { return path_ == nullptr || *path_ == nullptr; }
+    [[nodiscard]] place_below place() {
+        std::vector<std::string_view> names;
+        for (weft_names at = path_; at != nullptr && *at != nullptr; ++at) names.emplace_back(*at);
+        return place_of(scope(), names);
+    }
+    void visit(const std::function<void(const found_object&)>& visitor) {
+        place_below found = place();
+        if (found.is_value)
+            throw error{errc::wrong_type,
+                        "that element of " + found.at.place() + " is a value, and no object"};
+        visit_known(found.at, visitor);
+    }
+    void visit_keys(std::string_view prefix, const member_visitor& visitor) {
         bool awaits_state = false;
-        must(place.at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
+        must(scope().untyped("").inspect([&](const state_view& now, auto) {
             awaits_state = now.awaits_state;
-            const map_store* around = now.objects.around(path);
-            const child_entry* there =
-                around == nullptr ? nullptr : first_live(*around, path.back());
-            if (there == nullptr) return;
-            auto shown = json_of(*around, there->value, there->key.type(),
-                                 {path.begin(), path.end()}, now.conflicts);
-            if (shown)
-                out = typed(tree, *shown, {around, &there->value, there->key.type()}, path.back());
+            for_each_key(now, prefix, visitor);
         }));
-        if (out && !place.is_value) return *out;
-        if (out && *place.position < out->count) return out->items[*place.position];
-        if (awaits_state)
-            throw error{errc::not_here_yet, "nothing under " + place.at.place() +
-                                                " yet: this replica awaits the state of its peers"};
-        throw error{errc::not_found, "nothing under " + place.at.place()};
-    });
-}
+        if (awaits_state) refuse_early("not all keys are known");
+    }
+    // Null if nothing is there.
+    [[nodiscard]] const weft_value* get(bool with_items) {
+        auto tree = std::make_shared<value_tree>();
+        if (!read_register(*tree)) {
+            std::optional<weft_value> found = read_any(*tree, with_items);
+            if (!found) return nullptr;
+            tree->root = *found;
+        }
+        weft_value* address = &tree->root;
+        return static_cast<const weft_value*>(hand_out(std::move(tree), address));
+    }
 
-[[noreturn]] void throw_refusal(const http_response& answer) {
-    boost::json::value body = must(parse_json(answer.body));
-    const boost::json::value& why = body.at("error");
-    throw error{errc_named(why.at("code").as_string()), std::string(why.at("detail").as_string())};
-}
+private:
+    [[nodiscard]] const object_scope& scope() {
+        if (part_ != nullptr) return *part_;
+        return call_->area();
+    }
+    // The most common read takes no lock: a key with a register that no rule decides.
+    bool read_register(value_tree& into) {
+        if (!call_ || is_of_area() || path_[1] != nullptr) return false;
+        const std::string_view key = path_[0];
+        must(call_->area().read_object(key, [&](const state_view& now) {
+            const type_id type{type_kind::lww_register};
+            const object* there = now.objects.find({&key, 1}, type);
+            if (there != nullptr && !now.conflicts.read({&key, 1}, type, *there->writes()))
+                into.root = into.scalar(latest(*there->writes())->payload.content);
+        }));
+        return into.root.data != nullptr;
+    }
+    std::optional<weft_value> read_any(value_tree& tree, bool with_items) {
+        place_below found = place();
+        std::optional<weft_value> out;
+        visit_known(found.at, [&](const found_object& one) {
+            if (!found.is_value) {
+                out = content_of(tree, one, with_items);
+            } else if (one.type.kind == type_kind::list) {
+                const sequence& items = one.there.as<sequence_store>().items();
+                if (*found.position >= items.size().points) return;
+                items.for_each_shown(
+                    static_cast<std::uint32_t>(*found.position),
+                    [&](item_id, std::string_view character, const value* element) {
+                        out = element == nullptr ? tree.text(character) : tree.scalar(*element);
+                        return false;
+                    });
+            }
+        });
+        if (out || !found.position || found.is_value) return out;
+        // An object in a list may have no content.
+        visit_object(found.list, [&](const found_object& list) {
+            auto all = content_of(tree, list, true);
+            if (all && *found.position < all->count) out = all->items[*found.position];
+        });
+        return out;
+    }
+
+    transaction* part_;
+    std::optional<replica_call> call_;
+    weft_names path_;
+};
 
 } // namespace
 
 extern "C" weft_code weft_get(weft_replica* replica, weft_names path, const weft_value** out) {
     return guarded([&] {
         given(out, "out");
-        transaction* part = open_part(replica);
-        *out = part != nullptr ? read_object(*part, path)
-                               : read_object(replica_call(replica).area(), path);
+        reading read(replica, path);
+        const weft_value* found = read.get(true);
+        if (found == nullptr)
+            throw error{errc::not_found, "nothing under " + read.place().at.place()};
+        *out = found;
     });
 }
 
-extern "C" weft_code weft_sql(weft_replica* replica, const char* query,
-                              const weft_value* parameters, size_t count, const weft_value** out) {
+extern "C" weft_code weft_peek(weft_replica* replica, weft_names path, const weft_value** out) {
     return guarded([&] {
-        replica_call call(replica);
         given(out, "out");
-        sql_options how{.stop = call.open->queries.get_token()};
-        for (std::size_t at = 0; at < count; ++at)
-            how.parameters.push_back(lent_value(given(parameters, "parameters")[at]));
-        sql_answer found = must(call.area().sql(given(query, "the query"), how));
+        *out = reading(replica, path).get(false);
+    });
+}
+
+extern "C" weft_code weft_keys(weft_replica* replica, weft_names path, const char* prefix,
+                               const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        given(prefix, "the prefix");
+        reading read(replica, path);
+        std::vector<std::string> names;
+        auto take = [&](const value& name) { names.emplace_back(*name.as_text()); };
+        if (read.is_of_area()) {
+            read.visit_keys(prefix, take);
+        } else {
+            read.visit([&](const found_object& one) {
+                if (!std::holds_alternative<map_store>(one.there.data())) one.refuse("map");
+                for_each_member(one, prefix, take);
+            });
+        }
         *out = hand_out_value([&](value_tree& tree) {
-            auto words = [&](const std::string& one) { return tree.text(one); };
-            auto cell = [&](const value& one) { return tree.scalar(one); };
-            auto row = [&](const std::vector<value>& one) { return tree.array(one, cell); };
-            std::array parts{std::pair("columns", tree.array(found.columns, words)),
-                             std::pair("rows", tree.array(found.rows, row)),
-                             std::pair("notes", tree.array(found.notes, words))};
-            return tree.fields(parts, [](const char*, const weft_value& part) { return part; });
+            return tree.array(names, [&](const std::string& name) { return tree.text(name); });
         });
     });
 }
 
-extern "C" weft_code weft_ask(weft_replica* replica, const char* method, weft_names path,
-                              weft_names parameters, weft_value body, const weft_value** out) {
+extern "C" weft_code weft_count(weft_replica* replica, weft_names path, uint64_t* out) {
     return guarded([&] {
-        replica_call call(replica);
-        http_request request =
-            call.request(given(method, "the method"), texts_of(path), parameters);
-        if (api::is_watch(request)) misuse("this answer has no end: use weft_watch");
-        request.body = data_of(body);
-        auto promised = std::make_shared<std::promise<http_response>>();
-        std::future<http_response> coming = promised->get_future();
-        {
-            std::unique_lock hold(call.open->mutex, std::defer_lock);
-            if (!api::reads_long(request)) hold.lock();
-            call.open->routes.answer(request, [promised = std::move(promised)](http_response made) {
-                promised->set_value(std::move(made));
+        given(out, "out");
+        reading read(replica, path);
+        std::uint64_t count = 0;
+        auto take = [&](const value&) { ++count; };
+        if (read.is_of_area()) {
+            read.visit_keys("", take);
+        } else {
+            read.visit([&](const found_object& one) {
+                if (is_sequence(one.type.kind)) {
+                    count = one.there.as<sequence_store>().items().size().points;
+                } else if (one.type.kind == type_kind::add_wins_set) {
+                    count = one.there.as<add_wins_store<value>>().size();
+                } else {
+                    for_each_member(one, "", take);
+                }
             });
         }
-        http_response answer = coming.get();
-        if (answer.status != 200) throw_refusal(answer);
-        if (out == nullptr) return;
-        *out = answer.type == "application/json" ? hand_out_json(answer.body)
-                                                 : hand_out_value([&](value_tree& tree) {
-                                                       return tree.text(answer.body, WEFT_BYTES);
-                                                   });
+        *out = count;
+    });
+}
+
+extern "C" weft_code weft_contains(weft_replica* replica, weft_names path, weft_value element,
+                                   int* out) {
+    return guarded([&] {
+        given(out, "out");
+        const value wanted = lent_value(element);
+        bool is_there = false;
+        reading(replica, path).visit([&](const found_object& one) {
+            if (!is_set(one.type.kind)) one.refuse("set");
+            if (one.type.kind == type_kind::remove_wins_set) {
+                const flag_store* marks = one.there.as<remove_wins_elements>().marks().find(wanted);
+                is_there = marks != nullptr && all_enabled(*marks);
+            } else {
+                is_there = one.there.as<add_wins_store<value>>().find(wanted) != nullptr;
+            }
+        });
+        *out = is_there ? 1 : 0;
     });
 }
 

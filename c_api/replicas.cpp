@@ -4,6 +4,7 @@
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "node/config_file.hpp"
+#include "node/default_name.hpp"
 #include "recovery/archive/restore.hpp"
 #include "server/http/routes.hpp"
 
@@ -145,6 +146,8 @@ extern "C" weft_code weft_open(const char* directory, const char* options, weft_
         (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
                                   nullptr); // a program may exit with open replicas
         serve_command how = read_options(options, false);
+        if (how.options.name.empty()) how.options.name = member_name_in(directory);
+        if (how.options.name.empty()) how.options.name = default_member_name(directory);
         must(check_places(how));
         std::string& cluster = how.options.cluster;
         if (cluster.empty()) cluster = cluster_of(directory);

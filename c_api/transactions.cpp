@@ -19,8 +19,10 @@ void make_change(replica& in, std::vector<std::string> areas, Change change, wef
     std::ranges::sort(areas);
     areas.erase(std::unique(areas.begin(), areas.end()), areas.end());
     std::erase(areas, in.area_name());
-    commit made = must(areas.empty() ? in.transact(change) : in.transact(std::move(areas), change));
+    const bool is_alone = areas.empty();
+    commit made = must(is_alone ? in.transact(change) : in.transact(std::move(areas), change));
     if (out == nullptr) return;
+    if (is_alone && made.end() <= made.id().counter) made = must(in.last_commit());
     auto handle = std::make_shared<change_handle>();
     handle->made = std::move(made);
     *out = static_cast<weft_change*>(hand_out(handle));
@@ -45,9 +47,9 @@ void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
 
 void check_outside() {
     if (inside == nullptr) return;
-    throw error{errc::nested_transaction,
-                "inside weft_transact only weft_get and weft_commit reach a replica, and only that "
-                "one: make this call before or after it"};
+    throw error{errc::nested_transaction, "inside a transaction only objects are read and written, "
+                                          "and only those of its own replica: "
+                                          "make this call before or after it"};
 }
 
 transaction* open_part(weft_replica* area) {

@@ -5,6 +5,7 @@
 
 #include <boost/json.hpp>
 
+#include <array>
 #include <memory_resource>
 #include <string_view>
 
@@ -44,7 +45,8 @@ public:
     weft_value root{};
 
 private:
-    std::pmr::monotonic_buffer_resource memory_{128};
+    std::array<std::byte, 128> first_{};
+    std::pmr::monotonic_buffer_resource memory_{first_.data(), first_.size()};
 };
 
 // Hands out what `make` builds in a new tree.

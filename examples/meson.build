@@ -14,6 +14,8 @@ example_programs += executable('example_robots', 'robots/robots.cpp',
 
 example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, override_options: without_work)
 
+example_board = executable('example_board', 'python/office.cpp', dependencies: weft, override_options: without_work)
+
 example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp', 'shop/new_till.cpp',
   dependencies: weft_server, include_directories: root, override_options: without_work)
 example_programs += example_shop
@@ -29,6 +31,11 @@ if get_option('tests')
   test('examples', import('python').find_installation('python3'),
     args: [files('../tests/examples/examples_test.py'), meson.current_build_dir()],
     depends: example_programs, timeout: 1800, suite: 'examples')
+  if python_package.length() > 0
+    test('python_example', find_program('../tests/python/run_pytest'), args: [meson.project_build_root(), c_compiler],
+      env: {'WEFT_TESTS': '../examples/python_test.py'}, depends: [python_package, example_board], timeout: 1800,
+      suite: ['python', 'examples'])
+  endif
   test('node_embedded', import('python').find_installation('python3'),
     args: [files('../tests/node/embedded_test.py'), weft_exe, example_shop], timeout: 1800, suite: ['node', 'server'])
 endif

@@ -3,7 +3,6 @@
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
-#include "base/whole_characters.hpp"
 #include "json/values.hpp"
 #include "node/client.hpp"
 #include "node/terminal.hpp"
@@ -11,7 +10,6 @@
 #include "replica/types/options.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cmath>
@@ -68,23 +66,6 @@ std::string cluster_name_or_default(const std::string& name, const std::string& 
     if (!name.empty()) return name;
     std::string own = cluster_of(dir);
     return own.empty() ? "weft" : own;
-}
-
-std::string default_member_name(const std::string& dir) {
-    std::array<char, 256> host{};
-    ::gethostname(host.data(), host.size() - 1);
-    auto folder = std::filesystem::absolute(dir).lexically_normal();
-    if (!folder.has_filename()) folder = folder.parent_path();
-    // A folder's name may be no UTF-8.
-    std::string whole = std::string(host.data()) + "-" + folder.filename().string();
-    std::string out;
-    for (std::string_view rest = whole; !rest.empty();) {
-        std::size_t size = std::max<std::size_t>(first_character(rest).size, 1);
-        std::string_view one = rest.substr(0, size);
-        out += is_utf8(one) ? one : "_";
-        rest.remove_prefix(size);
-    }
-    return std::string(whole_characters(out, limits::name_bytes_max));
 }
 
 std::string field_parameter(const std::vector<std::string>& fields) {

@@ -82,8 +82,6 @@ int complain(const error& why);
 [[nodiscard]] result<void> check_directory(const std::string& dir);
 // `name` if it is not empty, else the name in the directory's files, else "weft".
 [[nodiscard]] std::string cluster_name_or_default(const std::string& name, const std::string& dir);
-// The name of a member without --name: made of the host's name and the directory's.
-[[nodiscard]] std::string default_member_name(const std::string& dir);
 
 // The parameter `field` of GET /v1/objects/KEY for that path of fields; empty for the key itself.
 [[nodiscard]] std::string field_parameter(const std::vector<std::string>& fields);

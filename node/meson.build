@@ -3,6 +3,7 @@ tomlplusplus = dependency('tomlplusplus')
 node_parts = static_library('node_parts',
   'child_process.cpp',
   'config_file.cpp',
+  'default_name.cpp',
   'size_text.cpp',
   'event_log.cpp',
   'guarded_program.cpp',
@@ -15,6 +16,9 @@ node_parts = static_library('node_parts',
   'terminal.cpp',
   'toml_reader.cpp',
   dependencies: [weft_server, tomlplusplus], override_options: without_work)
+if wheel
+  subdir_done()
+endif
 
 # The program. Beast and Asio are seen by client.cpp only, CLI11 by config.cpp,
 # shared_options.cpp and the *_commands.cpp, toml++ by toml_reader.hpp.

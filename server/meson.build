@@ -91,7 +91,10 @@ server_static = static_library('weft_server', server_sources,
   dependencies: needs,
   pic: true,
   override_options: alone ? [] : ['unity=on', 'unity_size=16'] + fast,
-  install: true)
+  install: not wheel)
+if wheel
+  subdir_done()
+endif
 
 # libweft.so exports nothing that names a type of Boost. So the shared servers have their own copy of these.
 server_copies = static_library('weft_server_copies',

@@ -65,6 +65,11 @@ endif
 test('c', import('python').find_installation(), args: [files('c/c_test.py'), weft_exe, c_shared, ' '.join(c_compiler)],
   timeout: 1800, suite: 'c')
 
+if python_package.length() > 0
+  test('python', find_program('python/run_pytest'), args: [meson.project_build_root(), c_compiler],
+    depends: [python_package, weft_exe], timeout: 1800, suite: 'python')
+endif
+
 test('docs', import('python').find_installation(), args: files('docs/docs_test.py'), suite: 'docs')
 
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.

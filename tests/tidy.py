@@ -40,7 +40,7 @@ LAYERS = {
     "find": ["json"],
     "server": ["find", "health", "recovery", "transport"],
     "node": ["server", "simulator"],
-    "c_api": ["server", "node/config_file.hpp", "include/weft/weft.h"],
+    "c_api": ["server", "node/config_file.hpp", "node/default_name.hpp", "include/weft/weft.h"],
     # The library's own builder of the real environment: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],

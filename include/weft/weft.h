@@ -63,6 +63,10 @@ const char* weft_version(void);
 // Frees any handle, or a value that weft gave, in any order. Null is allowed.
 weft_code weft_free(const void* what);
 
+// For interpreters, which give up their lock there: this thread calls `function` before a commit or a read
+// waits for the disk or for a peer. It must not call weft. Null ends that.
+weft_code weft_before_wait(void (*function)(void));
+
 // ---- values
 
 enum {
@@ -147,6 +151,8 @@ typedef struct weft_change weft_change;
 weft_code weft_batch_new(weft_batch** out);
 // The following writes, up to the commit, go to that area.
 weft_code weft_batch_area(weft_batch* batch, const char* name);
+// Where nothing is, the next write makes an object of that type, such as "remove_wins_set".
+weft_code weft_batch_type(weft_batch* batch, const char* type);
 // Writes a register without reading, as a typed handle of C++ does: the fastest write. Use it where the path
 // holds only maps and a register. An object of another type would be hidden behind it, as a conflict.
 weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value content);
@@ -155,20 +161,26 @@ weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value conte
 weft_code weft_set(weft_batch* batch, weft_names path, weft_value content);
 weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by);
 weft_code weft_add(weft_batch* batch, weft_names path, weft_value element);
-// Erases `count` code points from `at` on, and inserts `text` there.
+// Erases `count` code points from `at` on, and inserts `text` there. UINT64_MAX is the end.
 weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                     weft_value text);
-// These remove an element of a set, and an object. The commit is WEFT_NOT_FOUND if the object is not there.
+// Inserts an element into a list. UINT64_MAX is the end.
+weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at, weft_value element);
+// Removes an element of a set, if it is there.
 weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element);
+// Removes all fields of a map, or all elements of a set, except these.
+weft_code weft_retain(weft_batch* batch, weft_names path, const weft_value* kept, size_t count);
+// Removes an object. The commit is WEFT_NOT_FOUND if it is not there.
 weft_code weft_delete(weft_batch* batch, weft_names path);
 // An operation of POST /v1/ops without "area", or an array of them: every type, expiry and conditions.
 weft_code weft_ops(weft_batch* batch, const char* json);
-// Applies all writes or none, and empties the batch either way. `out` may be null.
+// Applies all writes or none, and empties the batch either way. `out` may be null. With no change, it gets
+// this member's last change in the area.
 weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_change** out);
 
-// Runs `body` on this thread, under the locks of `replica` and of the other `areas`. There, weft_get sees one
-// state, and weft_commit (with a null `out`) adds to one change. No other call on a replica, change or queue
-// is allowed. A failed commit, or a result other than WEFT_OK, rolls all back and is returned.
+// Runs `body` on this thread, under the locks of `replica` and of the other `areas`. There, reads of a path
+// see one state, and weft_commit (with a null `out`) adds to one change. No other call on a replica, change
+// or queue is allowed. A failed commit, or a result other than WEFT_OK, rolls all back and is returned.
 weft_code weft_transact(weft_replica* replica, weft_names areas,
                         weft_code (*body)(weft_replica* replica, void* context), void* context,
                         weft_change** out);
@@ -180,7 +192,17 @@ weft_code weft_wait(weft_change* change, const char* ack, int64_t timeout_ms);
 // ---- reads
 
 // An object of any type. Sets, lists and multi-value registers are arrays; maps and sorted sets are objects.
+// The `data` of each of these names its type.
 weft_code weft_get(weft_replica* replica, weft_names path, const weft_value** out);
+// The same, but sets, lists and maps come without their items. Where nothing is, it gives WEFT_OK and null.
+weft_code weft_peek(weft_replica* replica, weft_names path, const weft_value** out);
+// An array of the fields of a map that begin with `prefix`, in order. For the empty path, of the keys.
+weft_code weft_keys(weft_replica* replica, weft_names path, const char* prefix,
+                    const weft_value** out);
+// Counts the keys, fields, elements or code points. An object that is not there has none.
+weft_code weft_count(weft_replica* replica, weft_names path, uint64_t* out);
+// Whether a set has that element: 1 or 0.
+weft_code weft_contains(weft_replica* replica, weft_names path, weft_value element, int* out);
 // Gives an object with the arrays "columns", "rows" and "notes". Each ? takes one of `parameters`.
 weft_code weft_sql(weft_replica* replica, const char* query, const weft_value* parameters,
                    size_t count, const weft_value** out);

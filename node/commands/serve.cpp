@@ -3,6 +3,7 @@
 #include "base/offer_line.hpp"
 #include "node/commands.hpp"
 #include "node/config_file.hpp"
+#include "node/default_name.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
 #include "node/runbooks/runbook_runner.hpp"

@@ -1,4 +1,5 @@
 #include "node/commands.hpp"
+#include "node/default_name.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
 #include "server/http/server.hpp"

@@ -4,6 +4,7 @@
 #include "clock/time_text.hpp"
 #include "json/text.hpp"
 #include "node/commands.hpp"
+#include "node/default_name.hpp"
 #include "node/drill/cluster_copy.hpp"
 #include "node/drill/fence.hpp"
 #include "node/drill/report.hpp"

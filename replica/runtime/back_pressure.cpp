@@ -1,5 +1,6 @@
 #include "replica/runtime/back_pressure.hpp"
 
+#include "base/before_wait.hpp"
 #include "base/limits.hpp"
 
 namespace weft {
@@ -12,6 +13,7 @@ result<void> back_pressure::wait_for_room(loop& run) {
                     "callbacks on the event loop have filled the buffer of unlogged writes; return "
                     "from them, and go on in a later callback");
     }
+    announce_wait();
     mutex_lock hold(mutex_);
     ++waiting_;
     while (!has_room(limits::unlogged_bytes_max)) hold.wait(room_);

@@ -22,7 +22,7 @@ class Downloads(Case):
 
     def test_the_checksums_hold(self):
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=WEFT.parent, text=True)
-        self.assertEqual(len(checked.splitlines()), 3)
+        self.assertEqual(len(checked.splitlines()), 4)
 
     def test_a_c_program_needs_only_the_archive(self):
         folder = self.unpacked("weft-c-*.tar.gz")
@@ -34,6 +34,17 @@ class Downloads(Case):
                          "berlin counts 7, first tag red\n")
         done = subprocess.run([TESTS / "c/c_test.py", WEFT, library, "cc"], capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_the_wheel_needs_nothing_else(self):
+        (wheel,) = WEFT.parent.glob("weft_sync-*-cp310-abi3-manylinux*.whl")
+        python = self.place / "env/bin/python"
+        subprocess.run([sys.executable, "-m", "venv", self.place / "env"], check=True)
+        subprocess.run([python, "-m", "pip", "install", "--quiet", "--no-index", wheel], check=True)
+        loaded = subprocess.check_output(["ldd", *self.place.rglob("_native.abi3.so")], text=True)
+        foreign = {name for name, path in re.findall(r"(\w+)\S* => (\S+)", loaded) if "/env/" not in path}
+        self.assertEqual(foreign - {"libm"}, {"libc"})
+        subprocess.run([python, TESTS / "examples/python_test.py", WEFT.parents[1] / "release/examples/example_board"],
+                       cwd=self.place, check=True)
 
     def test_two_nodes_sync_in_an_empty_root(self):
         root = self.place / "root"

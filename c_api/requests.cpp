@@ -1,0 +1,69 @@
+// weft_sql and weft_ask.
+#include "base/error_names.hpp"
+#include "c_api/calls.hpp"
+#include "c_api/replicas.hpp"
+#include "c_api/values.hpp"
+#include "json/values.hpp"
+
+#include <future>
+
+namespace weft::c {
+namespace {
+
+[[noreturn]] void throw_refusal(const http_response& answer) {
+    boost::json::value body = must(parse_json(answer.body));
+    const boost::json::value& why = body.at("error");
+    throw error{errc_named(why.at("code").as_string()), std::string(why.at("detail").as_string())};
+}
+
+} // namespace
+
+extern "C" weft_code weft_sql(weft_replica* replica, const char* query,
+                              const weft_value* parameters, size_t count, const weft_value** out) {
+    return guarded([&] {
+        replica_call call(replica);
+        given(out, "out");
+        sql_options how{.stop = call.open->queries.get_token()};
+        for (std::size_t at = 0; at < count; ++at)
+            how.parameters.push_back(lent_value(given(parameters, "parameters")[at]));
+        sql_answer found = must(call.area().sql(given(query, "the query"), how));
+        *out = hand_out_value([&](value_tree& tree) {
+            auto words = [&](const std::string& one) { return tree.text(one); };
+            auto cell = [&](const value& one) { return tree.scalar(one); };
+            auto row = [&](const std::vector<value>& one) { return tree.array(one, cell); };
+            std::array parts{std::pair("columns", tree.array(found.columns, words)),
+                             std::pair("rows", tree.array(found.rows, row)),
+                             std::pair("notes", tree.array(found.notes, words))};
+            return tree.fields(parts, [](const char*, const weft_value& part) { return part; });
+        });
+    });
+}
+
+extern "C" weft_code weft_ask(weft_replica* replica, const char* method, weft_names path,
+                              weft_names parameters, weft_value body, const weft_value** out) {
+    return guarded([&] {
+        replica_call call(replica);
+        http_request request =
+            call.request(given(method, "the method"), texts_of(path), parameters);
+        if (api::is_watch(request)) misuse("this answer has no end: use weft_watch");
+        request.body = data_of(body);
+        auto promised = std::make_shared<std::promise<http_response>>();
+        std::future<http_response> coming = promised->get_future();
+        {
+            std::unique_lock hold(call.open->mutex, std::defer_lock);
+            if (!api::reads_long(request)) hold.lock();
+            call.open->routes.answer(request, [promised = std::move(promised)](http_response made) {
+                promised->set_value(std::move(made));
+            });
+        }
+        http_response answer = coming.get();
+        if (answer.status != 200) throw_refusal(answer);
+        if (out == nullptr) return;
+        *out = answer.type == "application/json" ? hand_out_json(answer.body)
+                                                 : hand_out_value([&](value_tree& tree) {
+                                                       return tree.text(answer.body, WEFT_BYTES);
+                                                   });
+    });
+}
+
+} // namespace weft::c

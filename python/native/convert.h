@@ -1,0 +1,24 @@
+// Values and paths between Python and weft.h. A function that fails sets a Python exception.
+#ifndef WEFT_PYTHON_CONVERT_H
+#define WEFT_PYTHON_CONVERT_H
+
+#define Py_LIMITED_API 0x030a0000
+#define PY_SSIZE_T_CLEAN
+#include <Python.h>
+#include <stdbool.h>
+#include <weft/weft.h>
+
+// values.decode: it makes times, JSON values and sets.
+extern PyObject* decode;
+
+// These borrow from their argument.
+const char* text_from(PyObject* text);
+// `from` is a result of values.encode.
+bool value_from(PyObject* from, weft_value* out);
+// These take a tuple. Give the result to PyMem_Free.
+const char** names_from(PyObject* texts);
+weft_value* values_from(PyObject* all);
+
+PyObject* object_from(const weft_value* from);
+
+#endif

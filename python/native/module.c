@@ -1,0 +1,365 @@
+// weft._native: the functions of weft.h for the package. ../weft/_native.pyi has their types.
+//
+// A short call keeps the GIL, unless weft says that it is about to wait. A transaction runs Python under the
+// replica's lock; so while one is open, every call of another thread gives the GIL up first.
+#include "convert.h"
+
+#include <pthread.h>
+#include <unistd.h>
+
+// ---- the GIL
+
+static int transactions; // that are open, or about to be
+static __thread bool in_transaction;
+static __thread PyThreadState* suspended;
+static weft_batch* spare_batch;
+
+static void release_gil(void) {
+    if (suspended == NULL) suspended = PyEval_SaveThread();
+}
+
+static void begin_short_call(void) {
+    if (transactions > 0 && !in_transaction) release_gil();
+    weft_before_wait(release_gil);
+}
+
+static weft_code end_call(weft_code code) {
+    weft_before_wait(NULL);
+    PyThreadState* state = suspended;
+    suspended = NULL;
+    if (state != NULL) PyEval_RestoreThread(state);
+    return code;
+}
+
+// The arguments of `call` must not use Python.
+#define SHORT(call) (begin_short_call(), end_call(call))
+#define LONG(call) (release_gil(), end_call(call))
+
+static void after_fork(void) {
+    transactions = in_transaction ? 1 : 0;
+    spare_batch = NULL;
+}
+
+// ---- results
+
+static PyObject* raise_error; // errors.raise_error
+static bool keeps_handles;    // at exit, since a thread that never ends may hold a lock
+
+static PyObject* fail(weft_code code) {
+    return PyObject_CallFunction(raise_error, "sy", weft_code_name(code), weft_why());
+}
+
+static PyObject* nothing(weft_code code) {
+    return code == WEFT_OK ? Py_NewRef(Py_None) : fail(code);
+}
+
+// Freeing a replica or a queue may wait.
+static void free_handle(PyObject* capsule) {
+    void* handle = PyCapsule_GetPointer(capsule, NULL);
+    if (!keeps_handles) LONG(weft_free(handle));
+}
+
+static void free_change(PyObject* capsule) { weft_free(PyCapsule_GetPointer(capsule, NULL)); }
+
+static PyObject* new_handle(weft_code code, void* handle, PyCapsule_Destructor end) {
+    return handle == NULL ? nothing(code) : PyCapsule_New(handle, NULL, end);
+}
+
+static PyObject* new_value(weft_code code, const weft_value* value) {
+    if (value == NULL) return nothing(code);
+    PyObject* out = object_from(value);
+    weft_free(value);
+    return out;
+}
+
+// ---- arguments
+
+typedef struct {
+    PyObject* const* all;
+    void* handle;
+    const char* texts[2];
+    const char** names[2];
+    long long numbers[2];
+    weft_value value;
+    weft_value* values;
+    size_t count; // of `values`
+} arguments;
+
+// `format` has a letter for each: handle, text, names, integer, value, Values, or any object.
+static bool parse(arguments* to, Py_ssize_t count, const char* format) {
+    if ((size_t)count != strlen(format)) return PyErr_BadArgument() != 0;
+    int texts = 0, names = 0, numbers = 0;
+    for (Py_ssize_t at = 0; at < count; ++at) {
+        PyObject* one = to->all[at];
+        switch (format[at]) {
+            case 'h': to->handle = PyCapsule_GetPointer(one, NULL); break;
+            case 't': to->texts[texts++] = one == Py_None ? NULL : text_from(one); break;
+            case 'n': to->names[names++] = names_from(one); break;
+            case 'i': to->numbers[numbers++] = PyLong_AsLongLong(one); break;
+            case 'v': value_from(one, &to->value); break;
+            case 'V':
+                to->values = values_from(one);
+                to->count = (size_t)PyTuple_Size(one);
+                break;
+            default: break;
+        }
+        if (PyErr_Occurred() != NULL) return false;
+    }
+    return true;
+}
+
+static void free_arguments(const arguments* of) {
+    PyMem_Free((void*)of->names[0]);
+    PyMem_Free((void*)of->names[1]);
+    PyMem_Free(of->values);
+}
+
+// Defines a function of the module, whose body gets the parsed arguments `a`.
+#define FUNCTION(name, format)                                                                     \
+    static PyObject* run_##name(const arguments* a);                                               \
+    static PyObject* call_##name(PyObject* module, PyObject* const* all, Py_ssize_t count) {       \
+        (void)module;                                                                              \
+        arguments a = {.all = all};                                                                \
+        PyObject* out = parse(&a, count, format) ? run_##name(&a) : NULL;                          \
+        free_arguments(&a);                                                                        \
+        return out;                                                                                \
+    }                                                                                              \
+    static PyObject* run_##name(__attribute__((unused)) const arguments* a)
+
+// ---- the module and its replicas
+
+FUNCTION(set_up, "oo") {
+    decode = Py_NewRef(a->all[0]);
+    raise_error = Py_NewRef(a->all[1]);
+    return PyUnicode_FromString(weft_version());
+}
+
+FUNCTION(begin_exit, "") {
+    keeps_handles = true;
+    return PyLong_FromLong(transactions);
+}
+
+FUNCTION(open, "vt") {
+    weft_replica* out = NULL;
+    weft_code code = LONG(weft_open(a->value.data, a->texts[0], &out));
+    return new_handle(code, out, free_handle);
+}
+
+FUNCTION(area, "ht") {
+    weft_replica* out = NULL;
+    weft_code code = LONG(weft_area(a->handle, a->texts[0], &out));
+    return new_handle(code, out, free_handle);
+}
+
+FUNCTION(close, "h") { return nothing(LONG(weft_close(a->handle))); }
+
+// The capsule frees its handle again, which weft recognises.
+FUNCTION(free, "h") {
+    free_handle(a->all[0]);
+    return nothing(WEFT_OK);
+}
+
+FUNCTION(serve, "ht") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_serve(a->handle, a->texts[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(link, "htii") {
+    return nothing(LONG(weft_link(a->handle, a->texts[0], (int)a->numbers[0], (int)a->numbers[1])));
+}
+
+// ---- writes
+
+// A write is a tuple of its number and its arguments. _store.py has the same numbers.
+enum { AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, WRITES };
+static const char* const formats[WRITES] = {"t",  "t",  "t",    "nv",  "ni", "nv",
+                                            "nv", "nV", "niiv", "niv", "n"};
+
+static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
+    weft_names path = a->names[0];
+    uint64_t at = (uint64_t)a->numbers[0];
+    switch (what) {
+        case AREA: return weft_batch_area(to, a->texts[0]);
+        case TYPE: return weft_batch_type(to, a->texts[0]);
+        case OPS: return weft_ops(to, a->texts[0]);
+        case SET: return weft_set(to, path, a->value);
+        case INCREMENT: return weft_increment(to, path, a->numbers[0]);
+        case ADD: return weft_add(to, path, a->value);
+        case REMOVE: return weft_remove(to, path, a->value);
+        case RETAIN: return weft_retain(to, path, a->values, a->count);
+        case EDIT: return weft_edit(to, path, at, (uint64_t)a->numbers[1], a->value);
+        case INSERT: return weft_insert(to, path, at, a->value);
+        default: return weft_delete(to, path);
+    }
+}
+
+static bool add_write(weft_batch* to, PyObject* write) {
+    PyObject* all[4] = {NULL};
+    Py_ssize_t count = PyTuple_Size(write) - 1;
+    long what = count < 1 || count > 4 ? -1 : PyLong_AsLong(PyTuple_GetItem(write, 0));
+    if (what < 0 || what >= WRITES) return PyErr_BadArgument() != 0;
+    for (Py_ssize_t at = 0; at < count; ++at) all[at] = PyTuple_GetItem(write, at + 1);
+    arguments a = {.all = all};
+    bool is_good = parse(&a, count, formats[what]);
+    if (is_good) add_parsed(to, what, &a); // the commit reports a refusal
+    free_arguments(&a);
+    return is_good;
+}
+
+FUNCTION(commit, "hoo") {
+    Py_ssize_t count = PyTuple_Size(a->all[1]);
+    if (count < 0) return NULL;
+    weft_batch* batch = spare_batch;
+    spare_batch = NULL;
+    weft_code code = batch == NULL ? weft_batch_new(&batch) : WEFT_OK;
+    if (code != WEFT_OK) return fail(code);
+    for (Py_ssize_t at = 0; at < count; ++at) {
+        if (add_write(batch, PyTuple_GetItem(a->all[1], at))) continue;
+        weft_free(batch);
+        return NULL;
+    }
+    weft_change* change = NULL;
+    weft_change** out = a->all[2] == Py_True && !in_transaction ? &change : NULL;
+    if (count > 1000) release_gil();
+    code = SHORT(weft_commit(a->handle, batch, out));
+    weft_free(spare_batch);
+    spare_batch = batch;
+    return new_handle(code, change, free_change);
+}
+
+// At exit Python ends a daemon thread by unwinding its stack, which must not go on through weft.
+static void sleep_for_good(void* unused) {
+    (void)unused;
+    for (;;) pause();
+}
+
+static void call_body(void* function) {
+    end_call(WEFT_OK);
+    in_transaction = true;
+    Py_DecRef(PyObject_CallNoArgs(function));
+    in_transaction = false;
+}
+
+static weft_code run_body(weft_replica* replica, void* function) {
+    (void)replica;
+    pthread_cleanup_push(sleep_for_good, NULL);
+    call_body(function);
+    pthread_cleanup_pop(0);
+    weft_code code = PyErr_Occurred() == NULL ? WEFT_OK : WEFT_ABORTED;
+    if (transactions > 1) release_gil();
+    return code;
+}
+
+FUNCTION(transact, "hnoo") {
+    if (keeps_handles)
+        return PyObject_CallFunction(raise_error, "sy", "closed", "the program is exiting");
+    weft_change* change = NULL;
+    weft_change** out = a->all[3] == Py_True ? &change : NULL;
+    if (transactions++ > 0) release_gil();
+    weft_before_wait(release_gil);
+    weft_code code = end_call(weft_transact(a->handle, a->names[0], run_body, a->all[2], out));
+    --transactions;
+    return PyErr_Occurred() == NULL ? new_handle(code, change, free_change) : NULL;
+}
+
+FUNCTION(in_transaction, "") { return PyBool_FromLong(in_transaction); }
+
+FUNCTION(wait, "hti") { return nothing(LONG(weft_wait(a->handle, a->texts[0], a->numbers[0]))); }
+
+// ---- reads
+
+FUNCTION(get, "hn") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_get(a->handle, a->names[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(peek, "hn") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_peek(a->handle, a->names[0], &out));
+    if (out == NULL) return code == WEFT_OK ? PyTuple_New(0) : fail(code);
+    if (out->kind < WEFT_JSON) return new_value(code, out);
+    PyObject* pair =
+        Py_BuildValue("sN", out->kind == WEFT_JSON ? "json" : out->data, object_from(out));
+    weft_free(out);
+    return pair;
+}
+
+FUNCTION(keys, "hnt") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_keys(a->handle, a->names[0], a->texts[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(count, "hn") {
+    uint64_t out = 0;
+    weft_code code = SHORT(weft_count(a->handle, a->names[0], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
+}
+
+FUNCTION(contains, "hnv") {
+    int out = 0;
+    weft_code code = SHORT(weft_contains(a->handle, a->names[0], a->value, &out));
+    return code == WEFT_OK ? PyBool_FromLong(out) : fail(code);
+}
+
+FUNCTION(sql, "htV") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_sql(a->handle, a->texts[0], a->values, a->count, &out));
+    return new_value(code, out);
+}
+
+FUNCTION(ask, "htnnv") {
+    const weft_value* out = NULL;
+    weft_code code =
+        LONG(weft_ask(a->handle, a->texts[0], a->names[0], a->names[1], a->value, &out));
+    return new_value(code, out);
+}
+
+// ---- events
+
+FUNCTION(watch, "hn") {
+    weft_queue* out = NULL;
+    weft_code code = LONG(weft_watch(a->handle, a->names[0], &out));
+    return new_handle(code, out, free_handle);
+}
+
+FUNCTION(when, "hti") {
+    weft_queue* out = NULL;
+    weft_code code = SHORT(weft_when(a->handle, a->texts[0], a->numbers[0], &out));
+    return new_handle(code, out, free_handle);
+}
+
+FUNCTION(next, "hi") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_next(a->handle, 0, &out));
+    if (code == WEFT_OK && out == NULL && a->numbers[0] > 0)
+        code = LONG(weft_next(a->handle, a->numbers[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(descriptor, "h") {
+    int out = 0;
+    weft_code code = weft_descriptor(a->handle, &out);
+    return code == WEFT_OK ? PyLong_FromLong(out) : fail(code);
+}
+
+#define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
+static PyMethodDef functions[] = {
+    LISTED(set_up),   LISTED(begin_exit),     LISTED(open),
+    LISTED(area),     LISTED(close),          LISTED(free),
+    LISTED(serve),    LISTED(link),           LISTED(commit),
+    LISTED(transact), LISTED(in_transaction), LISTED(wait),
+    LISTED(get),      LISTED(peek),           LISTED(keys),
+    LISTED(count),    LISTED(contains),       LISTED(sql),
+    LISTED(ask),      LISTED(watch),          LISTED(when),
+    LISTED(next),     LISTED(descriptor),     {NULL, NULL, 0, NULL},
+};
+
+PyMODINIT_FUNC PyInit__native(void) {
+    static PyModuleDef module = {PyModuleDef_HEAD_INIT, .m_name = "weft._native", .m_size = -1,
+                                 .m_methods = functions};
+    pthread_atfork(NULL, NULL, after_fork);
+    return PyModule_Create(&module);
+}

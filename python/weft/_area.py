@@ -1,0 +1,234 @@
+"""The objects of one area, and batches of writes to them."""
+from __future__ import annotations
+
+import builtins
+import inspect
+import json
+import time
+import weakref
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Any, TypeVar
+
+from . import _native
+from ._collection import Collection
+from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut
+from ._objects import Map, Scope
+from ._sql import Connection, Cursor
+from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
+from ._values import encode, to_http
+from ._waiting import Change, Watch, acknowledgement, interruptible, milliseconds, wait
+
+T = TypeVar("T")
+Answer = dict[str, Any]
+open_stores: weakref.WeakSet[Store] = weakref.WeakSet()
+
+
+def _parameters(given: Mapping[str, Any]) -> tuple[str, ...]:
+    return tuple(part for name, value in given.items() if value is not None
+                 for part in (name, value if isinstance(value, str) else json.dumps(value)))
+
+
+class Keys(Scope):
+    """The writes that take whole keys."""
+
+    def expire(self, key: str, when: float | timedelta | datetime | None) -> None:
+        """Lets an object expire after so many seconds, or at that time. None takes the expiry away."""
+        if when is None:
+            self._store.write(operation("persist", (key,)))
+        elif isinstance(when, datetime):
+            self._store.write(operation("expire", (key,), expires_at_ms=encode(when)[1]))
+        else:
+            seconds = when.total_seconds() if isinstance(when, timedelta) else when
+            self._store.write(operation("expire", (key,), expire_ms=round(seconds * 1000)))
+
+    def apply(self, *operations: Mapping[str, Any]) -> None:
+        """Writes operations of POST /v1/ops (docs/http.md), which reach every type."""
+        self._store.write((OPS, json.dumps(operations, default=to_http)))
+
+
+class Batch(Keys):
+    """Writes that become one change when the `with` block ends; after an exception, none does.
+
+    It holds no lock, and cannot read. `batch[key]` is the map of that name."""
+
+    def __init__(self, area: Area, ack: str | None, parts: dict[Store, Pending]) -> None:
+        self._area, self._ack, self._parts = area, ack, parts
+        self._pending = parts.setdefault(area._store, Pending())
+        self._pending.is_open = next(iter(parts.values())).is_open
+        super().__init__(self._pending, ())
+
+    def area(self, name: str) -> Batch:
+        """The part of this batch in another area."""
+        return Batch(self._area.area(name), self._ack, self._parts)
+
+    def __getitem__(self, key: str) -> Map:
+        return self.map(key)
+
+    __iter__ = None
+
+    def __enter__(self) -> Batch:
+        if self._pending.is_open:
+            raise InvalidArgument("this batch is in a `with` block already")
+        for part in self._parts.values():
+            part.is_open = True
+        return self
+
+    def __exit__(self, failure: object, *details: object) -> None:
+        writes: builtins.list[Any] = []
+        for store, part in self._parts.items():
+            if part.writes and failure is None:
+                writes += [(AREA, store.name), *part.writes]
+                store.was_written = True
+            part.writes, part.is_open = [], False
+        if writes:
+            self._area._store.write(*writes, ack=self._ack)
+
+
+class Area(Keys, Map):
+    """The objects of one area, by key. Any thread may use it."""
+    _store: Store
+
+    def __init__(self, store: Store, stores: dict[str, Store]) -> None:
+        super().__init__(store, ())
+        self._stores = stores  # of the whole replica
+
+    def area(self, name: str) -> Area:
+        """Another area of this replica; "" is the common one."""
+        if name not in self._stores:
+            if _native.in_transaction():
+                raise InvalidArgument(f"name the area first, as in transact(function, areas=[{name!r}])")
+            own = self._store
+            made = Store(_native.area(own.handle, name), name, own.ack, own.timeout)
+            open_stores.add(self._stores.setdefault(name, made))
+        return Area(self._stores[name], self._stores)
+
+    def collection(self, kind: type[T], prefix: str) -> Collection[T]:
+        """The maps whose keys begin with `prefix`, as dataclasses of that kind."""
+        return Collection(self._store, kind, prefix, False)
+
+    def documents(self, kind: type[T], prefix: str) -> Collection[T]:
+        """A collection in which a removed object stays removed, even if another member edits it meanwhile."""
+        return Collection(self._store, kind, prefix, True)
+
+    def batch(self, *, ack: str | None = None) -> Batch:
+        """Collects writes for one change, in a `with` block."""
+        return Batch(self, ack and checked_ack(ack), {})
+
+    def transact(self, function: Callable[[Area], T], *, areas: Iterable[str] = (), ack: str | None = None) -> T:
+        """Calls `function` once, with this area, and returns its result.
+
+        Its reads see one state, and its writes are one change. An exception or a refused write rolls all back.
+        It holds the locks of this area and of `areas`, so keep it short, and wait for nothing in it."""
+        def body() -> T:
+            result = function(self)
+            if inspect.iscoroutine(result) or inspect.isgenerator(result):
+                result.close()
+                raise TypeError("a transaction takes a plain function: this one would run after its end")
+            return result
+
+        names = (areas,) if isinstance(areas, str) else tuple(areas)
+        for name in names:
+            self.area(name)
+        return self._store.transact(body, names, ack and checked_ack(ack))
+
+    def _last_changes(self, timeout: float | None) -> Iterator[tuple[object, float | None]]:
+        if _native.in_transaction():
+            raise InvalidArgument("a transaction cannot wait: use its argument `ack`")
+        begun = time.monotonic()
+        for store in [self._store] if self._store.name else [*self._stores.values()]:
+            if store.was_written or store is self._store:
+                with suppress(NotHeld):  # a release has waited for them
+                    left = None if timeout is None else timeout - (time.monotonic() - begun)
+                    yield _native.commit(store.handle, (), True), left
+
+    def wait(self, ack: str = "disk", timeout: float | None = 30) -> None:
+        """Waits until the writes so far are acknowledged: "disk", "replicated=K" or "majority".
+
+        At a replica, that covers all areas that it has written since it was opened."""
+        for change, left in self._last_changes(timeout):
+            wait(change, ack, left)
+
+    async def wait_async(self, ack: str = "disk", timeout: float | None = 30) -> None:
+        """`wait`, for asyncio."""
+        for change, left in self._last_changes(timeout):
+            with acknowledgement(change, ack, left) as answer:
+                await answer.next_async()
+
+    def wait_until_synced(self, timeout: float | None = 30) -> None:
+        """Waits until a new member has the first state of this area. Later it returns at once."""
+        end = time.monotonic() + milliseconds(timeout) / 1000
+        while True:
+            try:
+                self.names("\U0010ffff")  # hardly any, but they are known only with the state
+                return
+            except NotHereYet as why:
+                if time.monotonic() >= end or _native.in_transaction():
+                    raise TimedOut(f"{why}; status() shows the links") from None
+            time.sleep(0.01)
+
+    def sql(self, query: str, parameters: Sequence[Any] = ()) -> Cursor:
+        """Runs a query (docs/finding.md). Each ? in it takes one of `parameters`."""
+        return Cursor(self._store).execute(query, parameters)
+
+    def connection(self) -> Connection:
+        """A connection of the DB-API, as `pandas.read_sql` takes it."""
+        return Connection(self._store)
+
+    def _watch(self, event: Callable[[Answer], T], **parameters: Any) -> Watch[T]:
+        return Watch(_native.watch(self._store.handle, _parameters(parameters)), event, self._store)
+
+    def watch(self, prefix: str = "") -> Watch[Change]:
+        """The changes of keys with that prefix, from now on. So watch first, and then read."""
+        return self._watch(lambda line: Change(line["key"], line.get("origin", ""), line.get("local", False),
+                                               line.get("changes", [])), prefix=prefix)
+
+    def watch_sql(self, query: str, parameters: Sequence[Any] = ()) -> Watch[builtins.list[tuple[Any, ...]]]:
+        """The rows of a query: now, and whenever they change."""
+        return self._watch(lambda line: [tuple(row) for row in line["rows"]],
+                           sql=query, parameters=[to_http(one) for one in parameters])
+
+    def watch_conflicts(self, prefix: str = "") -> Watch[Answer]:
+        """Each conflict that opens, changes or closes."""
+        return self._watch(dict, conflicts=True, prefix=prefix)
+
+    def watch_presence(self) -> Watch[Answer]:
+        """Each member that is present, and then each change of that (docs/presence.md)."""
+        return self._watch(dict, presence=True)
+
+    def listen(self, topic: str = "*") -> Watch[Answer]:
+        """The messages of a topic, which may end with *."""
+        return self._watch(dict, topic=topic)
+
+    def publish(self, topic: str, text: str) -> None:
+        """Sends a message to the members that are linked now."""
+        self.ask("POST", "messages", body={"topic": topic, "text": text})
+
+    def status(self) -> Answer:
+        """What `weft status --json` prints."""
+        return dict(self.ask("GET", "status"))
+
+    def ask(self, method: str, *path: str, body: Any = b"", **parameters: Any) -> Any:
+        """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`."""
+        text = body if isinstance(body, (str, bytes)) else json.dumps(body, default=to_http)
+        return interruptible(partial(_native.ask, self._store.handle, method, path, _parameters(parameters), text))
+
+    def read(self) -> dict[str, Any]:
+        """A plain copy of all objects. Outside a transaction, each is read at its own moment."""
+        out = {}
+        for key in self:
+            with suppress(NotFound):
+                out[key] = _native.get(self._store.handle, (key,))
+        return out
+
+    def clear(self) -> None:
+        """Removes all objects of this area, at all members."""
+        self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
+
+    def __bool__(self) -> bool:
+        return True
+
+    def __repr__(self) -> str:
+        return f"<Area {self._store.name!r}>"

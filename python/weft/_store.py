@@ -1,0 +1,72 @@
+"""What objects are read and written through: an area, or a batch."""
+import json
+import re
+from collections.abc import Callable
+from typing import Any, NoReturn, TypeVar
+
+from . import _native
+from ._errors import Closed, InvalidArgument
+from ._waiting import wait
+
+T = TypeVar("T")
+Path = tuple[str, ...]
+Write = tuple[Any, ...]
+AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE = range(11)  # as in module.c
+END = -1  # of a text or list
+
+
+def operation(name: str, path: Path, **more: Any) -> Write:
+    """An operation of POST /v1/ops."""
+    return OPS, json.dumps({"op": name, "key": path[0], **({"field": path[1:]} if path[1:] else {}), **more})
+
+
+def checked_ack(ack: str) -> str:
+    if not re.fullmatch(r"memory|disk|majority|replicated=[1-9][0-9]{0,3}", ack):
+        raise InvalidArgument(f"ack must be memory, disk, replicated=K or majority, not {ack!r}")
+    return ack
+
+
+class Store:
+    """An area. Inside a transaction, this thread's reads and writes are part of that."""
+
+    def __init__(self, handle: object, name: str, ack: str, timeout: float | None) -> None:
+        self.handle, self.name, self.ack, self.timeout = handle, name, ack, timeout
+        self.was_written = False
+
+    def write(self, *writes: Write, ack: str | None = None) -> None:
+        ack = ack or self.ack
+        change = _native.commit(self.handle, writes, ack != "memory")
+        self.was_written = True
+        if change is not None:
+            wait(change, ack, self.timeout)
+
+    def transact(self, function: Callable[[], T], areas: Path = (), ack: str | None = None) -> T:
+        ack = ack or self.ack
+        results: list[T] = []
+        change = _native.transact(self.handle, areas, lambda: results.append(function()), ack != "memory")
+        if change is not None:
+            wait(change, ack, self.timeout)
+        return results[0]
+
+    def atomically(self, function: Callable[[], T]) -> T:
+        return function() if _native.in_transaction() else self.transact(function)
+
+
+class Pending:
+    """The writes of a batch in one area."""
+
+    def __init__(self) -> None:
+        self.writes: list[Write] = []
+        self.is_open = False
+
+    def write(self, *writes: Write) -> None:
+        if not self.is_open:
+            raise Closed("a batch takes writes only inside its `with` block")
+        self.writes += writes
+
+    @property
+    def handle(self) -> NoReturn:
+        raise InvalidArgument("this call reads, and a batch only writes: use transact")
+
+    def atomically(self, function: Callable[[], T]) -> T:
+        return function()

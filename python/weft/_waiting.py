@@ -1,0 +1,148 @@
+"""Waits that Ctrl-C ends, and their forms for asyncio."""
+import math
+import os
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, Generic, NamedTuple, TypeVar
+
+from . import _native
+from ._errors import Closed, InvalidArgument, TimedOut
+
+T = TypeVar("T")
+SLICE_S = 0.1  # between two checks for signals
+OWN_SYNC_S = 10  # a thread that may wait so long for the disk does the sync itself, which is quicker
+
+
+def milliseconds(seconds: float | None) -> int:
+    return 10**12 if seconds is None else math.ceil(min(max(seconds, 0), 1e9) * 1000)
+
+
+class Change(NamedTuple):
+    """What one change did to one key. `changes` is described in docs/http.md, under "Watching"."""
+    key: str
+    origin: str
+    local: bool
+    changes: list[dict[str, Any]]
+
+
+class Watch(Generic[T]):
+    """Events from the moment of its creation, for `for` and `async for`.
+
+    The loop ends when the watch or its replica is closed."""
+
+    def __init__(self, queue: object, event: Callable[[dict[str, Any]], T], replica: object = None) -> None:
+        self._queue, self._event = queue, event
+        self._replica = replica  # keeps it open
+
+    def _call(self, function: Callable[..., Any], *arguments: int) -> Any:
+        queue = self._queue
+        try:
+            if queue is not None:
+                return function(queue, *arguments)
+        except InvalidArgument:
+            if self._queue is not None:
+                raise
+        raise Closed("the watch is closed")
+
+    def next(self, timeout: float | None = None) -> T | None:
+        """The next event, or None if none comes within `timeout` seconds."""
+        end = math.inf if timeout is None else time.monotonic() + timeout
+        while (line := self._call(_native.next, milliseconds(min(end - time.monotonic(), SLICE_S)))) is None:
+            if time.monotonic() >= end:
+                return None
+        return self._event(line)
+
+    async def next_async(self) -> T:
+        """The next event. If this is cancelled, no event is lost."""
+        import asyncio  # takes longer than all of weft
+
+        loop = asyncio.get_running_loop()
+        await asyncio.sleep(0)  # other tasks run even while events keep coming
+        while (event := self.next(0)) is None:
+            ready = asyncio.Event()
+            descriptor = os.dup(self.fileno())  # outlives a close
+            try:
+                loop.add_reader(descriptor, ready.set)
+                await ready.wait()
+            finally:
+                loop.remove_reader(descriptor)
+                os.close(descriptor)
+        return event
+
+    def fileno(self) -> int:
+        """For `select` and event loops: readable while `next` would not wait."""
+        return int(self._call(_native.descriptor))
+
+    def close(self) -> None:
+        """Ends the watch, from any thread."""
+        queue, self._queue = self._queue, None
+        if queue is not None:
+            _native.free(queue)
+        self._replica = None
+
+    def __enter__(self) -> "Watch[T]":
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def __iter__(self) -> "Watch[T]":
+        return self
+
+    def __next__(self) -> T:
+        with suppress(Closed):
+            if (event := self.next()) is not None:
+                return event
+        raise StopIteration
+
+    def __aiter__(self) -> "Watch[T]":
+        return self
+
+    async def __anext__(self) -> T:
+        with suppress(Closed):
+            return await self.next_async()
+        raise StopAsyncIteration
+
+
+def acknowledgement(change: object, ack: str, timeout: float | None) -> Watch[bool]:
+    return Watch(_native.when(change, ack, milliseconds(timeout)), bool)
+
+
+def wait(change: object, ack: str, timeout: float | None) -> None:
+    if ack == "disk" and (timeout is None or timeout >= OWN_SYNC_S):
+        try:
+            return _native.wait(change, ack, OWN_SYNC_S * 1000)
+        except TimedOut:
+            timeout = None if timeout is None else timeout - OWN_SYNC_S
+    with acknowledgement(change, ack, timeout) as answer:
+        answer.next()
+
+
+def interruptible(call: Callable[[], T]) -> T:
+    """Makes a call that cannot be cut into slices. After Ctrl-C it goes on in the background."""
+    if threading.current_thread() is not threading.main_thread() or _native.in_transaction():
+        return call()
+    results: list[T] = []
+    errors: list[BaseException] = []
+    done = threading.Event()
+
+    def run() -> None:
+        try:
+            results.append(call())
+        except BaseException as error:
+            errors.append(error)
+        done.set()
+
+    thread = threading.Thread(target=run, name="weft", daemon=True)
+    try:
+        thread.start()
+    except RuntimeError:  # at exit
+        return call()
+    while not done.wait(SLICE_S):
+        pass
+    thread.join()
+    if errors:
+        raise errors.pop()
+    return results.pop()

@@ -1,0 +1,100 @@
+import enum
+from dataclasses import dataclass, field, make_dataclass
+from typing import Annotated
+
+import pytest
+import weft
+
+
+class State(enum.IntEnum):
+    OPEN = 0
+    PAID = 1
+
+
+@dataclass
+class Line:
+    product: str | None = None
+    quantity: Annotated[int, weft.Counter] = 0
+
+
+@dataclass
+class Order:
+    customer: str
+    state: State = State.OPEN
+    price: float = 0.0
+    note: Annotated[str, weft.Text] = ""
+    lines: list[Line] = field(default_factory=list)
+    tags: set[str] = field(default_factory=set)
+    sizes: list[int] = field(default_factory=list)
+    by_day: dict[int, Line] = field(default_factory=dict)
+    before: "Order | None" = None
+
+
+@pytest.mark.parametrize("kind", [weft.Area.collection, weft.Area.documents])
+def test_any_order_replaces_any_other(r, chance, kind):
+    def some():
+        return chance.choices(range(3), k=chance.randrange(5))
+
+    def line():
+        return Line(chance.choice([None, "tea"]), chance.randint(-1, 1))
+
+    def order():
+        return Order(chance.choice("ab"), chance.choice(list(State)), chance.random(), "".join(map(str, some())),
+                     [line() for _ in some()], set(map(str, some())), some(), {day: line() for day in some()},
+                     order() if chance.random() < 0.3 else None)
+
+    orders = kind(r, Order, "order:")
+    for turn in range(200):
+        wanted = order()
+        if turn % 2:
+            orders.edit("order:1", lambda one: vars(one).update(vars(wanted)))
+        else:
+            orders["order:1"] = wanted
+        assert orders == {"order:1": wanted}
+    before = r.status()["version_vector"]
+    orders["order:1"] = wanted
+    assert r.status()["version_vector"] == before
+    assert orders.pop("order:1") == wanted and len(r) == 0
+
+
+def test_edits_of_two_members_both_stay(r, other):
+    def sell(order):
+        order.lines[0].quantity += 1
+        order.lines.append(Line("cake"))
+
+    r.collection(Order, "order:")["order:1"] = Order("Ada", lines=[Line("tea", 1)])
+    del r["order:1"]["state"]
+    r["order:1"]["newer"] = 1
+    r.documents(Order, "gone:")["gone:1"] = Order("Bo")
+    other.meet()
+    r.collection(Order, "order:").edit("order:1", sell, state=State.PAID)
+    other.r.collection(Order, "order:").edit("order:1", sell, price=2)
+    r.documents(Order, "gone:").clear()
+    other.r.documents(Order, "gone:").edit("gone:1", price=1)
+    other.meet()
+    assert r.collection(Order, "order:")["order:1"] == \
+        Order("Ada", State.PAID, 2, lines=[Line("tea", 3), Line("cake"), Line("cake")])
+    assert r["order:1"]["newer"] == 1 and "gone:1" not in r
+
+
+def test_a_new_member_puts_before_its_first_state(r, other):
+    for quantity in (2, 3):
+        other.r.collection(Line, "line:")["line:1"] = Line("tea", quantity)
+    other.meet()
+    assert r["line:1"] == {"product": "tea", "quantity": 3}
+
+
+def test_what_does_not_fit_is_named(r):
+    orders = r.collection(Order, "order:")
+    r.update({"order:1": {"customer": "Ada", "price": "3,49"}, "order:2": {"price": 1}, "else": 1})
+    for misuse, text in [(lambda: orders["order:1"], "'order:1' field 'price' is '3,49', but must be float"),
+                         (lambda: orders.get("order:2"), "'customer' is missing"),
+                         (lambda: orders.update({"order:3": Order(7)}), "must be str"),
+                         (lambda: orders.update({"3": Order("Ada")}), "must begin with"),
+                         (lambda: orders.edit("order:3", price=1), "order:3"),
+                         (lambda: orders.pop("else"), "else"),
+                         (lambda: r.collection(dict, ""), "needs a dataclass"),
+                         (lambda: r.collection(make_dataclass("Odd", [("z", complex)]), ""), "Odd.z")]:
+        with pytest.raises((TypeError, ValueError, KeyError), match=text):
+            misuse()
+    assert list(r) == ["else", "order:1", "order:2"]

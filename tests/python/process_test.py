@@ -1,0 +1,143 @@
+"""Threads, signals, fork, garbage and exit. Each program is a process of its own, so a hang is a failure."""
+import subprocess
+import sys
+import textwrap
+
+import pytest
+import weft
+from conftest import PATIENCE_S
+
+BEGINNING = """
+import gc, itertools, os, signal, sys, threading, time, weft
+def start(work):
+    thread = threading.Thread(target=work, daemon=True)
+    thread.start()
+    return thread
+r = weft.open("a", stop_wait_s=0, log_level="error")
+"""
+
+
+def run(program):
+    done = subprocess.run([sys.executable, "-c", BEGINNING + textwrap.dedent(program)], capture_output=True,
+                          text=True, timeout=PATIENCE_S)
+    assert (done.returncode, done.stderr) == (0, "")
+    with weft.open("a") as r:
+        return r.read()
+
+
+def test_threads_meet_in_transactions():
+    assert run("""
+        sys.setswitchinterval(1e-5)
+        def add(t):
+            before = t.get("n", 0)
+            time.sleep(0)
+            t["n"] = before + 1
+        def work():
+            for _ in range(200):
+                with r.watch() as changes:
+                    r.transact(add, areas=["x"])
+                    r.counter("c").increment()
+                    r.area("x").list("l").insert(0, len(r))
+                    changes.next()
+        for one in [start(work) for _ in range(4)]:
+            one.join()
+        """) == {"n": 800, "c": 800}
+
+
+def test_only_a_write_that_waits_lets_other_threads_run():
+    run("""
+        import socket
+        sys.setswitchinterval(1000)
+        silent = socket.create_server(("127.0.0.1", 0))
+        for attempt in itertools.count():  # a first write waits only just after the start
+            new = weft.open(f"b{attempt}", peer=f"tcp://127.0.0.1:{silent.getsockname()[1]}", stop_wait_s=0,
+                            log_level="error")
+            go, ran = threading.Event(), []
+            start(lambda go=go, ran=ran: ran.append(go.wait()))
+            go.set()
+            for n in range(100):
+                r["n"] = r.get("n")
+            assert not ran
+            new["n"] = 1
+            if ran:
+                break
+            assert attempt < 10
+        """)
+
+
+@pytest.mark.parametrize("wait", [
+    "next(r.watch())", "new.wait('majority', None)", "new.wait_until_synced(None)",
+    "r.sql('with recursive c(n) as (select 1 union all select n + 1 from c) select max(n) from c')",
+    "r.transact(lambda t: (t.update(lost=1), time.sleep(1000)))"])
+def test_ctrl_c_ends_a_wait(wait):
+    assert run(f"""
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        new = weft.open("b", peer="own:nobody", stop_wait_s=0, log_level="error")
+        new["n"] = 1
+        try:
+            threading.Timer(0.2, os.kill, [os.getpid(), signal.SIGINT]).start()
+            {wait}
+        except KeyboardInterrupt as error:
+            r["ended"] = error.__context__ is None
+        """) == {"ended": True}
+
+
+@pytest.mark.parametrize("work", ["r.counter('c').increment()", "r.transact(lambda t: time.sleep(0.001))",
+                                  "r.watch().next()", "r.sql('select 1')", "r.wait()"])
+def test_exit_saves_the_writes_beside_daemon_threads(work):
+    assert run(f"""
+        def work():
+            while True:
+                {work}
+        start(work), start(work)
+        time.sleep(0.1)
+        r["last"] = 1
+        """)["last"] == 1
+
+
+def test_exit_does_not_wait_for_an_endless_transaction():
+    assert run("""
+        inside = threading.Event()
+        def endless(t):
+            t["half"] = 1
+            while True:
+                inside.set()
+        changes = r.watch()
+        start(lambda: r.transact(endless))
+        inside.wait()
+        """) == {}
+
+
+def test_a_forked_child_leaves_the_replica_to_its_parent():
+    assert run("""
+        r["before"] = 1
+        changes = r.watch()
+        with r:
+            if os.fork() == 0:
+                try:
+                    r["child"] = 1
+                except weft.Closed:
+                    # The address sanitizer does not support new threads after a fork.
+                    if "asan" not in os.environ.get("LD_PRELOAD", ""):
+                        weft.open("b")["own"] = 1
+                    sys.exit(7)
+            r["status"] = os.waitstatus_to_exitcode(os.wait()[1])
+            assert next(changes).key == "status"
+        """) == {"before": 1, "status": 7}
+
+
+def test_garbage_goes_in_any_order():
+    run("""
+        for turn, order in enumerate(itertools.permutations(range(4))):
+            one = weft.open("b")
+            assert one.counter("n").read() == turn
+            one.counter("n").increment()
+            parts = [one, one.watch(), one.area("x").map("m"), one.batch()]
+            one.cycle = one if turn % 2 else None
+            del one
+            def drop(t):
+                for at in order:
+                    parts[at] = None
+                    gc.collect()
+            drop(r) if turn % 3 else r.transact(drop)
+        """)

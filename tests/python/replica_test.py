@@ -1,0 +1,151 @@
+import asyncio
+import inspect
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+import weft
+from conftest import PATIENCE_S
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def command(*words):
+    return subprocess.check_output([os.environ["WEFT_BUILD"] + "/node/weft", *words], text=True,
+                                   env={**os.environ, "LD_PRELOAD": ""})
+
+
+def test_a_batch_is_all_or_nothing(r):
+    def fill(last):
+        with r.batch(ack="disk") as b:
+            b["task:7"].update(state="done")
+            b.area("x").counter("n").increment()
+            b.set("none").discard(1)
+            assert r == r.area("x") == {}
+            last(b)
+        return b
+
+    pytest.raises(ZeroDivisionError, fill, lambda b: 1 / 0)
+    pytest.raises(weft.WrongType, fill, lambda b: b.set("task:7").add(1))
+    pytest.raises(weft.InvalidArgument, fill, lambda b: b["task:7"].get("state"))
+    pytest.raises(weft.Closed, fill(id).update, late=1)
+    pytest.raises(weft.Closed, r.batch().update, forgotten=1)
+    assert (r, r.area("x")) == ({"task:7": {"state": "done"}}, {"n": 1})
+
+
+def test_a_transaction_is_all_or_nothing(r):
+    def move(last):
+        def body(t):
+            t.area("x")["n"] = t.pop("n")
+            return last(t)
+        return r.transact(body, areas=["x"], ack="disk")
+
+    r["n"] = 1
+    pytest.raises(ZeroDivisionError, move, lambda t: 1 / 0)
+    pytest.raises(TypeError, move, lambda t: asyncio.sleep(0))
+    for misuse in (lambda t: t.transact(id), lambda t: t.sql("select 1"), lambda t: t.area("y"), weft.Area.wait,
+                   lambda t: r.close(), lambda t: pytest.raises(weft.WrongType, t.area("x").set("n").add, 1)):
+        pytest.raises(weft.Error, move, misuse)
+    assert move(lambda t: t.area("x")["n"]) == 1 and r == {}
+
+
+def test_a_wait_covers_the_writes_so_far(other):
+    for area in (other.r.area("x"), other.r):
+        area["n"] = 1
+        other.r.wait("disk", None)
+        status = area.status()
+        assert status["durable_vector"] == status["version_vector"] != {}
+    pytest.raises(weft.TimedOut, other.r.wait, "majority", 0.01)
+    pytest.raises(weft.TimedOut, asyncio.run, other.r.wait_async("majority", 0.01))
+    pytest.raises(ValueError, other.r.batch, ack="disc")
+
+
+def test_a_partial_member_joins_over_tls(place):
+    command("secret", "new", "s")
+    with weft.open("hub", listen="tls://127.0.0.1:0", secret=place / "s") as hub, \
+            weft.open("robot7", join=hub.status()["listen"], secret="s", hold="") as robot:
+        hub.area("x")["n"] = 1
+        robot.wait_until_synced(PATIENCE_S)
+        pytest.raises(weft.NotHeld, robot.area, "x")
+        robot.hold("x").wait_until_synced(PATIENCE_S)
+        robot.area("x")["n"] += 1
+        robot.release("x", PATIENCE_S)
+        asyncio.run(robot.wait_async("majority", PATIENCE_S))
+        hub.serve()
+        assert command("get", "--dir", "hub", "--area", "x", "n") == "2\n"
+        assert robot.status()["name"].endswith("-robot7")
+
+
+def test_a_backup_is_restored(place):
+    with weft.open("a", archive={"url": place / "archive"}) as r:
+        r.area("x")["m"] = {"tags": {"é"}}
+        r.serve()
+        command("backup", "--dir", "a", place / "archive")
+    command("restore", "--dir", "b", place / "archive")
+    with weft.open("b") as r:
+        assert r.area("x") == {"m": {"tags": {"é"}}}
+
+
+def test_mistakes_at_opening_are_named(r):
+    pytest.raises(weft.Locked, weft.open, "a")
+    pytest.raises(ValueError, weft.open, "b", jion="x").match("join")
+    pytest.raises(ValueError, weft.open, "b\0c")
+    r.close()
+    pytest.raises(weft.Closed, r.get, "n")
+
+
+@pytest.mark.filterwarnings("ignore:pandas only supports")
+def test_pandas_reads_sql(r):
+    import pandas
+    r.update({"city:1": {"name": "Lima", "people": 9}, "city:2": {"name": "Oslo", "people": 1}})
+    frame = pandas.read_sql("select name, people from city where people > ?", r.connection(), params=[2])
+    assert frame.to_dict("records") == [{"name": "Lima", "people": 9}]
+    r.update(sum=frame.people.sum(), any=frame.people.any(), mean=frame.people.astype("float32")[0])
+    assert repr((r["sum"], r["any"], r["mean"])) == "(9, True, 9.0)"
+    rows = r.sql("select name from city order by name")
+    assert (rows.rowcount, rows.fetchone(), rows.fetchmany(5), rows.fetchone()) == (2, ("Lima",), [("Oslo",)], None)
+    pytest.raises(weft.InvalidArgument, r.sql, "selec")
+
+
+def test_watches_give_events_until_the_close(r):
+    r["task:0"] = {"n": 0}
+    changes, messages, present = r.watch("task:"), r.listen("alarm*"), r.watch_presence()
+    rows = r.watch_sql("select n from task where n > ?", [0])
+    assert changes.next(0.01) is None and next(rows) == []
+    r.update({"else": 1, "task:1": {"n": 1}})
+    r.publish("alarm:1", "fire")
+    r.ask("POST", "presence", "room", body={"value": "lab"})
+    assert next(changes)[:3] == ("task:1", "a", True) and next(rows) == [(1,)]
+    assert next(messages)["text"] == "fire" and any(one["entries"] == {"room": "lab"} for one in present)
+    r.close()
+    assert list(changes) == []
+
+
+def test_async_for_survives_a_cancel_and_ends_with_a_close(r):
+    async def follow():
+        changes, later, keys = r.watch(), asyncio.get_running_loop().call_later, []
+        with pytest.raises(asyncio.TimeoutError):
+            await asyncio.wait_for(anext(changes), 0.01)
+        later(0.01, r.counter("n").increment)
+        async for change in changes:
+            keys.append(change.key)
+            later(0.01, changes.close)
+        return keys
+
+    assert asyncio.run(follow()) == ["n"]
+
+
+def test_all_that_is_public_has_a_docstring():
+    for one in map(vars(weft).get, weft.__all__):
+        methods = [part for name, part in vars(one).items() if inspect.isfunction(part) and name[0] != "_"]
+        assert all(part.__doc__ for part in [one, *methods]), one
+
+
+@pytest.mark.filterwarnings("ignore:pandas only supports")
+@pytest.mark.parametrize("page", ["README.md", "docs/python.md"])
+def test_the_pages_print_what_they_say(page, capsys):
+    code = "".join(re.findall(r"```python\n(.*?)```", (ROOT / page).read_text(), re.S))
+    exec(code, {"__name__": __name__})
+    assert capsys.readouterr().out.splitlines() == re.findall(r"print\(.*  # (.*)", code) != []
