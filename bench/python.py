@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The Python package beside sqlite3, lmdb and pycrdt: operations a second, as medians of interleaved rounds.
+"""The Python package beside sqlite3, lmdb and pycrdt: operations a second, as medians of five interleaved rounds.
 
-usage: ./dev bench python [ROUNDS]"""
+usage: bench/python.py OTHER...    ./dev bench python calls it with each Python that has some of them"""
 import random
 import sqlite3
 import statistics
@@ -13,8 +13,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from typing import Any
 
-import lmdb
-import pycrdt
 import weft
 
 CHANCE = random.Random(1)
@@ -65,6 +63,8 @@ def of_sqlite3(place: str) -> Rates:
 
 
 def of_lmdb(place: str) -> Rates:
+    import lmdb
+
     def put(items: Sequence[tuple[str, bytes]]) -> None:
         with db.begin(write=True) as change:
             for key, value in items:
@@ -83,15 +83,18 @@ def of_lmdb(place: str) -> Rates:
 
 
 def of_pycrdt(place: str) -> Rates:
+    import pycrdt
+
     text = pycrdt.Doc().get("text", type=pycrdt.Text)
     yield "letters typed", rate(lambda at: text.insert(at, "x"), TYPED)
     assert len(text) == len(TYPED)
 
 
 def main() -> None:
-    systems = {"weft": of_weft, "sqlite3": of_sqlite3, "lmdb": of_lmdb, "pycrdt": of_pycrdt}
+    known = {"weft": of_weft, "sqlite3": of_sqlite3, "lmdb": of_lmdb, "pycrdt": of_pycrdt}
+    systems = {name: known[name] for name in ["weft", *sys.argv[1:]]}
     rows: dict[str, dict[str, list[float]]] = {}
-    for _ in range(int(sys.argv[1]) if sys.argv[1:] else 5):
+    for _ in range(5):
         for name, measure in systems.items():
             with tempfile.TemporaryDirectory(dir="build") as place:
                 for row, found in measure(place):
