@@ -120,10 +120,27 @@ void write_list::apply_to(transaction& change) const {
             kept.insert(std::move(content));
         } else if (one.what == kind::retain) {
             retain(*to, path, std::exchange(kept, {}));
-        } else {
+        } else if (!apply_typed(one, path, content, *to)) {
             apply_untyped(one, path, content, type, *to);
         }
     }
+}
+
+bool write_list::apply_typed(const write& one, std::span<const std::string_view> path,
+                             const value& content, transaction& to) {
+    const bool inserts = one.what == kind::edit && one.count == 0 && one.at != UINT64_MAX;
+    if (path.size() > 1 || (!inserts && one.what != kind::increment)) return false;
+    const transaction::blind_reads of_types(to);
+    bool is_there = false;
+    must(to.untyped(path[0]).inspect(
+        [&](const state_view& now, std::span<const std::string_view> key) {
+            is_there =
+                now.objects.find(key, {inserts ? type_kind::text : type_kind::counter}) != nullptr;
+        }));
+    if (!is_there) return false;
+    must(inserts ? to.text(path[0]).insert(one.at, *content.as_text())
+                 : to.counter(path[0]).increment(*content.as_int()));
+    return true;
 }
 
 void write_list::apply_untyped(const write& one, std::span<const std::string_view> path,

@@ -45,6 +45,9 @@ private:
         std::size_t size; // of these
         std::uint64_t at, count;
     };
+    // The quick way for a key that holds a counter or a text already. False if it does not apply.
+    static bool apply_typed(const write& one, std::span<const std::string_view> path,
+                            const value& content, transaction& to);
     static void apply_untyped(const write& one, std::span<const std::string_view> path,
                               const value& content, std::optional<type_id> type, transaction& to);
 
