@@ -359,6 +359,7 @@ void neighbours::on_peer_command(const peer_command& command) {
     peer_entry& p = peers_[command.peer];
     if (p.paused == command.pause) return;
     p.paused = command.pause;
+    membership_.mark(stale::links); // an address to join by may be the only way to it
     step_.report(severity::info, command.pause ? "peer.paused" : "peer.resumed", p.shown_name());
     if (!command.pause) {
         p.blocked.reset();

@@ -82,4 +82,16 @@ BOOST_AUTO_TEST_CASE(a_paused_peer_loses_its_link_and_is_not_dialed_until_it_is_
     BOOST_TEST(urls_dialed(a) == std::vector<std::string>{"test:b"});
 }
 
+BOOST_AUTO_TEST_CASE(a_resumed_member_without_a_url_is_dialed_at_the_address_to_join_by) {
+    engine a({.name = "a", .join = {"test:b"}});
+    a.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
+    a.lists(writes_of("b", member_settings{}, true));
+    peer_id b = a.decisions.links.peers.named("b").value();
+    a.happens(peer_command{b, true});
+    a.passes(60'000);
+    BOOST_TEST(urls_dialed(a).empty());
+    a.happens(peer_command{b, false});
+    BOOST_TEST(urls_dialed(a) == std::vector<std::string>{"test:b"});
+}
+
 BOOST_AUTO_TEST_SUITE_END()
