@@ -21,10 +21,13 @@ class Interface(Case):
     @classmethod
     def setUpClass(cls):
         cls.programs = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        for source in (ROOT / "tests/c/cases.c", ROOT / "examples/c/two_replicas.c"):
+        released = ROOT / "tests/install/released/0.3.0"
+        for name, source, headers in [("cases", ROOT / "tests/c/cases.c", ROOT / "include"),
+                                      ("two_replicas", ROOT / "examples/c/two_replicas.c", ROOT / "include"),
+                                      ("released", released / "two_replicas.c", released)]:
             subprocess.run([*COMPILER, "-x", "c", "-std=c99", "-pedantic", "-Wall", "-Wextra", "-Werror", "-pthread",
-                            "-D_POSIX_C_SOURCE=200809L", f"-I{ROOT}/include", source, "-x", "none", LIBRARY,
-                            f"-Wl,-rpath,{LIBRARY.parent}", "-o", cls.programs / source.stem], check=True)
+                            "-D_POSIX_C_SOURCE=200809L", f"-I{headers}", source, "-x", "none", LIBRARY,
+                            f"-Wl,-rpath,{LIBRARY.parent}", "-o", cls.programs / name], check=True)
 
     def output(self, program, *words):
         done = subprocess.run([self.programs / program, *words], cwd=self.place, capture_output=True, text=True,
@@ -34,6 +37,9 @@ class Interface(Case):
 
     def test_the_example_does_what_the_readme_does(self):
         self.assertEqual(self.output("two_replicas"), "berlin counts 7, first tag red\n")
+
+    def test_a_program_with_the_header_of_0_3_0_runs(self):
+        self.assertEqual(self.output("released"), "berlin counts 7, first tag red\n")
 
     def test_symbols_and_numbers_are_pinned(self):
         header = (ROOT / "include/weft/weft.h").read_text()
