@@ -17,6 +17,14 @@ constexpr std::int64_t linking_ms_max = 3'000;
 // Stands for a hash that is not known, as of an area that cannot be opened. No area has this hash.
 constexpr std::uint64_t unknown_hash = 1;
 
+// Whether the area has a channel, or is about to get one.
+bool is_brought(const std::string& area, area_offers& offers, const area_channels& channels) {
+    return std::ranges::any_of(offers.links(), [&](const auto& e) {
+        return channels.has(e.first, area) ||
+               (e.second.has(area) && offers.is_coming(e.first, area));
+    });
+}
+
 } // namespace
 
 area_channels::listener area_set::channel_listener() {
@@ -131,10 +139,7 @@ void area_set::note_who_knows_areas(bool has_new_link, bool waited_for_partial) 
 void area_set::stop_expecting() {
     std::vector<std::string> given_up;
     for (auto& [name, area] : held_) {
-        auto brings = [this, &which = name](const auto& e) {
-            return channels_->has(e.first, which) || offers_.is_coming(e.first, which);
-        };
-        if (!area.expected || std::ranges::any_of(offers_.links(), brings)) continue;
+        if (!area.expected || is_brought(name, offers_, *channels_)) continue;
         set_expected(area, false);
         given_up.push_back(name);
     }
@@ -144,6 +149,9 @@ void area_set::stop_expecting() {
 }
 
 void area_set::publish_circle(held_area& area) {
+    // An area that was opened before the member's first state goes on waiting for its own.
+    if (!partial_ && area.open->last.awaits && is_brought(area.name, offers_, *channels_))
+        set_expected(area, true);
     std::shared_ptr<driver> engine = area.open->engine;
     engine->with_core([&](core& c) { c.area->area_holders.follow(circle_, expects_state(area)); });
     engine->happened(woken{});

@@ -74,6 +74,24 @@ BOOST_AUTO_TEST_CASE(a_read_that_finds_nothing_decides_no_write_before_the_first
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_new_full_member_awaits_an_area_that_it_opened_before_its_first_state) {
+    host& office = join("office", "");
+    BOOST_REQUIRE(office->area("site").map("settings").put("limit", 75));
+    run_ms(1'000);
+    BOOST_REQUIRE(office.stop());
+    host& second = join("second", "office");
+    for (const char* area : {"site", "own"})
+        BOOST_REQUIRE(second->area(area).counter("n").increment());
+    start(office);
+    for (int ms = 0; !write_default(second->area("site")); ++ms) {
+        BOOST_REQUIRE(ms < 20'000);
+        run_ms(1);
+    }
+    run_ms(2'000);
+    BOOST_TEST((office->area("site").map("settings").lww_register("limit").get().value() == 75));
+    BOOST_TEST(write_default(second->area("own")).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(the_first_member_of_a_new_cluster_says_so_and_then_waits_for_nobody) {
     host& first = open("first", {"second"});
     run_ms(2'000);
