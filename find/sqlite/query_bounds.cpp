@@ -3,8 +3,10 @@
 #include "find/sqlite/functions.hpp"
 
 #include <array>
+#include <pthread.h>
 #include <sqlite3.h>
 #include <string>
+#include <thread>
 
 namespace weft {
 namespace {
@@ -40,6 +42,29 @@ bool counts_allocations() {
     return counts;
 }
 
+// ---- fork: a child must not inherit a lock of SQLite's that another thread held
+
+constexpr int first_lock = SQLITE_MUTEX_STATIC_MAIN;
+constexpr int locks_end = SQLITE_MUTEX_STATIC_PMEM + 1;
+
+void unlock_before(int end) {
+    for (int id = first_lock; id < end; ++id) sqlite3_mutex_leave(sqlite3_mutex_alloc(id));
+}
+
+// SQLite takes them in any order, so this never waits while it holds one.
+void lock_all() {
+    for (int id = first_lock; id < locks_end;) {
+        if (sqlite3_mutex_try(sqlite3_mutex_alloc(id)) == SQLITE_OK) {
+            ++id;
+        } else {
+            unlock_before(std::exchange(id, first_lock));
+            std::this_thread::yield();
+        }
+    }
+}
+
+void unlock_all() { unlock_before(locks_end); }
+
 // ---- what a query may do
 
 // Writes are allowed here, because declaring a table asks for them, too. Statements that write are refused
@@ -67,6 +92,8 @@ void close_database::operator()(sqlite3* database) const { sqlite3_close_v2(data
 
 database_pointer open_plain_database() {
     (void)counts_allocations();
+    [[maybe_unused]] static const int registered =
+        ::pthread_atfork(lock_all, unlock_all, unlock_all);
     sqlite3* opened = nullptr;
     int status =
         sqlite3_open_v2(":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
