@@ -83,6 +83,8 @@ class Batch(Keys):
                 writes += [(AREA, store.name), *part.writes]
                 store.was_written = True
             part.writes, part.is_open = [], False
+        if self._ack and _native.in_transaction():
+            raise InvalidArgument("a transaction cannot wait: use its argument `ack`")
         if writes:
             self._area._store.write(*writes, ack=self._ack)
 
@@ -162,7 +164,7 @@ class Area(Keys, Map):
         end = time.monotonic() + milliseconds(timeout) / 1000
         while True:
             try:
-                self.names("\U0010ffff")  # hardly any, but they are known only with the state
+                self._store.check_synced()
                 return
             except NotHereYet as why:
                 if time.monotonic() >= end or _native.in_transaction():
@@ -212,6 +214,7 @@ class Area(Keys, Map):
 
     def ask(self, method: str, *path: str, body: Any = b"", **parameters: Any) -> Any:
         """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`."""
+        self._store.was_written |= method != "GET"
         text = body if isinstance(body, (str, bytes)) else json.dumps(body, default=to_http)
         return interruptible(partial(_native.ask, self._store.handle, method, path, _parameters(parameters), text))
 

@@ -1,5 +1,7 @@
 """The maps with one prefix, as dataclasses."""
+import copy
 import dataclasses
+import inspect
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, TypeVar
@@ -8,7 +10,7 @@ from . import _native
 from ._errors import InvalidArgument, NotFound, NotHereYet
 from ._fields import record_for
 from ._objects import MISSING, LiveMapping, Map
-from ._store import DELETE, SET, Store, operation
+from ._store import DELETE, SET, Store, Write, operation
 
 T = TypeVar("T")
 
@@ -25,21 +27,28 @@ class Collection(LiveMapping[T]):
     def edit(self, key: str, function: Callable[[T], object] | None = None, /, **fields: Any) -> T:
         """Changes an object in one transaction, and returns it.
 
-        `fields` get new values; `function` changes the object in place. Only what changes is written."""
+        `fields` get new values; `function` changes the object in place, or returns a new one. Only what changes is
+        written."""
         def change() -> T:
             stored = self._stored(key)
             if stored is MISSING:
                 raise KeyError(key)
-            one: Any = self._record.read((key,), stored)
+            one: T = self._record.read((key,), copy.deepcopy(stored))
             # A default that stands for a missing field must not overwrite what another member writes there.
             defaults = {write for write in self._record.writes((key,), stored, one)
                         if write[0] == SET and write[1][1] not in fields and not any(map(str.isdecimal, write[1][1:]))}
-            edited: T = dataclasses.replace(one, **fields)
-            if function is not None:
-                function(edited)
-            self._store.write(*(write for write in self._record.writes((key,), stored, edited)
-                                if write not in defaults))
-            return edited
+            for name, value in fields.items():
+                if all(name != known.name for known, _ in self._record.members):
+                    raise TypeError(f"{self._record.kind.__name__} has no field {name!r}")
+                object.__setattr__(one, name, value)
+            returned: Any = function and function(one)
+            if inspect.iscoroutine(returned):
+                returned.close()
+                raise TypeError("edit takes a plain function: this one would run after its end")
+            if isinstance(returned, self._record.kind):
+                one = returned
+            self._store.write(*(write for write in self._writes(key, stored, one) if write not in defaults))
+            return one
 
         return self._store.atomically(change)
 
@@ -62,7 +71,7 @@ class Collection(LiveMapping[T]):
                     stored = MISSING
                 if self._of_documents and stored is MISSING:
                     writes.append(operation("put", (key,), type="remove_wins_map", value={}))
-                writes += self._record.writes((key,), stored, value)
+                writes += self._writes(key, stored, value)
             self._store.write(*writes)
 
         try:
@@ -77,6 +86,11 @@ class Collection(LiveMapping[T]):
     def clear(self) -> None:
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
+
+    def _writes(self, key: str, stored: Any, value: T) -> Iterator[Write]:
+        if not self._of_documents and not any(self._record.writes((key,), MISSING, value)):
+            raise InvalidArgument(f"{key!r}: all fields are empty, and an empty map is not stored; use documents")
+        return self._record.writes((key,), stored, value)
 
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)

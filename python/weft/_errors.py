@@ -66,7 +66,7 @@ exiting = threading.Event()
 
 
 def raise_error(code: str, text: bytes) -> NoReturn:
-    if code == "closed" and exiting.is_set() and threading.current_thread().daemon:
+    if exiting.is_set() and threading.current_thread().daemon:
         raise SystemExit  # ends the thread without a report
     error = _BY_CODE.get(code, Error)(text.decode(errors="replace"))
     error.code = code

@@ -55,6 +55,13 @@ class Field:
             yield SET, path, new
 
 
+class Choice(Field):
+    def checked(self, path: Path, value: Any) -> Any:
+        if value not in self.kind:
+            raise mismatch(path, value, f"one of {self.kind}")
+        return value
+
+
 class Values(Field):
     """A list of single values, which is one register."""
 
@@ -114,7 +121,8 @@ class Entries(Merging):
         new = {str(encode(self.key.read(path, key))): one for key, one in self.checked(path, value).items()}
         yield from ((DELETE, (*path, name)) for name in old.keys() - new.keys())
         for name, one in new.items():
-            yield from self.entry.writes((*path, name), old.get(name, MISSING), one)
+            entry = Field(object) if one is None and isinstance(self.entry, Maybe) else self.entry
+            yield from entry.writes((*path, name), old.get(name, MISSING), one)
 
 
 class Rows(Merging):
@@ -166,7 +174,7 @@ class Record(Field):
     def members(self) -> list[tuple["dataclasses.Field[Any]", Field]]:
         hints = typing.get_type_hints(self.kind, include_extras=True)
         return [(one, field_for(hints[one.name], f"{self.kind.__name__}.{one.name}"))
-                for one in dataclasses.fields(self.kind) if one.init]
+                for one in dataclasses.fields(self.kind)]
 
     def read(self, path: Path, stored: Any) -> Any:
         if not isinstance(stored, dict):
@@ -177,12 +185,19 @@ class Record(Field):
                 given[one.name] = field.read((*path, one.name), stored.get(one.name, {}))
             elif field.empty() is not MISSING:
                 given[one.name] = field.empty()
-            elif not _has_default(one):
+            elif one.init and not _has_default(one):
                 raise mismatch((*path, one.name), MISSING, field.kind)
-        return self.kind(**given)
+        made = self.kind(**{one.name: given.pop(one.name) for one, _ in self.members if one.init and one.name in given})
+        for name, value in given.items():
+            object.__setattr__(made, name, value)
+        return made
+
+    def empty(self) -> Any:
+        return MISSING if any(field.empty() is MISSING for _, field in self.members) else self.read((), {})
 
     def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        self.checked(path, value)
+        if len(dataclasses.fields(self.checked(path, value))) != len(self.members):  # a subclass
+            raise mismatch(path, value, self.kind)
         old = Merging(dict).before(path, stored)
         for one, field in self.members:
             yield from field.writes((*path, one.name), old.get(one.name, MISSING), getattr(value, one.name))
@@ -207,14 +222,15 @@ def field_for(hint: Any, where: str) -> Field:
     elif origin in (typing.Union, types.UnionType) and len(parts) == 2 and type(None) in parts:
         return Maybe(field_for(parts[parts[0] is type(None)], where))
     elif origin is Literal:
-        return Field(type(parts[0]))
+        return Choice(parts)
     elif origin is set and parts:
         return Elements(field_for(parts[0], where))
     elif origin is dict and parts and isinstance(parts[0], type) and issubclass(parts[0], (str, int)):
         return Entries(parts[0], field_for(parts[1], where))
     elif origin is list and parts:
         element = field_for(parts[0], where)
-        return Rows(element) if isinstance(element, (Record, Entries)) else Values(element)
+        if element.kind not in (bytes, datetime, set):  # which JSON lacks
+            return Rows(element) if isinstance(element, (Record, Entries)) else Values(element)
     elif dataclasses.is_dataclass(hint):
         return record_for(hint)
     elif hint in (str, int, float, bool, bytes, datetime) or isinstance(hint, enum.EnumMeta):

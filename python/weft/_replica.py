@@ -2,6 +2,7 @@
 import atexit
 import json
 import os
+import sys
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -9,7 +10,7 @@ from typing import Any
 
 from . import _native
 from ._area import Area, open_stores
-from ._errors import Closed, exiting
+from ._errors import Closed, NotHeld, exiting
 from ._store import Store, checked_ack
 from ._waiting import interruptible, milliseconds
 
@@ -83,7 +84,16 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
     path, text = os.fsencode(directory), "\n".join(_toml_lines(options))
     if b"\0" in path:
         raise ValueError("the directory's name has a null character")
+    processes = sys.modules.get("multiprocessing")
+    if processes and processes.parent_process():  # such a process may end without atexit
+        processes.util.Finalize(None, _save_all, exitpriority=-100)
     return Replica(Store(interruptible(lambda: _native.open(path, text)), "", ack, timeout), os.fsdecode(path))
+
+
+def _save_all() -> None:
+    for store in list(open_stores):
+        with suppress(Closed, NotHeld):
+            store.write(ack="disk")
 
 
 @atexit.register

@@ -26,6 +26,7 @@ class Cursor:
         if isinstance(parameters, (str, bytes, Mapping)):
             raise TypeError("parameters must be a list or tuple, with a value for each ?")
         self.close()
+        self._store.check_synced()
         values = tuple(map(encode, parameters))
         answer = interruptible(lambda: _native.sql(self._store.handle, query, values))
         self.description = [(name, *[None] * 6) for name in answer["columns"]]

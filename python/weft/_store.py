@@ -48,6 +48,9 @@ class Store:
             wait(change, ack, self.timeout)
         return results[0]
 
+    def check_synced(self) -> None:
+        _native.keys(self.handle, (), "\U0010ffff")  # hardly any, but they are known only with the state
+
     def atomically(self, function: Callable[[], T]) -> T:
         return function() if _native.in_transaction() else self.transact(function)
 

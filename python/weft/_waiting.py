@@ -5,10 +5,11 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from queue import Empty, SimpleQueue
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
-from ._errors import Closed, InvalidArgument, TimedOut
+from ._errors import Closed, InvalidArgument, TimedOut, exiting
 
 T = TypeVar("T")
 SLICE_S = 0.1  # between two checks for signals
@@ -120,29 +121,52 @@ def wait(change: object, ack: str, timeout: float | None) -> None:
         answer.next()
 
 
+class _Worker:
+    """A thread that makes calls for the main thread. It lasts, because each thread keeps its prepared queries."""
+
+    def __init__(self) -> None:
+        self.calls: SimpleQueue[Callable[[], Any] | None] = SimpleQueue()
+        self.outcomes: SimpleQueue[tuple[Any, list[BaseException]]] = SimpleQueue()
+        threading.Thread(target=self.run, name="weft", daemon=True).start()
+
+    def run(self) -> None:
+        while call := self.calls.get():
+            outcome = [self.outcome_of(call)]
+            del call  # it would keep a replica open
+            self.outcomes.put(outcome.pop())
+
+    @staticmethod
+    def outcome_of(call: Callable[[], Any]) -> tuple[Any, list[BaseException]]:
+        try:
+            return call(), []
+        except BaseException as error:
+            return None, [error]
+
+
+_idle_workers: list[_Worker] = []
+os.register_at_fork(after_in_child=_idle_workers.clear)
+
+
 def interruptible(call: Callable[[], T]) -> T:
     """Makes a call that cannot be cut into slices. After Ctrl-C it goes on in the background."""
-    if threading.current_thread() is not threading.main_thread() or _native.in_transaction():
+    main = threading.main_thread()
+    if threading.current_thread() is not main or _native.in_transaction() or exiting.is_set():
         return call()
-    results: list[T] = []
-    errors: list[BaseException] = []
-    done = threading.Event()
-
-    def run() -> None:
-        try:
-            results.append(call())
-        except BaseException as error:
-            errors.append(error)
-        done.set()
-
-    thread = threading.Thread(target=run, name="weft", daemon=True)
     try:
-        thread.start()
-    except RuntimeError:  # at exit
+        worker = _idle_workers.pop() if _idle_workers else _Worker()
+    except RuntimeError:  # no new thread at exit
         return call()
-    while not done.wait(SLICE_S):
-        pass
-    thread.join()
+    outcome: tuple[T, list[BaseException]] | None = None
+    try:
+        worker.calls.put(call)
+        while outcome is None:
+            with suppress(Empty):
+                outcome = worker.outcomes.get(timeout=SLICE_S)
+    except BaseException:
+        worker.calls.put(None)
+        raise
+    _idle_workers.append(worker)
+    result, errors = outcome
     if errors:
         raise errors.pop()
-    return results.pop()
+    return result

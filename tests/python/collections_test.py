@@ -1,6 +1,6 @@
 import enum
-from dataclasses import dataclass, field, make_dataclass
-from typing import Annotated
+from dataclasses import dataclass, field, make_dataclass, replace
+from typing import Annotated, Any, Literal
 
 import pytest
 import weft
@@ -82,6 +82,29 @@ def test_a_new_member_puts_before_its_first_state(r, other):
         other.r.collection(Line, "line:")["line:1"] = Line("tea", quantity)
     other.meet()
     assert r["line:1"] == {"product": "tea", "quantity": 3}
+
+
+def test_dataclasses_as_people_write_them(r):
+    Note = make_dataclass("Note", [("text", str | None)])
+
+    @dataclass(frozen=True)
+    class Job:
+        more: dict[str, Any]
+        counts: dict[str, int | None]
+        note: Note = field(default_factory=lambda: Note("default"))
+        state: Literal["new", "done"] = field(init=False, default="new")
+
+    jobs = r.collection(Job, "job:")
+    jobs["job:1"] = Job({"l": [1]}, {}, Note(None))
+    jobs.edit("job:1", lambda one: replace(one, counts={"k": None}))
+    jobs.edit("job:1", lambda one: one.more["l"].append(2), state="done")
+    assert vars(jobs["job:1"]) == dict(more={"l": [1, 2]}, counts={"k": None}, note=Note(None), state="done")
+    pytest.raises(weft.WrongType, jobs.edit, "job:1", state="gone")
+    pytest.raises(TypeError, jobs.edit, "job:1", stat="done")
+    pytest.raises(weft.WrongType, jobs.edit, "job:1", note=make_dataclass("More", ["n"], bases=(Note,))("", 1))
+    pytest.raises(weft.InvalidArgument, r.collection(Note, "").update, n=Note(None))
+    r.documents(Note, "")["n"] = Note(None)
+    assert r.documents(Note, "")["n"] == Note(None)
 
 
 def test_what_does_not_fit_is_named(r):

@@ -162,7 +162,8 @@ def test_a_new_member_writes_before_it_can_read(r, other):
     r["old"] = 1
     other.r.counter("n").increment()
     other.r["m"] = {"a": {1}}
-    for read in (lambda t: t.get("old"), list, len, lambda t: t.transact(list), lambda t: 1 in t.set("s")):
+    for read in (lambda t: t.get("old"), list, len, lambda t: t.transact(list), lambda t: 1 in t.set("s"),
+                 lambda t: t.sql("select 1")):
         pytest.raises(weft.NotHereYet, read, other.r)
     pytest.raises(TimeoutError, other.r.wait_until_synced, 0.01)
     other.meet()

@@ -1,4 +1,5 @@
 """Threads, signals, fork, garbage and exit. Each program is a process of its own, so a hang is a failure."""
+import os
 import subprocess
 import sys
 import textwrap
@@ -78,7 +79,7 @@ def test_ctrl_c_ends_a_wait(wait):
             threading.Timer(0.2, os.kill, [os.getpid(), signal.SIGINT]).start()
             {wait}
         except KeyboardInterrupt as error:
-            r["ended"] = error.__context__ is None
+            r["ended"] = not isinstance(error.__context__, weft.Error)
         """) == {"ended": True}
 
 
@@ -117,13 +118,31 @@ def test_a_forked_child_leaves_the_replica_to_its_parent():
                 try:
                     r["child"] = 1
                 except weft.Closed:
-                    # The address sanitizer does not support new threads after a fork.
+                    # A fork may catch the address sanitizer's allocator locked.
                     if "asan" not in os.environ.get("LD_PRELOAD", ""):
                         weft.open("b")["own"] = 1
                     sys.exit(7)
             r["status"] = os.waitstatus_to_exitcode(os.wait()[1])
             assert next(changes).key == "status"
         """) == {"before": 1, "status": 7}
+
+
+@pytest.mark.skipif("asan" in os.environ.get("LD_PRELOAD", ""), reason="a fork may catch its allocator locked")
+def test_a_child_of_multiprocessing_keeps_its_writes_and_never_hangs_in_sql():
+    run("""
+        import multiprocessing
+        def child():
+            global own
+            own = weft.open("b", log_level="error")
+            own.sql("select 1")
+            own.counter("n").increment()
+        r.sql("select 1")
+        start(lambda: [r.sql("select randomblob(9000)") and 0 for _ in itertools.count()])
+        for _ in range(20):
+            one = multiprocessing.get_context("fork").Process(target=child)
+            one.start(), one.join()
+        assert weft.open("b", log_level="error")["n"] == 20
+        """)
 
 
 def test_garbage_goes_in_any_order():

@@ -137,6 +137,10 @@ def test_async_for_survives_a_cancel_and_ends_with_a_close(r):
     assert asyncio.run(follow()) == ["n"]
 
 
+def test_the_project_file_has_the_version_of_the_library():
+    assert f'version = "{weft.__version__.replace("-", ".")}"' in (ROOT / "pyproject.toml").read_text()
+
+
 def test_all_that_is_public_has_a_docstring():
     for one in map(vars(weft).get, weft.__all__):
         methods = [part for name, part in vars(one).items() if inspect.isfunction(part) and name[0] != "_"]
