@@ -54,13 +54,15 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
     auto [release, given_up] = new_command<release_command>(
         app, chosen, "release",
         "stop holding an area: erase the local copy; other members keep theirs");
-    release.footer("Example:\n  weft release site:43\n\nThe area is erased once a full member has "
-                   "all of it on its disk. A start with --hold for that area takes it again.");
+    release.footer("Example:\n  weft release site:43\n\nThe area is erased once a full member, and "
+                   "a majority of the other holders, have "
+                   "it on disk.\nA start with --hold for that area takes it again.");
     node_options(release, given_up.dir);
     release.add_option("AREA", given_up.areas, "one or more")->required()->check(wrong_with_area);
     release
-        .add_option("--timeout", given_up.timeout_s,
-                    "how long to wait for a full member; 30 by default. After that the area stays")
+        .add_option(
+            "--timeout", given_up.timeout_s,
+            "how long to wait for the other holders; 30 by default. After that the area stays")
         ->type_name("SECONDS")
         ->transform(seconds(1e6));
 }

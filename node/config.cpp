@@ -584,7 +584,6 @@ void command_line::describe_completion() {
     });
 }
 
-// As docs/commands.md has them.
 void command_line::group_commands() {
     auto group = [this](const char* name, std::initializer_list<const char*> commands) {
         for (const char* one : commands) app_.get_subcommand(one)->group(name);

@@ -55,7 +55,8 @@ CLI::App& new_command(CLI::App& of, const std::string& name, const std::string& 
 }
 
 void type_option(CLI::App& to, std::string& type) {
-    to.add_option("--type", type, "the object's type, where several types have that key")
+    to.add_option("--type", type,
+                  "the type of a new object, or which of several that have this key")
         ->type_name("TYPE")
         ->check(check_type);
 }

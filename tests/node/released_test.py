@@ -83,6 +83,12 @@ class Released(Case):
     def test_0_2_0(self):
         self.opens(RELEASED / "0.2.0")
 
+    def test_0_3_0(self):
+        self.opens(RELEASED / "0.3.0")
+
+    def test_the_archive_of_0_3_0(self):
+        self.restores(RELEASED / "0.3.0")
+
     def test_the_archive_of_0_1_0(self):
         self.restores(RELEASED / "0.1.0")
 
@@ -105,13 +111,18 @@ class Released(Case):
         self.has_areas(node, expected)
 
     def test_bundles(self):
-        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0"):
+        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0", RELEASED / "0.3.0"):
             node = Node(self, version.name, cluster="golden")
             node.do("apply", version / "changes.bundle")
             self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
 
     def test_a_partial_member_of_0_2_0(self):
-        version = RELEASED / "0.2.0"
+        self.is_partial(RELEASED / "0.2.0")
+
+    def test_a_partial_member_of_0_3_0(self):
+        self.is_partial(RELEASED / "0.3.0")
+
+    def is_partial(self, version):
         self.unpack(version, "partial")
         node = Node(self, "partial", cluster="golden")
         self.assertEqual(read(node, "site:1"), json.loads((version / "expected.json").read_text())["areas"]["site:1"])
@@ -125,6 +136,9 @@ class Released(Case):
     def test_a_member_and_primary_of_0_2_0(self):
         node = self.is_member_and_primary(RELEASED / "0.2.0")
         self.assertEqual(node.status()["presence"]["older_members"], [])
+
+    def test_a_member_and_primary_of_0_3_0(self):
+        self.is_member_and_primary(RELEASED / "0.3.0")
 
     def is_member_and_primary(self, version):
         expected = json.loads((version / "expected.json").read_text())["member"]
