@@ -1,5 +1,7 @@
 #include "base/descriptors.hpp"
 
+#include "base/around_fork.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -125,6 +127,10 @@ std::atomic<unsigned> home_process::forks{0};
 
 home_process::home_process() : forks_(forks) {
     (void)all(); // forks are counted from here on
+}
+
+bool call_around_fork(void (*before)(), void (*after)()) {
+    return ::pthread_atfork(before, after, after) == 0;
 }
 
 } // namespace weft

@@ -70,8 +70,8 @@ if python_package.length() > 0
     depends: [python_package, weft_exe], timeout: 1800, suite: 'python')
 endif
 
-test('command_list', import('python').find_installation(), args: [files('../docs/command_list.py'), weft_exe, '--check'],
-  timeout: 600, suite: 'docs')
+test('command_list', import('python').find_installation(),
+  args: [files('../docs/command_list.py'), weft_exe, '--check'], timeout: 600, suite: 'docs')
 test('docs', import('python').find_installation(), args: files('docs/docs_test.py'), suite: 'docs')
 
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.

@@ -1,9 +1,9 @@
 #include "find/sqlite/query_bounds.hpp"
 
+#include "base/around_fork.hpp"
 #include "find/sqlite/functions.hpp"
 
 #include <array>
-#include <pthread.h>
 #include <sqlite3.h>
 #include <string>
 #include <thread>
@@ -92,8 +92,7 @@ void close_database::operator()(sqlite3* database) const { sqlite3_close_v2(data
 
 database_pointer open_plain_database() {
     (void)counts_allocations();
-    [[maybe_unused]] static const int registered =
-        ::pthread_atfork(lock_all, unlock_all, unlock_all);
+    [[maybe_unused]] static const bool registered = call_around_fork(lock_all, unlock_all);
     sqlite3* opened = nullptr;
     int status =
         sqlite3_open_v2(":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);

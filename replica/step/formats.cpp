@@ -265,11 +265,15 @@ result<void> member_formats::check_readable(std::uint32_t level, std::string_vie
     std::erase_if(unable, is_search);
     std::string names;
     for (const std::string& name : unable) add_quoted(names, name);
+    bool is_guess = !of_area_ && members_.at(unable.front()).version == 0;
     return fail(errc::incompatible,
                 std::string(what) + " cannot be read by " + names +
                     ", of an older release: upgrade it. If it is gone for good, 'weft member "
                     "remove \"" +
-                    unable.front() + "\"' takes it out");
+                    unable.front() + "\"' takes it out" +
+                    (is_guess ? ". After a restore, every member counts as older until one of them "
+                                "has linked again"
+                              : ""));
 }
 
 std::vector<member_format> member_formats::stated(std::uint64_t since) const {

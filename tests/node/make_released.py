@@ -47,16 +47,18 @@ class Make(Case):
         write_format_level_4(a, b, self.converged)
         self.archived(a, b)
         a.do("backup", self.place / "archive", "--key", self.place / "key", "--name", "second", "--incremental")
+        a.do("bundle", OUT / "changes.bundle")
+        self.converged(a, b)
         expected = {"digest": a.status()["digest"], "objects": read(a),
                     "areas": {area: read(a, area) for area in ("site:1", "site:2")},
                     "audit": len(a.do("audit", "--json").splitlines()),
                     "conflicts": [json.loads(line)["key"] for line in a.do("conflicts list", "--json").splitlines()]}
         self.assertEqual(read(b), expected["objects"])
-        a.do("bundle", OUT / "changes.bundle")
         partial = Node(self, "partial", "--peer", a.url, "--hold", "site:1", cluster="golden")
         partial.do("hold", "site:1")
         self.converged(a, partial)
         self.assertEqual(partial.stop(), 0)
+        self.assertEqual({node.status()["digest"] for node in (a, b)}, {expected["digest"]})
         b.kill()
         self.assertEqual(a.stop(), 0)
 
