@@ -98,7 +98,8 @@ streams_reserved::~streams_reserved() {
     int code = errno; // of the call that opened something
     open_descriptors& known = all();
     std::lock_guard hold(known.mutex);
-    if (known.reservations > 0 && --known.reservations == 0) give_back_streams(known);
+    if (known.reservations == 1) give_back_streams(known);
+    if (known.reservations > 0) --known.reservations;
     errno = code;
 }
 

@@ -172,24 +172,37 @@ FUNCTION(link, "htii") {
 // ---- writes
 
 // A write is a tuple of its number and its arguments. _store.py has the same numbers.
-enum { AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, WRITES };
-static const char* const formats[WRITES] = {"t",  "t",  "t",    "nv",  "ni", "nv",
-                                            "nv", "nV", "niiv", "niv", "n"};
+enum {
+    write_area,
+    write_type,
+    write_ops,
+    write_set,
+    write_increment,
+    write_add,
+    write_remove,
+    write_retain,
+    write_edit,
+    write_insert,
+    write_delete,
+    write_kinds
+};
+static const char* const formats[write_kinds] = {"t",  "t",  "t",    "nv",  "ni", "nv",
+                                                 "nv", "nV", "niiv", "niv", "n"};
 
 static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
     weft_names path = a->names[0];
     uint64_t at = (uint64_t)a->numbers[0];
     switch (what) {
-        case AREA: return weft_batch_area(to, a->texts[0]);
-        case TYPE: return weft_batch_type(to, a->texts[0]);
-        case OPS: return weft_ops(to, a->texts[0]);
-        case SET: return weft_set(to, path, a->value);
-        case INCREMENT: return weft_increment(to, path, a->numbers[0]);
-        case ADD: return weft_add(to, path, a->value);
-        case REMOVE: return weft_remove(to, path, a->value);
-        case RETAIN: return weft_retain(to, path, a->values, a->count);
-        case EDIT: return weft_edit(to, path, at, (uint64_t)a->numbers[1], a->value);
-        case INSERT: return weft_insert(to, path, at, a->value);
+        case write_area: return weft_batch_area(to, a->texts[0]);
+        case write_type: return weft_batch_type(to, a->texts[0]);
+        case write_ops: return weft_ops(to, a->texts[0]);
+        case write_set: return weft_set(to, path, a->value);
+        case write_increment: return weft_increment(to, path, a->numbers[0]);
+        case write_add: return weft_add(to, path, a->value);
+        case write_remove: return weft_remove(to, path, a->value);
+        case write_retain: return weft_retain(to, path, a->values, a->count);
+        case write_edit: return weft_edit(to, path, at, (uint64_t)a->numbers[1], a->value);
+        case write_insert: return weft_insert(to, path, at, a->value);
         default: return weft_delete(to, path);
     }
 }
@@ -198,7 +211,7 @@ static bool add_write(weft_batch* to, PyObject* write) {
     PyObject* all[4] = {NULL};
     Py_ssize_t count = PyTuple_Size(write) - 1;
     long what = count < 1 || count > 4 ? -1 : PyLong_AsLong(PyTuple_GetItem(write, 0));
-    if (what < 0 || what >= WRITES) return PyErr_BadArgument() != 0;
+    if (what < 0 || what >= write_kinds) return PyErr_BadArgument() != 0;
     for (Py_ssize_t at = 0; at < count; ++at) all[at] = PyTuple_GetItem(write, at + 1);
     arguments a = {.all = all};
     bool is_good = parse(&a, count, formats[what]);
@@ -357,6 +370,7 @@ static PyMethodDef functions[] = {
     LISTED(next),     LISTED(descriptor),     {NULL, NULL, 0, NULL},
 };
 
+// NOLINTNEXTLINE(readability-identifier-naming): Python prescribes the name
 PyMODINIT_FUNC PyInit__native(void) {
     static PyModuleDef module = {PyModuleDef_HEAD_INIT, .m_name = "weft._native", .m_size = -1,
                                  .m_methods = functions};
