@@ -106,17 +106,22 @@ bool sequence::contradicts(item_run run) const {
         reference first = refer(run.first);
         const run_entry& here = runs_[run_with(first)];
         auto until = static_cast<std::uint32_t>(std::min<std::uint64_t>(end, here.end()));
-        item_run own = view(here.front(cut_at(here, until - here.clock, &extent::units))
-                                .rest(cut_at(here, first.clock - here.clock, &extent::units)));
+        cut from = cut_at(here, first.clock - here.clock, &extent::units);
+        cut to = cut_at(here, until - here.clock, &extent::units);
+        // No copy's run begins or ends inside a character of another copy.
+        if (here.clock + from.units != first.clock || here.clock + to.units != until) return true;
+        item_run own = view(here.front(to).rest(from));
         if (own.after != run.after || own.before != run.before || own.kind != run.kind) return true;
 
         std::size_t items = until - first.clock;
         std::size_t text_bytes = 0;
-        for (std::size_t units = 0; units < items && text_bytes < run.text.size();) {
+        std::size_t units = 0;
+        while (units < items && text_bytes < run.text.size()) {
             std::size_t size = character_bytes(run.text[text_bytes]);
             text_bytes += size;
             units += size == 4 ? 2 : 1;
         }
+        if (units > items) return true;
         std::size_t values = std::min(run.values.size(), run.kind == item_kind::mark ? 2 : items);
         if (!own.deleted && !run.deleted &&
             (own.text != run.text.substr(0, text_bytes) ||

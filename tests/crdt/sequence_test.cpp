@@ -373,6 +373,26 @@ BOOST_AUTO_TEST_CASE(an_author_who_edits_an_older_save_is_reported) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(copies_of_one_author_are_reported_or_become_equal) {
+    const author_id me{1};
+    const std::array<std::string_view, 4> letters{"a", "ab", "\xC3\xA9", "\xF0\x9F\x98\x80"};
+    for (std::uint64_t seed = 1; seed <= 5'000; ++seed) {
+        random_generator random(seed);
+        std::array<text, 2> copies;
+        for (text& one : copies) {
+            for (std::uint64_t left = 1 + random.below(3); left > 0; --left) {
+                BOOST_REQUIRE(one.size() > 0 && random.chance(0.4)
+                                  ? one.erase(random.below(one.size()), 1)
+                                  : one.insert(me, random.below(one.size() + 1),
+                                               letters[random.below(letters.size())]));
+            }
+        }
+        auto [mine, theirs] = copies;
+        bool is_reported = !mine.try_join(copies[1]) || !theirs.try_join(copies[0]);
+        BOOST_REQUIRE_MESSAGE(is_reported || mine.str() == theirs.str(), "seed " << seed);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(an_author_that_no_save_can_hold_is_refused) {
     text t;
     BOOST_TEST(!t.insert(author_id{author_id_max + 1}, 0, "a"));
