@@ -56,6 +56,22 @@ std::function<void(const log_event&)> events_of(engine_port& port) {
     };
 }
 
+// Calls a function of the application. What that throws is no fault of weft.
+result<void> call_hook(engine_port& port, std::string_view name,
+                       const std::function<void()>& hook) {
+    std::string text = fmt::format("{} of the application threw an exception", name);
+    try {
+        hook();
+        return {};
+    } catch (const std::exception& why) {
+        text += fmt::format(": {}", why.what());
+    } catch (...) {
+        text += " that is no std::exception";
+    }
+    events_of(port)({severity::error, "callback.threw", text + ". The replica goes on"});
+    return fail(errc::aborted, text);
+}
+
 http_response answer_of(const result<reloaded>& changed) {
     if (!changed) return refusal(changed.error());
     return ok(
@@ -106,9 +122,18 @@ result<void> servers::parts::open(const serve_options& options) {
     routes.set_health(checks);
     routes.expects(with_stores(options.dr, port));
     routes.runbooks = options.runbooks;
-    routes.on_stop = options.on_stop;
-    if (options.on_reload)
-        routes.on_reload = [reload = options.on_reload] { return answer_of(reload()); };
+    if (options.on_stop) {
+        routes.on_stop = [&port, stop = options.on_stop](const stop_request& what) {
+            (void)call_hook(port, "on_stop", [&] { stop(what); }); // the request has its answer
+        };
+    }
+    if (options.on_reload) {
+        routes.on_reload = [&port, reload = options.on_reload] {
+            result<reloaded> changed;
+            auto called = call_hook(port, "on_reload", [&] { changed = reload(); });
+            return called ? answer_of(changed) : refusal(called.error());
+        };
+    }
     routes.on_link = [this](int socket) { accept_stream(node, own_stream(socket), "stdio:"); };
 
     std::shared_ptr<tls_keys> keys;

@@ -7,6 +7,8 @@
 
 #include <array>
 #include <filesystem>
+#include <future>
+#include <stdexcept>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <thread>
@@ -93,6 +95,22 @@ BOOST_AUTO_TEST_CASE(what_the_application_does_not_offer_is_refused) {
     BOOST_TEST(ask("POST /v1/stop").reads("stops with its program"));
     BOOST_TEST(ask("POST /v1/reload").reads("no configuration"));
     BOOST_TEST(ask("POST /v1/dr").reads("--here"));
+}
+
+BOOST_AUTO_TEST_CASE(a_hook_that_throws_is_named) {
+    std::promise<std::string> reported;
+    r = open_replica(path + "/b", {.name = "b"}, [&](const log_event& event) {
+            if (event.text.starts_with("on_stop")) reported.set_value(event.what);
+        }).value();
+    control = path + "/b/control.sock";
+    auto admin =
+        serve(r, {.on_stop = [](const stop_request&) { throw std::runtime_error("busy"); },
+                  .on_reload = []() -> result<reloaded> { throw std::runtime_error("no file"); }})
+            .value();
+    BOOST_TEST(ask("POST /v1/reload").reads("on_reload of the application threw an exception: no"));
+    BOOST_TEST(ask("POST /v1/stop").reads("stopping"));
+    BOOST_TEST(reported.get_future().get() == "callback.threw");
+    BOOST_TEST(r->close().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_check_of_the_application_decides_whether_it_is_ready) {
