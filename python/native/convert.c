@@ -114,7 +114,9 @@ PyObject* object_from(const weft_value* from) {
         case WEFT_BYTES: return PyBytes_FromStringAndSize(from->data, size);
         case WEFT_TIME:
             return PyObject_CallFunction(decode, "iL", WEFT_TIME, (long long)from->integer);
-        case WEFT_JSON: return PyObject_CallFunction(decode, "is#", WEFT_JSON, from->data, size);
+        case WEFT_JSON: // no "s#": a module built with Python 3.13 or later could not use it in 3.12
+            return PyObject_CallFunction(decode, "iN", WEFT_JSON,
+                                         PyUnicode_DecodeUTF8(from->data, size, NULL));
         case WEFT_ARRAY: return list_from(from);
         case WEFT_OBJECT: return dict_from(from);
         default: return Py_NewRef(Py_None);

@@ -3,7 +3,6 @@
 #define WEFT_PYTHON_CONVERT_H
 
 #define Py_LIMITED_API 0x030a0000
-#define PY_SSIZE_T_CLEAN
 #include <Python.h>
 #include <stdbool.h>
 #include <weft/weft.h>

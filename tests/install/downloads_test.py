@@ -45,6 +45,11 @@ class Downloads(Case):
         self.assertEqual(foreign - {"libm"}, {"libc"})
         subprocess.run([python, TESTS / "examples/python_test.py", WEFT.parents[1] / "release/examples/example_board"],
                        cwd=self.place, check=True)
+        # The wheel may be built by a newer Python than this one, which has Debian's pytest.
+        (installed,) = self.place.glob("env/lib/*/site-packages")
+        subprocess.run(["/usr/bin/python3", "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "objects_test.py",
+                        "collections_test.py", "process_test.py"], cwd=TESTS / "python", check=True,
+                       env={**os.environ, "PYTHONPATH": str(installed)})
 
     def test_two_nodes_sync_in_an_empty_root(self):
         root = self.place / "root"
