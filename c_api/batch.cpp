@@ -4,7 +4,11 @@
 #include "c_api/calls.hpp"
 #include "c_api/objects.hpp"
 #include "c_api/values.hpp"
+#include "crdt/json_array.hpp"
 #include "json/text.hpp"
+#include "json/values.hpp"
+
+#include <fmt/format.h>
 
 #include <set>
 
@@ -34,13 +38,15 @@ weft_code add_write(weft_batch* to, write_kind what, weft_names path, const weft
     return add_to(to, [&](write_list& writes) { writes.add(what, path, content, at, count); });
 }
 
-void retain(transaction& to, std::span<const std::string_view> path, const std::set<value>& kept) {
+void retain(transaction& to, std::span<const std::string_view> path, const std::set<value>& kept,
+            std::optional<type_id> meant) {
     const transaction::blind_reads of_names(to);
     place_below place = place_of(to, path);
     std::vector<value> gone;
     type_kind kind{};
     visit_object(place.at, [&](const found_object& found) {
         kind = found.type.kind;
+        if (meant && is_set(meant->kind) != is_set(kind)) found.refuse(to_string(*meant));
         for_each_member(found, "", [&](const value& one) {
             if (!kept.contains(one)) gone.push_back(one.as_text() ? value(*one.as_text()) : one);
         });
@@ -51,6 +57,23 @@ void retain(transaction& to, std::span<const std::string_view> path, const std::
         std::string name(*one.as_text());
         must(place.at.field(kind == type_kind::sorted_set ? member_name(name) : name).remove());
     }
+}
+
+// A list takes a JSON array element by element. Refuses an array that it would not hold as given.
+void check_array_for_list(const untyped_handle& at, const value& array) {
+    visit_object(at, [&](const found_object& found) {
+        auto elements = found.type.kind == type_kind::list ? elements_of_json(array) : std::nullopt;
+        if (!elements) return;
+        const bool holds_objects = object_names(found.there, found.type).has_value();
+        for (const value& one : *elements) {
+            if (!to_string(one).starts_with('{') || (one.as_json() && !holds_objects)) continue;
+            throw error{errc::wrong_type,
+                        fmt::format("{} is a list, and would not take {:.80} as {}: write its "
+                                    "elements one by one, or delete it first",
+                                    at.place(), to_string(one),
+                                    one.as_json() ? "a map beside its others" : "JSON")};
+        }
+    });
 }
 
 void apply_json(std::string_view operations, transaction& to) {
@@ -99,7 +122,9 @@ void write_list::apply_to(transaction& change) const {
     std::optional<type_id> next_type;
     std::set<value> kept;
     for (const write& one : writes_) {
-        std::optional<type_id> type = std::exchange(next_type, std::nullopt);
+        std::optional<type_id> type = one.depth > 0 ? std::exchange(next_type, {}) : std::nullopt;
+        if ((type && one.what == kind::set_register) || (next_type && one.what == kind::json))
+            misuse("weft_set_register and weft_ops take no type from weft_batch_type");
         path.clear();
         while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
         std::string_view data(next, one.size);
@@ -119,7 +144,7 @@ void write_list::apply_to(transaction& change) const {
         } else if (one.what == kind::kept) {
             kept.insert(std::move(content));
         } else if (one.what == kind::retain) {
-            retain(*to, path, std::exchange(kept, {}));
+            retain(*to, path, std::exchange(kept, {}), type);
         } else if (!apply_typed(one, path, content, *to)) {
             apply_untyped(one, path, content, type, *to);
         }
@@ -150,6 +175,8 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
     if (type && must(place.at.types()).empty()) place.at = place.at.as(type);
     if (one.what == kind::erase)
         return must(place.position ? place.list.erase(*place.position, 1) : place.at.remove());
+    if (one.what == kind::set && !place.is_value && content.as_json())
+        check_array_for_list(place.at, content);
     if (one.what == kind::set)
         return must(place.is_value ? place.list.replace(*place.position, content)
                                    : place.at.set(content));
@@ -169,6 +196,9 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
         throw error{errc::wrong_type, place.at.place() + " holds a " + to_string(there[0]) +
                                           ", and no " + to_string(wanted) +
                                           "; delete or convert it first"};
+    if (there.empty() && type && *type != wanted)
+        throw error{errc::wrong_type,
+                    "that write makes a " + to_string(wanted) + ", and no " + to_string(*type)};
     untyped_handle items = place.at.as(wanted);
     if (one.count > 0) must(items.erase(one.at, one.count));
     must(items.insert(one.at == UINT64_MAX ? std::nullopt : std::optional(one.at), {&content, 1}));

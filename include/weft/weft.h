@@ -151,7 +151,8 @@ typedef struct weft_change weft_change;
 weft_code weft_batch_new(weft_batch** out);
 // The following writes, up to the commit, go to that area.
 weft_code weft_batch_area(weft_batch* batch, const char* name);
-// Where nothing is, the next write makes an object of that type, such as "remove_wins_set".
+// Where nothing is, the next write makes an object of that type, such as "remove_wins_set". Before
+// weft_retain, "map" or "set" refuses the other of the two.
 weft_code weft_batch_type(weft_batch* batch, const char* type);
 // Writes a register without reading, as a typed handle of C++ does: the fastest write. Use it where the path
 // holds only maps and a register. An object of another type would be hidden behind it, as a conflict.
@@ -161,7 +162,7 @@ weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value conte
 weft_code weft_set(weft_batch* batch, weft_names path, weft_value content);
 weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by);
 weft_code weft_add(weft_batch* batch, weft_names path, weft_value element);
-// Erases `count` code points from `at` on, and inserts `text` there. UINT64_MAX is the end.
+// Erases `count` code points from `at` on, and inserts `text` there. To append, `at` is UINT64_MAX.
 weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                     weft_value text);
 // Inserts an element into a list. UINT64_MAX is the end.

@@ -46,7 +46,7 @@ class Keys(Scope):
 
     def apply(self, *operations: Mapping[str, Any]) -> None:
         """Writes operations of POST /v1/ops (docs/http.md), which reach every type."""
-        self._store.write((OPS, json.dumps(operations, default=to_http)))
+        self._store.write((OPS, json.dumps(to_http(operations))))
 
 
 class Batch(Keys):
@@ -215,7 +215,7 @@ class Area(Keys, Map):
     def ask(self, method: str, *path: str, body: Any = b"", **parameters: Any) -> Any:
         """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`."""
         self._store.was_written |= method != "GET"
-        text = body if isinstance(body, (str, bytes)) else json.dumps(body, default=to_http)
+        text = body if isinstance(body, (str, bytes)) else json.dumps(to_http(body))
         return interruptible(partial(_native.ask, self._store.handle, method, path, _parameters(parameters), text))
 
     def read(self) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from . import _native
-from ._errors import InvalidArgument, NotFound, NotHereYet
+from ._errors import InvalidArgument, NotFound, NotHereYet, WrongType
 from ._fields import record_for
 from ._objects import MISSING, LiveMapping, Map
 from ._store import DELETE, SET, Store, Write, operation
@@ -35,8 +35,7 @@ class Collection(LiveMapping[T]):
                 raise KeyError(key)
             one: T = self._record.read((key,), copy.deepcopy(stored))
             # A default that stands for a missing field must not overwrite what another member writes there.
-            defaults = {write for write in self._record.writes((key,), stored, one)
-                        if write[0] == SET and write[1][1] not in fields and not any(map(str.isdecimal, write[1][1:]))}
+            defaults = {write for write in self._defaults(key, stored) if write[1][1] not in fields}
             for name, value in fields.items():
                 if all(name != known.name for known, _ in self._record.members):
                     raise TypeError(f"{self._record.kind.__name__} has no field {name!r}")
@@ -47,7 +46,13 @@ class Collection(LiveMapping[T]):
                 raise TypeError("edit takes a plain function: this one would run after its end")
             if isinstance(returned, self._record.kind):
                 one = returned
-            self._store.write(*(write for write in self._writes(key, stored, one) if write not in defaults))
+            writes = list(self._writes(key, stored, one))
+            left_out = defaults.intersection(writes)
+            self._store.write(*(write for write in writes if write not in left_out))
+            # Once a part of an inner dataclass is stored, its other fields have the defaults of that class.
+            while left_out and (needed := left_out - self._defaults(key, self._stored(key))):
+                self._store.write(*needed)
+                left_out -= needed
             return one
 
         return self._store.atomically(change)
@@ -91,6 +96,15 @@ class Collection(LiveMapping[T]):
         if not self._of_documents and not any(self._record.writes((key,), MISSING, value)):
             raise InvalidArgument(f"{key!r}: all fields are empty, and an empty map is not stored; use documents")
         return self._record.writes((key,), stored, value)
+
+    def _defaults(self, key: str, stored: Any) -> set[Write]:
+        """The writes that would store what missing fields read as."""
+        try:
+            one = self._record.read((key,), stored)
+        except WrongType:  # a missing field has no default
+            return set()
+        return {write for write in self._record.writes((key,), stored, one)
+                if write[0] == SET and not any(map(str.isdecimal, write[1][1:]))}
 
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)

@@ -11,7 +11,7 @@ from typing import Annotated, Any, Literal, get_args, get_origin
 
 from ._errors import WrongType
 from ._objects import MISSING, Counter, Text, shown
-from ._store import ADD, DELETE, INCREMENT, REMOVE, SET, TYPE, Path, Write, operation
+from ._store import ADD, DELETE, INCREMENT, REMOVE, SET, TYPE, Path, Write, operation, text_assignment
 from ._values import encode
 
 
@@ -89,7 +89,7 @@ class Counted(Merging):
 class Edited(Merging):
     def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
         if self.checked(path, value) != stored:
-            yield from ((TYPE, "text"), (SET, path, value))
+            yield from text_assignment(path, value)
 
 
 class Elements(Merging):
@@ -162,6 +162,9 @@ class Maybe(Field):
 
     def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
         if value is not None:
+            if stored is None and isinstance(self.inner, (Merging, Record)):  # a register is in its place
+                yield DELETE, path
+                stored = MISSING
             yield from self.inner.writes(path, stored, value)
         elif stored is not MISSING and stored is not None:
             yield DELETE, path
@@ -207,6 +210,12 @@ def _has_default(of: "dataclasses.Field[Any]") -> bool:
     return of.default is not dataclasses.MISSING or of.default_factory is not dataclasses.MISSING
 
 
+def _fits_json(field: Field) -> bool:
+    if isinstance(field, (Maybe, Entries)):
+        return _fits_json(field.inner if isinstance(field, Maybe) else field.entry)
+    return not isinstance(field, (Record, Rows)) and field.kind not in (bytes, datetime, set)
+
+
 record_for = functools.lru_cache(Record)
 
 
@@ -229,8 +238,10 @@ def field_for(hint: Any, where: str) -> Field:
         return Entries(parts[0], field_for(parts[1], where))
     elif origin is list and parts:
         element = field_for(parts[0], where)
-        if element.kind not in (bytes, datetime, set):  # which JSON lacks
-            return Rows(element) if isinstance(element, (Record, Entries)) else Values(element)
+        if isinstance(element, (Record, Entries)):
+            return Rows(element)
+        if _fits_json(element):
+            return Values(element)
     elif dataclasses.is_dataclass(hint):
         return record_for(hint)
     elif hint in (str, int, float, bool, bytes, datetime) or isinstance(hint, enum.EnumMeta):

@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 from . import _native
 from ._errors import NotFound, WrongType
 from ._native import peek
-from ._store import (ADD, DELETE, EDIT, END, INCREMENT, INSERT, REMOVE, RETAIN, SET, TYPE, Path, Pending, Store, Write,
-                     operation)
+from ._store import (ADD, DELETE, EDIT, END, INCREMENT, INSERT, REMOVE, SET, TYPE, Path, Pending, Store, Write,
+                     operation, retention, text_assignment)
 from ._values import SIMPLE, encode, frozen
 
 T = TypeVar("T")
@@ -38,6 +38,13 @@ class Place:
             raise WrongType(f"{shown(self._path)} holds {found!r:.80}, and no {kind.__name__}")
         return found
 
+    def _count(self, kind: type) -> int:
+        found = peek(self._store.handle, self._path) if self._path else ()
+        name, content = found if type(found) is tuple and found else ("single value or text", found)
+        if found != () and not isinstance(content, kind):
+            raise WrongType(f"{shown(self._path)} holds a {name}, and no {type(self).__name__.lower()}")
+        return _native.count(self._store.handle, self._path)
+
     def __reduce__(self) -> Any:
         raise TypeError(f"a weft.{type(self).__name__} is a live view: copy what its .read() gives")
 
@@ -56,12 +63,12 @@ def assignment(store: Store | Pending, path: Path, value: Any) -> Iterator[Write
         if value._store is not store or value._path != path:  # `|=` and `+=` assign an object to itself
             raise TypeError(f"{shown(path)}: a weft.{type(value).__name__} is a live view; assign its .read()")
     elif isinstance(value, Mapping):
-        yield RETAIN, path, tuple(map(encode, value))
+        yield from retention("map", path, tuple(map(encode, value)))
         for name, one in value.items():
             yield from assignment(store, (*path, name), one)
     elif isinstance(value, AbstractSet):
         elements = tuple(map(encode, value))
-        yield RETAIN, path, elements
+        yield from retention("set", path, elements)
         yield from ((ADD, path, one) for one in elements)
     else:
         yield SET, path, encode(value)
@@ -122,7 +129,7 @@ class Text(Place):
 
     def assign(self, text: str) -> None:
         """Writes the edits after which it reads as `text`."""
-        self._store.write((TYPE, "text"), (SET, self._path, _text(text)))
+        self._store.write(*text_assignment(self._path, _text(text)))
 
     def read(self) -> str:
         """The whole text."""
@@ -165,7 +172,7 @@ class Set(Place, MutableSet[Any]):
 
     def clear(self) -> None:
         """Removes all elements."""
-        self._store.write((RETAIN, self._path, ()))
+        self._store.write(*retention("set", self._path))
 
     def __ior__(self, other: AbstractSet[Any]) -> Set:  # type: ignore[misc]
         self.update(other)
@@ -176,7 +183,7 @@ class Set(Place, MutableSet[Any]):
         return self
 
     def __iand__(self, other: AbstractSet[Any]) -> Set:
-        self._store.write((RETAIN, self._path, tuple(map(encode, other))))
+        self._store.write(*retention("set", self._path, tuple(map(encode, other))))
         return self
 
     def __ixor__(self, other: AbstractSet[Any]) -> Set:  # type: ignore[misc]
@@ -190,7 +197,7 @@ class Set(Place, MutableSet[Any]):
         return iter(self.read())
 
     def __len__(self) -> int:
-        return _native.count(self._store.handle, self._path)
+        return self._count(set)
 
     @classmethod
     def _from_iterable(cls, elements: Iterable[Any]) -> set[Any]:
@@ -269,7 +276,7 @@ class List(Place, MutableSequence[Any]):
         return iter(self[:])
 
     def __len__(self) -> int:
-        return _native.count(self._store.handle, self._path)
+        return self._count(list)
 
     def __eq__(self, other: object) -> bool:
         return self.read() == other
@@ -389,7 +396,7 @@ class Map(Scope, LiveMapping[Any]):
 
     def clear(self) -> None:
         """Removes all keys."""
-        self._store.write((RETAIN, self._path, ()))
+        self._store.write(*retention("map", self._path))
 
     def __getitem__(self, key: str) -> Any:
         found = peek(self._store.handle, self._path + (key,))
@@ -415,4 +422,4 @@ class Map(Scope, LiveMapping[Any]):
         return iter(self.names())
 
     def __len__(self) -> int:
-        return _native.count(self._store.handle, self._path)
+        return self._count(dict)

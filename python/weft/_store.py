@@ -20,6 +20,16 @@ def operation(name: str, path: Path, **more: Any) -> Write:
     return OPS, json.dumps({"op": name, "key": path[0], **({"field": path[1:]} if path[1:] else {}), **more})
 
 
+def text_assignment(path: Path, text: str) -> tuple[Write, ...]:
+    """The empty edit refuses a register, which would take the text and merge nothing."""
+    return (EDIT, path, END, 0, ""), (TYPE, "text"), (SET, path, text)
+
+
+def retention(kind: str, path: Path, kept: tuple[Any, ...] = ()) -> tuple[Write, ...]:
+    """Removes all else from a "map" or a "set"."""
+    return (TYPE, kind), (RETAIN, path, kept)
+
+
 def checked_ack(ack: str) -> str:
     if not re.fullmatch(r"memory|disk|majority|replicated=[1-9][0-9]{0,3}", ack):
         raise InvalidArgument(f"ack must be memory, disk, replicated=K or majority, not {ack!r}")

@@ -1,7 +1,9 @@
 """Single values, between Python and the native module."""
 import enum
 import json
+import math
 import numbers
+from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Any, NoReturn
 
@@ -45,6 +47,8 @@ def _for_json(value: Any) -> Any:
     out = encode(value)
     if isinstance(out, (bytes, tuple)):
         raise TypeError(f"a list is stored as JSON, which has no {type(value).__name__}: use .list(key)")
+    if isinstance(out, int) and not -2**63 <= out < 2**64:
+        raise OverflowError("an integer has more than 64 bits: store it as a str")
     return out
 
 
@@ -60,9 +64,15 @@ def _hashable(value: Any) -> Any:
 
 def to_http(value: Any) -> Any:
     """A value as the HTTP API writes it."""
+    if isinstance(value, Mapping):
+        return {name: to_http(one) for name, one in value.items()}
+    if isinstance(value, (list, tuple)):
+        return list(map(to_http, value))
     out = encode(value)
     if isinstance(out, tuple):
         return {"time": out[1]} if out[0] == TIME else json.loads(out[1])
+    if isinstance(out, float) and not math.isfinite(out):
+        return {"real": repr(float(out))}
     return {"bytes": out.hex()} if isinstance(out, bytes) else out
 
 

@@ -118,6 +118,17 @@ static void every_type_is_written_and_read(void) {
     FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "set");
     weft_edit(b, N("mv"), 0, 0, weft_text("x"));
     FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "mv");
+    weft_batch_type(b, "counter");
+    weft_insert(b, N("new"), 0, weft_int(1));
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "makes a list");
+    weft_batch_type(b, "counter");
+    weft_set_register(b, N("new"), weft_int(1));
+    FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "no type");
+    weft_batch_type(b, "remove_wins_set");
+    weft_batch_area(b, "");
+    weft_add(b, N("new"), weft_int(1));
+    OK(weft_commit(r, b, NULL));
+    CHECK(strstr(get(r, N("new"))->data, "remove_wins_set"));
     weft_ops(b, "{\"op\":\"expire\",\"key\":\"doc\",\"expires_at_ms\":1}");
     OK(weft_commit(r, b, NULL));
     FAILS(weft_get(r, N("doc"), &none), NOT_FOUND, "doc");

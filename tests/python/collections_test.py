@@ -4,6 +4,7 @@ from typing import Annotated, Any, Literal
 
 import pytest
 import weft
+from conftest import written
 
 
 class State(enum.IntEnum):
@@ -51,9 +52,9 @@ def test_any_order_replaces_any_other(r, chance, kind):
         else:
             orders["order:1"] = wanted
         assert orders == {"order:1": wanted}
-    before = r.status()["version_vector"]
+    before = written(r)
     orders["order:1"] = wanted
-    assert r.status()["version_vector"] == before
+    assert written(r) == before
     assert orders.pop("order:1") == wanted and len(r) == 0
 
 
@@ -107,9 +108,24 @@ def test_dataclasses_as_people_write_them(r):
     assert r.documents(Note, "")["n"] == Note(None)
 
 
+def test_an_edit_keeps_what_missing_fields_read_as(r):
+    Point = make_dataclass("Point", [("x", int, 0), ("y", int, 0), ("z", int, 0)])
+    Named = make_dataclass("Named", [("name", str), ("n", int, 0)])
+    Robot = make_dataclass("Robot", [("kind", str), ("goal", Point | None),
+                                     ("at", Point, field(default_factory=lambda: Point(5, 6))),
+                                     ("owner", Named, field(default_factory=lambda: Named("Ada")))])
+    robots = r.collection(Robot, "robot:")
+    r["robot:1"] = {"kind": "arm", "goal": None}
+    assert robots.edit("robot:1", lambda one: setattr(one.at, "x", 1)) == robots["robot:1"]
+    assert r["robot:1"] == {"kind": "arm", "goal": None, "at": {"x": 1, "y": 6}}
+    robots.edit("robot:1", lambda one: setattr(one.owner, "n", 1), goal=Point(1, 2))
+    assert robots["robot:1"] == Robot("arm", Point(1, 2), Point(1, 6), Named("Ada", 1))
+
+
 def test_what_does_not_fit_is_named(r):
     orders = r.collection(Order, "order:")
-    r.update({"order:1": {"customer": "Ada", "price": "3,49"}, "order:2": {"price": 1}, "else": 1})
+    r.update({"order:1": {"customer": "Ada", "price": "3,49"}, "order:2": {"price": 1}, "else": 1,
+              "order:4": {"customer": "Ada", "note": "a string"}})
     for misuse, text in [(lambda: orders["order:1"], "'order:1' field 'price' is '3,49', but must be float"),
                          (lambda: orders.get("order:2"), "'customer' is missing"),
                          (lambda: orders.update({"order:3": Order(7)}), "must be str"),
@@ -117,7 +133,10 @@ def test_what_does_not_fit_is_named(r):
                          (lambda: orders.edit("order:3", price=1), "order:3"),
                          (lambda: orders.pop("else"), "else"),
                          (lambda: r.collection(dict, ""), "needs a dataclass"),
-                         (lambda: r.collection(make_dataclass("Odd", [("z", complex)]), ""), "Odd.z")]:
+                         (lambda: r.collection(make_dataclass("Odd", [("z", complex)]), ""), "Odd.z"),
+                         (lambda: r.collection(make_dataclass("Odd", [("z", list[Line | None])]), ""), "Odd.z"),
+                         (lambda: r.collection(make_dataclass("Odd", [("z", list[list[Line]])]), ""), "Odd.z"),
+                         (lambda: orders.edit("order:4", note="more"), "convert it first")]:
         with pytest.raises((TypeError, ValueError, KeyError), match=text):
             misuse()
-    assert list(r) == ["else", "order:1", "order:2"]
+    assert list(r) == ["else", "order:1", "order:2", "order:4"]

@@ -11,6 +11,12 @@ import weft
 PATIENCE_S = 300
 
 
+def written(r):
+    """The version vector, which shows a change only once that is logged."""
+    r.wait()
+    return r.status()["version_vector"]
+
+
 @pytest.fixture(autouse=True)
 def place(monkeypatch):
     with tempfile.TemporaryDirectory() as folder:  # short, for sockets

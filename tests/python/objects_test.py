@@ -6,6 +6,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 import weft
+from conftest import written
 
 NOON = datetime(2026, 5, 1, 12, 0, 0, 123000, timezone.utc)
 VALUES = [None, True, 0, -2**63, 2**64 - 1, 2.0, math.inf, "", "007", "a\0é😀", b"", b"\xff\0", NOON, [],
@@ -22,7 +23,8 @@ def test_values_come_back_as_they_were(r, value):
 
 
 @pytest.mark.parametrize("value, text", [
-    (2**64, "64 bits"), (-2**63 - 1, "64 bits"), (datetime(2026, 1, 1), "time zone"), (object(), "cannot store"),
+    (2**64, "64 bits"), (-2**63 - 1, "64 bits"), ([2**64], "64 bits"),
+    (datetime(2026, 1, 1), "time zone"), (object(), "cannot store"),
     ([b"x"], "JSON"), ([math.nan], "JSON"), ([{1: 2}], "str"), ({1: 2}, "str"), ({"a\0": 1}, "null"),
     ("\ud800", "surrogate"), ({1, "a"}, "another kind"), ("x" * 2**21, "limit")], ids=lambda one: ascii(one)[:20])
 def test_a_value_that_cannot_be_stored_changes_nothing(r, value, text):
@@ -110,6 +112,32 @@ def test_another_type_is_refused_with_wefts_text(r):
             misuse()
         assert raised.value.code == "wrong_type"
     assert r["n"] == 2
+
+
+@pytest.mark.parametrize("misuse", [
+    "r.set('map').clear()", "r['map'] = set()", "r.set('map').__iand__({1})", "r.list('map').pop()",
+    "r.list('map').clear()", "r.list('map')[0] = 1", "len(r.set('map'))", "r.map('set').clear()", "r['set'] = {}",
+    "len(r.map('set'))", "r.list('text').pop()", "r.text('string').assign('x')", "r['list'] = [{'time': 5}]",
+    "r['list'] = [{'bytes': 'aa'}]", "r['rows'] = [{'n': 1}]"])
+def test_a_write_that_would_lose_something_is_refused(r, misuse):
+    r.update(map={"0": "a"}, set={"a"}, string="a")
+    r.text("text").assign("a")
+    r.list("list").append(1)
+    r.apply({"op": "insert", "key": "rows", "as": "map", "values": [{"n": 1}]})
+    before = written(r)
+    pytest.raises(weft.WrongType, exec, misuse, {"r": r})
+    assert written(r) == before
+
+
+def test_a_list_takes_a_whole_new_content(r):
+    r.list("l").append(1)
+    r["l"] = [1, {"time": 5, "n": 1}, "{"]
+    assert isinstance(r["l"], weft.List) and r["l"] == [1, {"time": 5, "n": 1}, "{"]
+
+
+def test_operations_take_numbers_that_json_lacks(r):
+    r.apply({"op": "set", "key": "x", "value": -math.inf})
+    assert r["x"] == -math.inf
 
 
 def test_bounds_and_the_types_of_http(r):
