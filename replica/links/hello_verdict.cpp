@@ -16,7 +16,8 @@ hello_verdict not_certified(const std::string& name, const std::vector<std::stri
     return refusal(errc::invalid_argument,
                    "it calls itself '" + name + "', and its certificate is for " +
                        (names.empty() ? "no name" : names) +
-                       ": a member's name is the common name or a DNS name of its certificate");
+                       ": a member's name is the common name or a DNS name of its certificate. "
+                       "Through a proxy that ends TLS, link by tls+wss:");
 }
 
 // Two lists of members are of one cluster if the replicas share a history, or if an operator linked them.

@@ -56,8 +56,9 @@ void rights_claims::tick() {
     if (!waits.empty()) {
         outcome =
             fail(errc::timed_out, "nothing was claimed: it waits for " + waits +
-                                      ". Start and link them, or name those that are gone for "
-                                      "good: 'weft claim --gone NAME'");
+                                      ". Start them; of two members that only dial, one needs "
+                                      "--listen. Name only those that are gone for good: "
+                                      "'weft claim --gone NAME'");
     } else if (outcome) {
         outcome = check_spent();
         // An id that never wrote may have been another member's, which spent its rights and forgot
