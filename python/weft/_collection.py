@@ -10,7 +10,7 @@ from . import _native
 from ._errors import InvalidArgument, NotFound, NotHereYet, WrongType
 from ._fields import record_for
 from ._objects import MISSING, LiveMapping, Map
-from ._store import DELETE, SET, Store, Write, operation
+from ._store import DELETE, SET, TYPE, Store, Write, operation
 
 T = TypeVar("T")
 
@@ -103,8 +103,10 @@ class Collection(LiveMapping[T]):
             one = self._record.read((key,), stored)
         except WrongType:  # a missing field has no default
             return set()
-        return {write for write in self._record.writes((key,), stored, one)
-                if write[0] == SET and not any(map(str.isdecimal, write[1][1:]))}
+        writes = list(self._record.writes((key,), stored, one))
+        # A write keeps the type in front of it, which would otherwise be that of the next field.
+        return {write for before, write in zip([(SET,), *writes], writes)
+                if write[0] == SET and before[0] != TYPE and not any(map(str.isdecimal, write[1][1:]))}
 
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)

@@ -122,6 +122,17 @@ def test_an_edit_keeps_what_missing_fields_read_as(r):
     assert robots["robot:1"] == Robot("arm", Point(1, 2), Point(1, 6), Named("Ada", 1))
 
 
+@pytest.mark.parametrize("fields", [{"name": "x"}, {"size": 1}, {"lines": [Line("tea")]}], ids=str)
+def test_a_missing_text_gives_no_other_field_its_type(r, fields):
+    Page = make_dataclass("Page", [("title", str), ("body", Annotated[str, weft.Text], ""), ("name", str, ""),
+                                   ("size", int, 0), ("lines", list[Line], field(default_factory=list))])
+    r["page:1"] = {"title": "a"}
+    pages = r.collection(Page, "page:")
+    pages.edit("page:1", **fields)
+    assert pages["page:1"] == Page("a", **fields)
+    pytest.raises(weft.WrongType, r["page:1"].text(*fields).append, "y")
+
+
 def test_what_does_not_fit_is_named(r):
     orders = r.collection(Order, "order:")
     r.update({"order:1": {"customer": "Ada", "price": "3,49"}, "order:2": {"price": 1}, "else": 1,
