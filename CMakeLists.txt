@@ -21,22 +21,14 @@ pkg_check_modules(weft_found REQUIRED IMPORTED_TARGET capnp libzstd liblz4 libxx
 find_program(weft_capnp capnp REQUIRED)
 find_path(weft_expected tl/expected.hpp REQUIRED)
 
-set(weft_sources)
-foreach(layer base clock crdt resolve election topology transport replica recovery simulator health json)
-  file(GLOB_RECURSE found CONFIGURE_DEPENDS ${layer}/*.cpp) # tests/tidy.py sees to it that all of them are built
-  list(APPEND weft_sources ${found})
-endforeach()
-
-file(GLOB found CONFIGURE_DEPENDS find/*.cpp)
+# The sources are compiled in the same groups as by Meson: units/meson.build.
+file(GLOB weft_sources CONFIGURE_DEPENDS units/library/*.cc)
+list(APPEND weft_sources find/sql.cpp)
 pkg_check_modules(weft_sqlite IMPORTED_TARGET sqlite3>=3.38)
-if(weft_sqlite_FOUND)
-  list(FILTER found EXCLUDE REGEX "/without_sqlite\\.cpp$")
-  file(GLOB with_sqlite CONFIGURE_DEPENDS find/sqlite/*.cpp)
+if(NOT weft_sqlite_FOUND)
+  list(FILTER weft_sources EXCLUDE REGEX "/sqlite\\.cc$")
+  list(APPEND weft_sources find/without_sqlite.cpp)
 endif()
-list(APPEND weft_sources ${found} ${with_sqlite})
-
-# An object of its own: json/meson.build says why.
-set_source_files_properties(${PROJECT_SOURCE_DIR}/json/boost_json.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 set(weft_schema ${PROJECT_SOURCE_DIR}/transport/wire.capnp)
 set(weft_generated ${PROJECT_BINARY_DIR}/transport/wire.capnp.h)
@@ -59,10 +51,9 @@ endif()
 string(REGEX MATCHALL "[^\n]+" weft_public "${weft_public}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${weft_public} ${weft_list})
 
-# Compiled once, for a library of either kind. Eight sources together take less than half the time.
+# Compiled once, for a library of either kind.
 add_library(weft_objects OBJECT ${weft_sources} ${weft_generated})
-set_target_properties(weft_objects PROPERTIES
-  POSITION_INDEPENDENT_CODE ON UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8 CXX_EXTENSIONS OFF)
+set_target_properties(weft_objects PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD OFF CXX_EXTENSIONS OFF)
 target_compile_features(weft_objects PRIVATE cxx_std_20)
 target_compile_definitions(weft_objects PRIVATE _GLIBCXX_ASSERTIONS)
 # An application's folders may have files of the same names as weft's.
@@ -106,7 +97,7 @@ if(weft_kind STREQUAL SHARED_LIBRARY)
   target_link_options(weft PRIVATE -Wl,--version-script=${weft_exports})
   set_target_properties(weft PROPERTIES LINK_DEPENDS ${weft_exports})
 else() # weft::server is compiled only if something links it
-  file(GLOB_RECURSE weft_server_sources CONFIGURE_DEPENDS server/*.cpp)
+  file(GLOB weft_server_sources CONFIGURE_DEPENDS units/server/*.cc)
   file(GLOB weft_page CONFIGURE_DEPENDS server/page/*.html server/page/*.css server/page/*.js)
   add_custom_command(
     OUTPUT page_files.cpp

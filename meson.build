@@ -7,10 +7,8 @@ project('weft', 'cpp',
     'warning_level=2',
     'buildtype=release',
     'b_ndebug=false',
-    # Sixteen sources are compiled together. They share most of their headers and templates, so that a build from
-    # nothing takes less than half the time. -Dunity=off compiles each alone.
+    # The sources are compiled in the groups of units/. -Dunity=off compiles each alone.
     'unity=on',
-    'unity_size=16',
   ])
 
 wheel = get_option('wheel')
@@ -54,18 +52,23 @@ if get_option('b_sanitize') == 'thread' and meson.get_compiler('cpp').get_id() =
 endif
 # A build of `./dev test`, with sanitizers or plain: its time counts.
 for_dev_test = get_option('b_sanitize') != 'none' or get_option('optimization') == '1'
-# There, what does little work of its own is compiled without optimization: that halves its time.
-without_work = for_dev_test ? ['optimization=0'] : []
+
+# Clang takes a fifth less time there if it inlines only small functions.
+if for_dev_test and meson.get_compiler('cpp').get_id() == 'clang'
+  add_project_arguments('-mllvm', '-inline-threshold=30', '-mllvm', '-inlinehint-threshold=60', language: 'cpp')
+endif
 
 # Meson builds for debugging where a program names no build type. A subproject would then be many times slower.
-fast = []
+optimized = ['unity=off'] # the groups are those of units/, and Meson must not form its own
 if meson.is_subproject() and get_option('optimization') == '0'
   named = run_command(find_program('include/weft/build_type_named'), meson.global_source_root(),
     meson.global_build_root(), check: false)
   if named.returncode() != 0
-    fast = ['optimization=3']
+    optimized += 'optimization=3'
   endif
 endif
+# In a build of `./dev test`, what does little work of its own is compiled without optimization: that halves its time.
+without_work = for_dev_test ? ['unity=off', 'optimization=0'] : optimized
 
 # The library is built once, for both its forms; nobody replaces a function of it from outside, so the compiler
 # may inline them.
@@ -103,18 +106,8 @@ needs = [
   dependency('openssl', version: '>=3.0'),
 ]
 
-# One folder per layer, lowest first. Each names its sources and headers.
-subdir('base')
-subdir('clock')
-subdir('crdt')
-subdir('resolve')
-subdir('election')
-subdir('topology')
+subdir('units')
 subdir('transport')
-subdir('replica')
-subdir('recovery')
-subdir('simulator')
-subdir('health')
 subdir('json')
 subdir('find')
 if not wheel
@@ -128,14 +121,18 @@ if series == '0'
   series = '0.' + version.split('.')[1]
 endif
 
-weft_static = static_library('weft',
-  base_sources, clock_sources, crdt_sources, resolve_sources, election_sources, topology_sources, transport_sources,
-  replica_sources, recovery_sources, simulator_sources, health_sources, find_sources,
-  link_whole: [json_layer, sql_layer],
+library_sources = [wire_schema[1]] # transport/wire.cpp includes the other output
+foreach name : ['base', 'crdt', 'decisions', 'transport', 'transport_asio', 'replica_state', 'replica_history',
+    'replica_links', 'replica_cluster', 'replica_core', 'replica_runtime', 'replica_areas', 'replica_api',
+    'recovery_disk', 'recovery', 'archive_objects', 'archive_jobs', 'simulator', 'health', 'find']
+  library_sources += unit['library' / name]
+endforeach
+weft_static = static_library('weft', library_sources,
+  link_whole: [sockets_layer, beast_layer, json_layer, sql_layer],
   include_directories: root,
-  dependencies: needs,
+  dependencies: [needs, precompiled['library']],
   pic: true,
-  override_options: alone ? [] : ['unity=on', 'unity_size=16'] + fast,
+  override_options: optimized,
   install: not wheel)
 version_argument = '-DWEFT_VERSION="@0@"'.format(meson.project_version())
 with_program = alone and get_option('program')
@@ -155,7 +152,8 @@ if wheel
   subdir_done()
 endif
 
-server_archives = with_servers ? [server_static, server_copies] : []
+# libweft.so exports nothing that names a type of Boost. So the shared servers have their own copy of two layers.
+server_archives = with_servers ? [server_static, sockets_layer, json_layer] : []
 public_symbols = find_program('include/weft/public_symbols')
 exports = custom_target('exports',
   input: [weft_static, server_archives],

@@ -1,23 +1,28 @@
 # One idea each, whole programs; tests/examples/examples_test.py runs them and reads what they print.
 example_programs = []
+example_needs = [weft, precompiled['program']]
 foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line', 'places', 'simulated']
-  example_programs += executable('example_' + name, name + '.cpp', dependencies: weft, override_options: without_work)
+  example_programs += executable('example_' + name, name + '.cpp',
+    dependencies: example_needs, override_options: without_work)
 endforeach
 
 example_programs += executable('example_compare', 'topologies/compare.cpp',
-  dependencies: weft, include_directories: root, override_options: without_work)
+  dependencies: example_needs, include_directories: root, override_options: without_work)
 
-example_programs += executable('example_sites', 'sites/office.cpp', dependencies: weft, override_options: without_work)
+example_programs += executable('example_sites', 'sites/office.cpp',
+  dependencies: example_needs, override_options: without_work)
 
 example_programs += executable('example_robots', 'robots/robots.cpp',
-  dependencies: weft, override_options: without_work)
+  dependencies: example_needs, override_options: without_work)
 
-example_programs += executable('example_tasks', 'tasks/tasks.cpp', dependencies: weft, override_options: without_work)
+example_programs += executable('example_tasks', 'tasks/tasks.cpp',
+  dependencies: example_needs, override_options: without_work)
 
-example_board = executable('example_board', 'python/office.cpp', dependencies: weft, override_options: without_work)
+example_board = executable('example_board', 'python/office.cpp',
+  dependencies: example_needs, override_options: without_work)
 
 example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp', 'shop/new_till.cpp',
-  dependencies: weft_server, include_directories: root, override_options: without_work)
+  dependencies: [weft_server, precompiled['program']], include_directories: root, override_options: without_work)
 example_programs += example_shop
 
 # The program of the README, as it stands there but for the directory of its data.
@@ -25,7 +30,7 @@ example_programs += executable('example_readme',
   custom_target('readme_cpp',
     command: [import('python').find_installation('python3'), files('readme.py'), '@INPUT@', '@OUTPUT@'],
     input: '../README.md', output: 'readme.cpp', depend_files: files('readme.py')),
-  dependencies: weft, override_options: without_work)
+  dependencies: example_needs, override_options: without_work)
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

@@ -14,7 +14,8 @@ RECENT_COMMITS = 20
 # Name, and the paths that call for it.
 TURNS = [
     ("install", ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/embedding.md", "packaging/*"]),
-    ("packages", ["debian/*", "CMakeLists.txt", "meson.build", "pyproject.toml", "subprojects/*", "tests/install/*"]),
+    ("packages", ["debian/*", "CMakeLists.txt", "meson.build", "pyproject.toml", "subprojects/*", "tests/install/*",
+                  "units/*"]),
     ("release", ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*"]),
     ("tsan", ["replica/runtime/*", "replica/api/*", "replica/state/read_gate.*", "transport/*", "server/http/*"]),
     ("arm64", ["base/*", "replica/state/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),

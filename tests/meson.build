@@ -1,31 +1,45 @@
 boost_test = dependency('boost', version: '>=1.81', modules: ['unit_test_framework'])
 rapidcheck = meson.get_compiler('cpp').find_library('rapidcheck')
-test_needs = [weft, boost_test, rapidcheck]
 test_arguments = ['-DBOOST_TEST_DYN_LINK']
 if for_dev_test
   test_arguments += '-DWEFT_TESTS_IN_PARTS'
 endif
-test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cpp_args: test_arguments,
-  include_directories: root)
-
 # Test cases do little work of their own. Where the build's time counts, they are not optimized.
-of_cases = for_dev_test or meson.is_cross_build() ? ['optimization=0'] : []
+of_cases = meson.is_cross_build() ? ['unity=off', 'optimization=0'] : without_work
+test_needs = [weft, boost_test, rapidcheck]
+test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cpp_args: test_arguments,
+  include_directories: root, override_options: of_cases)
 
-# One program per folder; each folder names its sources.
-subdir('sim')
-programs = {}
-foreach module : ['base', 'clock', 'crdt', 'resolve', 'election', 'topology', 'transport', 'recovery', 'health', 'find',
-    'server']
-  subdir(module)
-  programs += {module: get_variable(module + '_tests')}
+# What a simulated world is made of; the tests and sim_main share it.
+sim_world = static_library('sim_world', unit['tests/world'], unit['tests/area_world'],
+  dependencies: [weft, precompiled['library']], include_directories: root, override_options: optimized)
+
+# Every block of docs/types.md, compiled, with its stated results checked.
+types_doc_test = custom_target('types_doc_test',
+  command: [import('python').find_installation('python3'), files('docs/extract.py'), '@INPUT@', '@OUTPUT@'],
+  input: '../docs/types.md',
+  output: 'types_doc_test.cpp',
+  depend_files: files('docs/extract.py'))
+
+# One program for each folder, so that `./dev test replica/links` builds little.
+programs = {
+  'crdt': [unit['tests/crdt'], types_doc_test],
+  'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
+  'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
+  'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_recovery']],
+}
+foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'replica',
+    'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links', 'replica/presence',
+    'replica/primary', 'replica/runtime', 'replica/state']
+  programs += {folder: unit['tests' / folder.underscorify()]}
 endforeach
-subdir('replica')
-programs += replica_tests + {'sim': sim_tests}
 foreach folder, sources : programs
   name = folder.underscorify()
+  # The tests of these two layers use names that the replica has, too.
+  header = folder in ['clock', 'crdt'] ? [] : precompiled['tests']
   program = executable('test_' + name, sources,
     link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
-    dependencies: test_needs, cpp_args: test_arguments,
+    dependencies: [test_needs, header], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
   # The simulator's take longest, so they run in two processes.
   parts = {name: []}
@@ -45,12 +59,12 @@ foreach part : ['node', 'identity', 'bounds', 'conflicts', 'members', 'released'
               'answers', 'lines', 'drill', 'transports', 'machines']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
-    depends: weft_exe, timeout: 1800, suite: 'node')
+    depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
 endforeach
 
 # Random histories of real Yjs documents must have the same order here: `./dev yjs` tries many more.
-yjs_order = executable('yjs_order', 'yjs/order.cpp', dependencies: weft, include_directories: root,
-  override_options: without_work)
+yjs_order = executable('yjs_order', 'yjs/order.cpp', dependencies: [weft, precompiled['program']],
+  include_directories: root, override_options: without_work)
 test('yjs', import('python').find_installation(),
   args: [files('yjs/order_test.py'), yjs_order, meson.project_source_root() / 'build/npm/tests/yjs/node_modules'],
   timeout: 600)
@@ -76,8 +90,8 @@ test('docs', import('python').find_installation(), args: files('docs/docs_test.p
 
 # The simulator as a program: any seed, for as long as one likes; see ./dev sim.
 # A sixth of a simulated second is small allocations; mimalloc takes half the time for them.
-sim_main = executable('sim_main', 'sim/sim_main.cpp', link_with: sim_world, dependencies: [weft, mimalloc],
-  include_directories: root)
+sim_main = executable('sim_main', 'sim/sim_main.cpp', link_with: sim_world,
+  dependencies: [weft, mimalloc, precompiled['library']], include_directories: root, override_options: optimized)
 test('sweep', import('python').find_installation(), args: [files('sim/sweep_test.py'), sim_main], timeout: 600,
   suite: 'sim')
 

@@ -39,11 +39,15 @@ def python_failures(test):
     return lines[:CASES_MAX] + [f"and {len(lines) - CASES_MAX} more"] * (len(lines) > CASES_MAX)
 
 
+def logged_tests(build):
+    """`./dev test` runs `meson test` twice, with a log each."""
+    logs = sorted(build.glob("meson-logs/testlog*.json"))
+    return [json.loads(line) for log in logs for line in log.read_text().splitlines()]
+
+
 def tally(build):
     passed, skipped, failures = 0, 0, []
-    log = build / "meson-logs" / "testlog.json"
-    for line in log.read_text().splitlines() if log.exists() else []:
-        test = json.loads(line)
+    for test in logged_tests(build):
         name = test["name"].split("/")[-1].split(" ")[-1]
         output = test.get("stdout") or ""
         program = " ".join(arg for arg in test["command"] if not arg.startswith("--"))
@@ -68,8 +72,7 @@ def tally(build):
 def slowest(build):
     """The cases, and the programs that name none, that took longest: seconds and name."""
     out = []
-    log = build / "meson-logs" / "testlog.json"
-    for test in map(json.loads, log.read_text().splitlines() if log.exists() else []):
+    for test in logged_tests(build):
         name = test["name"].split("/")[-1].split(" ")[-1]
         output = test.get("stdout") or ""
         cases = [(case, int(us) / 1e6)

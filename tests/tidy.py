@@ -155,7 +155,7 @@ BANNED_NAMES = {"util", "utils", "common", "manager", "impl", "misc", "helper", 
 BANNED_MARKS = re.compile(r"\b(TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b")
 SKIPPED_FOLDERS = {"build", ".git", ".cache", "subprojects", "__pycache__", "data", "golden", "debian"}
 CODE = (".cpp", ".hpp", ".capnp", "weft.h")
-TEXT = (*CODE, ".py", ".build", ".sh")
+TEXT = (*CODE, ".cc", ".py", ".build", ".sh")
 
 
 class Tree:
@@ -375,11 +375,19 @@ def check_marks(tree):
 
 
 def check_dead_files(tree):
-    """Every source is named in a meson.build of its folder or above; every header is included."""
+    """Every source is in one unit, or else named in a meson.build of its folder or above; every header is included."""
     builds = {str(pathlib.PurePosixPath(p).parent): tree.text[p] for p in tree.named("meson.build")}
+    unit_of = {}
+    for unit in tree.named(".cc"):
+        for number, quoted, name in tree.includes(unit):
+            if quoted and name not in tree.text:
+                tree.report(unit, number, f'"{name}" is not a path in the repository')
+            elif name.endswith(".cpp") and name in unit_of:
+                tree.report(unit, number, f"{name} is in {unit_of[name]} already")
+            unit_of.setdefault(name, unit)
     for path in tree.named(".cpp"):
-        if path.startswith(("tests/install/", "tests/redis/", "tests/memory_order/")):
-            continue  # programs that scripts build
+        if path in unit_of or path.startswith(("tests/install/", "tests/redis/", "tests/memory_order/")):
+            continue  # scripts build the programs in these folders
         pure = pathlib.PurePosixPath(path)
         for parent in pure.parents:
             relative = pure.relative_to(parent)
@@ -387,7 +395,7 @@ def check_dead_files(tree):
             if any(name in builds.get(str(parent), "") for name in names):
                 break
         else:
-            tree.report(path, 1, "no meson.build names it")
+            tree.report(path, 1, "no meson.build names it, and no unit: add it to a file of units/")
     included = {name for path in tree.named(".cpp", ".hpp") for _, _, name in tree.includes(path)}
     for path in tree.named(".hpp"):
         if path.startswith("tests/install/"):

@@ -172,6 +172,13 @@ class TidyTest(unittest.TestCase):
         self.finds("crdt/map.cpp", 1, "no meson.build", {"crdt/map.cpp": ""})
         self.finds("crdt/map.hpp", 1, "nothing includes", {"crdt/map.hpp": ""})
 
+    def test_a_source_is_in_one_unit(self):
+        planted = {"crdt/map.cpp": "", "units/library/crdt.cc": '#include "crdt/map.cpp"\n'}
+        self.assertEqual(self.check(planted), [])
+        for text, rule in [('#include "crdt/map.cpp"\n', "in units/library/crdt.cc already"),
+                           ('#include "crdt/gone.cpp"\n', "not a path")]:
+            self.finds("units/library/more.cc", 1, rule, {**planted, "units/library/more.cc": text})
+
     def test_a_planted_bug_must_fit(self):
         table = "tests/sim/planted/bugs.py"
         self.finds(table, 1, "0 times", {table: 'BUGS = [("b", "crdt/set.cpp", "no such text", "")]\n'})

@@ -63,7 +63,7 @@ result<void> extend_by_common(archive_reader& area, archive_reader& common,
 }
 
 // `store` is `whole`, or an area of it.
-int list(const backups_command& args, object_store& whole, object_store& store) {
+int list_backups_of(const backups_command& args, object_store& whole, object_store& store) {
     auto common = archive_reader::open(whole);
     if (!common) return complain(common.error());
     auto archive = args.area.empty() ? common : archive_reader::open(store);
@@ -362,7 +362,7 @@ int run(const backups_command& args) {
     }
     object_store& chosen = area ? *area : **store;
     switch (args.asked) {
-        case what::list: return list(args, **store, chosen);
+        case what::list: return list_backups_of(args, **store, chosen);
         case what::show: return show(args, chosen);
         case what::verify: return verify(args, chosen, waiting);
         case what::timelines: return run_timelines(args, **store);

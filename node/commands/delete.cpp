@@ -16,7 +16,7 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::size_t deleted_at_once = 1'000; // keys, in one change
-constexpr std::size_t keys_shown = 20;         // of a dry run
+constexpr std::size_t dry_run_keys_max = 20;   // of a dry run
 
 std::vector<std::string> each_once(const std::vector<std::string>& keys) {
     std::vector<std::string> out;
@@ -128,7 +128,7 @@ private:
                 continue;
             }
             ++keys_;
-            if (shown_.size() < keys_shown) shown_.push_back(key);
+            if (shown_.size() < dry_run_keys_max) shown_.push_back(key);
         }
         return std::nullopt;
     }

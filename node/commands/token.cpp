@@ -8,7 +8,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-int list(const json::value& answer, bool as_json) {
+int print_tokens(const json::value& answer, bool as_json) {
     if (as_json) {
         print_content(json::serialize(answer));
         return done;
@@ -34,7 +34,7 @@ int run(const token_command& args) {
     if (!node) return complain(node.error());
     if (args.asked == what::list) {
         auto answer = node->ask("GET", target_of({"tokens"}));
-        return answer ? list(*answer, args.json) : complain(answer.error());
+        return answer ? print_tokens(*answer, args.json) : complain(answer.error());
     }
     if (args.asked == what::revoke) {
         auto answer = node->ask("DELETE", target_of({"tokens", args.name}));

@@ -1,8 +1,7 @@
 # What reads bytes from outside, under libFuzzer (./dev fuzz) and, for the corpora alone, in every test run.
-fuzz_targets = static_library('fuzz_targets',
-  'codecs.cpp', 'http.cpp', 'http_node.cpp', 'logs.cpp', 'nodes.cpp', 'redis.cpp', 'sessions.cpp', 'stores.cpp',
-  'differences.cpp', 'packed.cpp', 'pieces.cpp', 'targets.cpp', 'volumes.cpp',
-  link_with: [sim_world, node_parts], dependencies: [weft, tomlplusplus], include_directories: root)
+fuzz_targets = static_library('fuzz_targets', unit['tests/fuzz_targets'],
+  link_with: [sim_world, node_parts], dependencies: [weft, tomlplusplus, precompiled['library']],
+  include_directories: root, override_options: optimized)
 
 if get_option('fuzzers')
   foreach target : ['frame', 'message', 'run', 'unpack', 'segment', 'snapshot', 'identity', 'value', 'control',
@@ -15,13 +14,15 @@ if get_option('fuzzers')
 endif
 
 test('fuzz',
-  executable('corpus_test', 'corpus_test.cpp', link_with: fuzz_targets, dependencies: [weft, tomlplusplus],
-    include_directories: root),
+  executable('corpus_test', 'corpus_test.cpp', link_with: fuzz_targets,
+    dependencies: [weft, tomlplusplus, precompiled['program']], include_directories: root,
+    override_options: without_work),
   args: meson.current_source_dir() / 'corpus', timeout: 1200, suite: 'fuzz')
 
 test('http',
   executable('http_test', 'http_test.cpp', link_whole: test_main, link_with: fuzz_targets,
-    dependencies: [test_needs, tomlplusplus], cpp_args: test_arguments, include_directories: root),
+    dependencies: [test_needs, tomlplusplus, precompiled['tests']], cpp_args: test_arguments,
+    include_directories: root, override_options: of_cases),
   timeout: 600, suite: 'fuzz')
 
 # Writes the corpora's beginnings: make_corpus tests/fuzz/corpus

@@ -1,4 +1,0 @@
-health_tests = files(
-  'health_test.cpp',
-  'report_test.cpp',
-)

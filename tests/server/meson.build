@@ -1,1 +1,0 @@
-server_tests = files('serve_test.cpp')

@@ -1,0 +1,4 @@
+#include "health/health.cpp"
+#include "health/metrics.cpp"
+#include "health/own_checks.cpp"
+#include "health/report.cpp"

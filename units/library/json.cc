@@ -1,0 +1,8 @@
+#include "json/boost_json.cpp"
+#include "json/changed_fields.cpp"
+#include "json/exported_object.cpp"
+#include "json/extended.cpp"
+#include "json/fields.cpp"
+#include "json/text.cpp"
+#include "json/values.cpp"
+#include "json/writer.cpp"

@@ -1,0 +1,11 @@
+// What most test cases include.
+#define BOOST_TEST_DYN_LINK 1
+#include "replica/core.hpp"
+#include "simulator/simulation.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <fmt/format.h>
+#include <weft/weft.hpp>
+
+#include <filesystem>
+#include <future>

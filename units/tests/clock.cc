@@ -1,0 +1,8 @@
+#include "tests/clock/causal_context_test.cpp"
+#include "tests/clock/hlc_test.cpp"
+#include "tests/clock/member_clocks_test.cpp"
+#include "tests/clock/stability_test.cpp"
+#include "tests/clock/system_time_test.cpp"
+#include "tests/clock/time_text_test.cpp"
+#include "tests/clock/vector_chain_test.cpp"
+#include "tests/clock/version_vector_test.cpp"

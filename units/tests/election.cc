@@ -1,0 +1,5 @@
+#include "tests/election/bootstrap_test.cpp"
+#include "tests/election/raft_group.cpp"
+#include "tests/election/raft_test.cpp"
+#include "tests/election/succession_test.cpp"
+#include "tests/election/voters_test.cpp"

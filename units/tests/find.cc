@@ -1,0 +1,3 @@
+#include "tests/find/index_test.cpp"
+#include "tests/find/live_test.cpp"
+#include "tests/find/structs_test.cpp"

@@ -1,0 +1,5 @@
+#include "tests/replica/clocks_test.cpp"
+#include "tests/replica/formats_test.cpp"
+#include "tests/replica/read_gate_test.cpp"
+#include "tests/replica/step_context_test.cpp"
+#include "tests/replica/subscribers_test.cpp"

@@ -1,0 +1,2 @@
+#include "tests/replica/areas/area_channels_test.cpp"
+#include "tests/replica/areas/areas_test.cpp"

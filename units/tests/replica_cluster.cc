@@ -1,0 +1,5 @@
+#include "tests/replica/cluster/member_registration_test.cpp"
+#include "tests/replica/cluster/membership_test.cpp"
+#include "tests/replica/cluster/neighbours_test.cpp"
+#include "tests/replica/cluster/removals_test.cpp"
+#include "tests/replica/cluster/rights_claims_test.cpp"

@@ -1,0 +1,1 @@
+#include "tests/replica/presence/presence_test.cpp"

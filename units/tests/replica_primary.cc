@@ -1,0 +1,1 @@
+#include "tests/replica/primary/election_core_test.cpp"

@@ -1,0 +1,1 @@
+#include "tests/server/serve_test.cpp"
