@@ -234,6 +234,9 @@ if with_mimalloc
 endif
 # The tests start thousands of commands. With sanitizers each takes a fourth less if its addresses are fixed.
 quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
+# Of an inline function the linker keeps the first copy. Where programs are compiled without optimization, the
+# library's objects come before theirs; otherwise the simulator takes nearly twice as long.
+optimized_first = for_dev_test ? weft_static.extract_all_objects(recursive: false) : []
 subdir('node')
 subdir('c_api')
 if get_option('tests')

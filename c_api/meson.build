@@ -6,7 +6,7 @@ if wheel
   subdir_done()
 endif
 c_shared = shared_library('weft_c',
-  link_whole: c_static,
+  objects: optimized_first, link_whole: c_static,
   # It stays loaded after dlclose, because its threads may still run.
   link_args: ['-Wl,--version-script=' + meson.current_source_dir() / 'libweft_c.map', '-Wl,-z,nodelete'],
   link_depends: 'libweft_c.map',

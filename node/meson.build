@@ -11,7 +11,7 @@ endif
 libedit = dependency('libedit', required: false)
 weft_exe = executable('weft', unit['program/node'], unit['program/command_line'], unit['program/commands'],
   with_mimalloc ? 'unused_memory_mimalloc.cpp' : 'unused_memory.cpp',
-  link_with: node_parts,
+  objects: optimized_first, link_with: node_parts,
   cpp_args: [version_argument, libedit.found() ? '-DWEFT_HAS_LIBEDIT' : []],
   dependencies: [weft_server, tomlplusplus, mimalloc, libedit, precompiled['program']],
   link_args: quick_start, override_options: without_work,

@@ -38,25 +38,30 @@ foreach folder, sources : programs
   # The tests of these two layers use names that the replica has, too.
   header = folder in ['clock', 'crdt'] ? [] : precompiled['tests']
   program = executable('test_' + name, sources,
-    link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
+    objects: optimized_first, link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
     dependencies: [test_needs, header], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
-  # The simulator's take longest, so they run in two processes.
+  # The simulator's take longest, so they run in three processes.
   parts = {name: []}
   if name == 'sim'
-    parts = {'sim': ['--run_test=!crash_images_of_a_life'], 'sim_crashes': ['--run_test=crash_images_of_a_life']}
+    parts = {
+      'sim_worlds': ['--run_test=simulated_worlds'],
+      'sim_disks': ['--run_test=simulated_archive,crash_images_of_a_life,disk_faults_in_a_life'],
+      'sim': ['--run_test=!simulated_worlds,simulated_archive,crash_images_of_a_life,disk_faults_in_a_life'],
+    }
   endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
+      priority: name in ['sim', 'transport', 'recovery', 'replica_api'] ? 1 : 0, # the longest begin first
       timeout: 2400, suite: folder.contains('/') ? [name, folder.split('/')[0]] : name)
   endforeach
 endforeach
 
-foreach part : ['node', 'identity', 'bounds', 'conflicts', 'members', 'released', 'system', 'topology', 'network',
-              'archive', 'primary', 'import', 'watch', 'export', 'access', 'bundle', 'service', 'page',
-              'text', 'terminal', 'http', 'users', 'memory', 'commands', 'values', 'areas', 'area_archive',
-              'presence', 'sql', 'redis', 'redis_answers', 'redis_clients', 'together', 'guarantees',
-              'answers', 'lines', 'drill', 'transports', 'machines']
+# The longest come first. `./dev test` starts the suite `early` as soon as the program is built.
+foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
+    'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
+    'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
+    'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
