@@ -8,15 +8,18 @@ namespace weft {
 inline constexpr std::string_view reserved_prefix{"\0weft", 5};
 
 // A map of the archive: under `restored_field` the ids of the repositories from which this cluster was
-// restored, and the revert that is under way (recovery/archive/revert_record.hpp).
+// restored, under `places_field` those to which it archives (recovery/archive/known_archives.hpp), and the
+// revert that is under way (recovery/archive/revert_record.hpp).
 inline constexpr std::string_view archive_key{"\0weft-archive", 13};
 inline constexpr std::string_view restored_field = "restored";
+inline constexpr std::string_view places_field = "places";
 
 // What members know of the primary (election/primary_record.hpp), and the settings that they chose for it.
 inline constexpr std::string_view primary_key{"\0weft-primary", 13};
 
 // Who may use nodes over HTTP from other machines: replica/types/access.hpp.
 inline constexpr std::string_view access_key{"\0weft-access", 12};
+inline constexpr std::string_view access_tokens_field = "tokens";
 
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
 inline constexpr std::string_view holders_key{"\0weft-holders", 13};

@@ -24,6 +24,28 @@ bounded_store::row joined_rows(const bounded_store::row& a, const bounded_store:
     return a.last_op >= b.last_op ? a : b; // one writer: the later row holds all of the earlier
 }
 
+// A row keeps the sum of all that its replica has spent, and of all that it has sent to each other replica.
+// These sums only grow, also where rights go back and forth.
+template <class Sum>
+result<void> check_sum(const bounded_store::instance& counter, std::span<const replica_id> self,
+                       std::uint64_t amount, std::string_view of_what, Sum sum_in) {
+    for (const bounded_store::row& r : counter.rows) {
+        if (!std::ranges::binary_search(self, r.replica) || sum_in(r) <= UINT64_MAX - amount)
+            continue;
+        return fail(errc::over_limit, "the sum of all rights that this member has " +
+                                          std::string(of_what) +
+                                          " would overflow 64 bits; use a smaller amount, or go "
+                                          "on with a new counter under another key");
+    }
+    return {};
+}
+
+std::uint64_t most_sent(const bounded_store::row& by) {
+    std::uint64_t out = 0;
+    for (const auto& one : by.sent) out = std::max(out, one.amount);
+    return out;
+}
+
 } // namespace
 
 std::uint64_t bounded_spec::initial_rights() const {
@@ -53,7 +75,7 @@ std::uint64_t bounded_store::instance::rights_of(std::span<const replica_id> ids
         }
     }
     // The state may lack a transfer to one of these ids, but have what was spent of it.
-    return rights < 0 ? 0 : static_cast<std::uint64_t>(rights);
+    return static_cast<std::uint64_t>(std::clamp<__int128>(rights, 0, UINT64_MAX));
 }
 
 std::map<replica_id, std::int64_t> bounded_store::instance::balances() const {
@@ -124,7 +146,8 @@ result<void> bounded_store::check_add(std::span<const replica_id> self, const bo
         return {};
     }
     std::uint64_t rights = here->rights_of(self);
-    if (amount <= rights) return {};
+    if (amount <= rights)
+        return check_sum(*here, self, amount, "spent", [](const row& r) { return r.spent; });
     std::map<std::string, std::int64_t> holders;
     for (const auto& [other, theirs] : here->balances()) {
         if (!std::binary_search(self.begin(), self.end(), other)) holders[name(other)] += theirs;
@@ -149,7 +172,8 @@ result<void> bounded_store::check_transfer(std::span<const replica_id> self,
     const instance* here = find(spec);
     if (here == nullptr) return fail(errc::not_found, "bounded counter that was never created");
     std::uint64_t rights = here->rights_of(self);
-    if (amount > 0 && amount <= rights) return {};
+    if (amount > 0 && amount <= rights)
+        return check_sum(*here, self, amount, "transferred", most_sent);
     return fail(errc::bound_exceeded, "transfer of " + std::to_string(amount) +
                                           " rights, here are " + std::to_string(rights));
 }

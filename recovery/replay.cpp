@@ -134,6 +134,15 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
                             [&](log_index, const shared_bytes& run) {
                                 return start->state->data.history.replay(run, wall_ms);
                             });
+        // Only the identity may have said how far the log was durable.
+        if (log && !known && (*log)->report().cut) {
+            const log_cut& cut = *(*log)->report().cut;
+            return fail(errc::log_damaged,
+                        environment.files.place() + "/" + cut.file + ": damaged at byte " +
+                            std::to_string(cut.offset) + ": " + cut.why +
+                            "; the identity is lost, too, so this may be more than a torn tail" +
+                            std::string(damage_remedy));
+        }
         if (log) {
             start->damaged.insert(start->damaged.end(), forked.begin(), forked.end());
             for (std::string& name : missing)

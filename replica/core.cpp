@@ -22,6 +22,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     basics.step.now = basics.step.started = now;
     basics.clocks.start(who.clock_behind);
     data.history.start(who, there.log_floor);
+    if (!basics.options.archive.url.empty()) data.ids.note_archived();
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
     bool may_lack = !links.peers.empty() && !basics.options.new_cluster;
@@ -181,6 +182,7 @@ std::vector<effect> core::close() {
         basics.step.ask(close_link{id});
     }
     links.sessions.clear();
+    data.ids.stop();
     return end_step({});
 }
 

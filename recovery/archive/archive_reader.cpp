@@ -381,7 +381,11 @@ result<moment> archive_reader::latest() {
     if (out->upto.empty()) {
         auto areas = archived_areas(*store_); // then the common area may well be empty
         if (!areas) return fail(areas.error());
-        if (areas->empty() || !runs_.all().empty())
+        if (!runs_.all().empty())
+            return fail(errc::not_found, store_->place() +
+                                             ": its first changes are missing, and no backup has "
+                                             "them; run 'weft backups repair', or make a backup");
+        if (areas->empty())
             return fail(errc::not_found, store_->place() + ": neither a backup nor runs are there");
     }
     auto beyond = std::ranges::stable_partition(
@@ -574,12 +578,16 @@ result<std::vector<time_range>> archive_reader::ranges() {
 }
 
 // Where the marks begin, an older state stands for the runs before it: those may have expired. Without such
-// a state the runs begin with the first that are there.
+// a state, and if the archive's first marks are still there, nothing has expired. Else the runs begin with
+// the first that are there.
 result<archive_reader::expected_runs> archive_reader::expected() {
     expected_runs out;
+    constexpr std::uint64_t first_mark_ms = 60'000; // after the archive was begun
     std::uint64_t begin_ms = UINT64_MAX;
+    bool is_whole = false;
     for (auto& [member, batches] : marks_) {
         begin_ms = std::min(begin_ms, batches.front().name.last_ms);
+        is_whole = is_whole || batches.front().name.first_ms <= about_.made_ms + first_mark_ms;
         auto newest = newest_mark(batches, UINT64_MAX);
         if (!newest) return fail(newest.error());
         if (*newest) out.upto.join((*newest)->vector());
@@ -598,6 +606,8 @@ result<archive_reader::expected_runs> archive_reader::expected() {
         std::uint64_t after = oldest.at(e.replica);
         if (base != nullptr) {
             after = base->what.state->vector().at(e.replica);
+        } else if (is_whole) {
+            after = 0;
         } else if (packs != runs_.all().end()) {
             after = std::min(after, packs->second.front().first - 1);
         }

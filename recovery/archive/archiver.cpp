@@ -133,6 +133,8 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         round_running_ = true;
+        // The state that has come may name another archive for this place.
+        if (opened_unsure_ && !engine->position().awaits_initial_sync) opened_ = false;
         if (!opened_) return open(*engine);
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
         auto silent = std::make_shared<std::set<std::string>>(silent_);
@@ -232,6 +234,7 @@ private:
         if (!first_open_at_) first_open_at_ = engine.now();
         if (who.awaits_state && engine.now() < first_open_at_->after_ms(initial_sync_ms))
             return timer_->set(engine.now().after_ms(round_poll_ms));
+        opened_unsure_ = who.expected == 0 && engine.position().awaits_initial_sync;
         auto kept = engine.marks().read(log_index{}, 1);
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
         auto outcome = std::make_shared<result<std::uint64_t>>();
@@ -246,7 +249,8 @@ private:
             self->opened_ = true;
             self->last_mark_ = {};
             self->archived_.status.complete_ms = **outcome;
-            if (auto still = self->engine_.lock()) keep_place(*still, *self->repository_);
+            if (auto still = self->engine_.lock(); still && !self->opened_unsure_)
+                keep_place(*still, *self->repository_);
             self->begin_round();
         });
     }
@@ -405,6 +409,7 @@ private:
     std::unique_ptr<timer> timer_;
     round_schedule schedule_;
     bool opened_ = false;
+    bool opened_unsure_ = false;           // before the member had its cluster's state
     bool round_running_ = false;           // a round
     std::optional<instant> first_open_at_; // when it first tried to open the archive
     archived_part archived_;
@@ -417,6 +422,33 @@ private:
     std::function<void()> on_finished_;
     std::optional<version_vector> last_vector_;
 };
+
+// Whether the member archives there, or makes its regular backups there.
+bool is_configured(engine_port& member, const std::string& place) {
+    auto leads_there = [&](const std::string& url, const store_options& how) {
+        auto store = url.empty() ? nullptr : member.archive().open(url, how).value_or(nullptr);
+        return store && store->place() == place;
+    };
+    const replica_options& options = member.options();
+    return leads_there(options.archive.url, options.archive.store) ||
+           (options.backups.every_ms != 0 &&
+            leads_there(options.backups.url, options.backups.store));
+}
+
+// Notes the archive in the common area, if none is noted for its place, or the one that it has replaced.
+// Members that have always had archives of their own under one path do not overwrite each other's note.
+void tell_cluster(engine_port& member, repository& used) {
+    const std::string place = used.whole_place();
+    if (member.position().awaits_initial_sync || !is_configured(member, place)) return;
+    std::uint64_t used_before = known_archive(member.files(), place);
+    member.with_state([&](locked_state& locked) {
+        std::uint64_t noted = cluster_archive(locked.objects(), place);
+        bool is_replaced = used_before == 0 || used_before == noted;
+        // If the write is refused, as on a full disk, the next start or backup makes it.
+        if (noted == 0 || (noted != used.id() && is_replaced))
+            (void)keep_cluster_archive(locked, place, used.id());
+    });
+}
 
 } // namespace
 
@@ -438,6 +470,7 @@ repository_user user_of(engine_port& any_area, const std::string& place) {
     for (replica_id peer : engine.peer_ids()) out.known.insert(peer);
     engine.with_state([&](locked_state& locked) {
         out.cluster_ids = list_ids(locked.objects());
+        if (out.expected == 0) out.expected = cluster_archive(locked.objects(), place);
         std::array<std::string_view, 2> key{archive_key, restored_field};
         const object* notes = locked.objects().find(key, {type_kind::map});
         if (notes == nullptr) return;
@@ -448,6 +481,7 @@ repository_user user_of(engine_port& any_area, const std::string& place) {
 }
 
 void keep_place(engine_port& engine, repository& used) {
+    tell_cluster(*engine.member(), used);
     auto kept = keep_known_archive(engine.member()->files(), used.whole_place(), used.id());
     if (kept) return;
     engine.environment().events.on(

@@ -169,6 +169,7 @@ public:
             means_.store->set_wait_callback(patience_.reason_sink());
         }
         publish_status("reading the archive");
+        engine->begins_backup();
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;

@@ -1,9 +1,14 @@
 #include "recovery/archive/known_archives.hpp"
 
 #include "base/codec.hpp"
+#include "base/reserved_key.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "replica/runtime/engine_port.hpp"
 
+#include <xxhash.h>
+
+#include <array>
 #include <vector>
 
 namespace weft {
@@ -36,6 +41,11 @@ std::vector<known_place> read_places(disk& files) {
     return out;
 }
 
+// A place may be longer than a field's name.
+std::string field_of_place(const std::string& place) {
+    return to_hex(XXH3_64bits(place.data(), place.size()));
+}
+
 } // namespace
 
 std::uint64_t known_archive(disk& files, const std::string& place) {
@@ -65,6 +75,26 @@ result<void> keep_known_archive(disk& files, const std::string& place, std::uint
     if (auto done = (*fresh)->sync(); !done) return done;
     if (auto done = files.rename(unfinished_archives_file, known_archives_file); !done) return done;
     return files.sync_directory();
+}
+
+std::uint64_t cluster_archive(const keyspace& common, const std::string& place) {
+    std::string field = field_of_place(place);
+    const object* there =
+        common.find(std::array<std::string_view, 3>{archive_key, places_field, field},
+                    {type_kind::lww_register});
+    const auto* write = there == nullptr ? nullptr : latest(*there->writes());
+    return write == nullptr
+               ? 0
+               : static_cast<std::uint64_t>(write->payload.content.as_int().value_or(0));
+}
+
+result<void> keep_cluster_archive(locked_state& common, const std::string& place,
+                                  std::uint64_t id) {
+    auto made = common.change([&] {
+        return common.write_reserved(archive_key, places_field, field_of_place(place),
+                                     value(static_cast<std::int64_t>(id)));
+    });
+    return made ? result<void>() : fail(made.error());
 }
 
 } // namespace weft

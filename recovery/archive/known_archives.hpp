@@ -7,6 +7,9 @@
 
 namespace weft {
 
+class keyspace;
+class locked_state;
+
 // A replica's directory keeps the ids of the archives that the replica used, by their places. If such an
 // archive is not there any more, its disk may not be mounted: then nothing new begins in its place by itself.
 
@@ -17,5 +20,11 @@ inline constexpr std::string_view known_archives_file = "archives.weft";
 // Durable when it returns. Of many places the ones that were used last are kept.
 [[nodiscard]] result<void> keep_known_archive(disk& files, const std::string& place,
                                               std::uint64_t id);
+
+// A new member's directory knows no archive. So the common area keeps the id, too, for each place to which
+// members archive or back up regularly. 0 if it has none for `place`.
+[[nodiscard]] std::uint64_t cluster_archive(const keyspace& common, const std::string& place);
+[[nodiscard]] result<void> keep_cluster_archive(locked_state& common, const std::string& place,
+                                                std::uint64_t id);
 
 } // namespace weft

@@ -10,6 +10,7 @@
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
+#include "recovery/archive/revoked_tokens.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
@@ -82,32 +83,27 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
     return out;
 }
 
-// One change by a fresh replica id removes the old members and their primary from the state. It also records
-// which archive the state came from, because archiving there again would mix two histories.
+// One change by a fresh replica id removes the old members, their primary, their archives and the `revoked`
+// access tokens from the state. It also records which archive the state came from, because archiving there
+// again would mix two histories.
 result<void> begin_new_cluster(state_image& image, replica_id by, const std::string& member,
-                               const repository_about& from, std::uint64_t now_ms) {
+                               const repository_about& from, std::uint64_t now_ms,
+                               const std::vector<std::string>& revoked) {
     run_encoder run;
     version_vector seen = image.header.vector();
     hybrid_clock clock(image.header.newest);
     run.begin_change(clock.stamp(now_ms), seen.entries());
-    for (std::string_view key : {reserved_prefix, primary_key, holders_key, bundle_facts_key}) {
-        std::array<std::string_view, 1> path{key};
-        if (image.objects.root().find({key, {type_kind::map}}) == nullptr) continue;
-        operation removal;
-        removal.path = path;
-        removal.type = {type_kind::map};
-        removal.what = action::remove;
-        run.add(removal);
-    }
-    for (std::string_view field : revert_fields) { // one that was in progress there ends there
-        std::array<std::string_view, 2> path{archive_key, field};
-        if (image.objects.find(path, {type_kind::lww_register}) == nullptr) continue;
-        operation removal;
-        removal.path = path;
-        removal.type = {type_kind::lww_register};
-        removal.what = action::remove;
-        run.add(removal);
-    }
+    auto remove = [&](std::span<const std::string_view> path, type_kind kind) {
+        if (image.objects.find(path, {kind}) != nullptr)
+            run.add(operation_at(path, kind, action::remove));
+    };
+    for (std::string_view key : {reserved_prefix, primary_key, holders_key, bundle_facts_key})
+        remove(std::array{key}, type_kind::map);
+    remove(std::array{archive_key, places_field}, type_kind::map);
+    for (std::string_view field : revert_fields) // one that was in progress there ends there
+        remove(std::array{archive_key, field}, type_kind::lww_register);
+    for (std::string_view hash : revoked)
+        remove(std::array{access_key, access_tokens_field, hash}, type_kind::lww_register);
     std::string id = to_hex(from.id);
     std::array<std::string_view, 3> origin{archive_key, restored_field, id};
     operation note;
@@ -300,7 +296,11 @@ private:
         if (!when) return fail(when.error());
         auto built = rebuild(archive, *when, options_.when.is_latest(), {}, progress_);
         if (!built) return built;
-        if (!options_.when.is_latest()) report_.open = when->open;
+        if (!options_.when.is_latest()) {
+            report_.open = when->open;
+            revoked_ = find_revoked_tokens(archive, built->image.objects);
+            if (!revoked_.unknown.empty()) report_.open.push_back(revoked_.unknown);
+        }
         auto complete = archive.complete_until(built->image.header.vector());
         if (!complete) return fail(complete.error());
         report_.complete_ms = std::min(*complete, when->wall_ms);
@@ -406,7 +406,8 @@ private:
         members.erase(who.member);
         for (const std::string& member : members)
             who.formats.push_back({member, member_formats::uncounted, 1});
-        return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms());
+        return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms(),
+                                 revoked_.hashes);
     }
 
     [[nodiscard]] result<void> check_replaced() const {
@@ -509,6 +510,7 @@ private:
     area_moments moments_;
     restored common_;
     torn_changes torn_;
+    revoked_tokens revoked_;
     std::set<std::string> writers_;   // members that wrote in any area
     std::set<std::string> archiving_; // members that archived an area, or made a backup of one
     bool unreachable_ = false;        // the archive does not have what was asked for

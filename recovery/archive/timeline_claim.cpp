@@ -1,5 +1,6 @@
 #include "recovery/archive/timeline_claim.hpp"
 
+#include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
@@ -45,6 +46,17 @@ result<bool> lacks_mark(archive_reader& archive, const backup_manifest& backup, 
     if (!decoded) return false;
     return std::ranges::none_of((*decoded)->changes,
                                 [&](const change_view& one) { return one.stamp == mark.stamp; });
+}
+
+// Whether an earlier backup has more of the member's current id than the member, or another run at its
+// head. A machine that was resumed from a snapshot of its memory makes no start mark, so only this shows it.
+bool shows_rollback(const backup_manifest& backup, const timeline_claim& claim) {
+    origin_state saved = head_of(backup.moment, claim.self);
+    origin_state here = head_of(claim.state, claim.self);
+    // Another member may have saved what this one wrote after its claim, and dated it by a slow clock.
+    std::uint64_t margin_ms = backup.member == claim.member ? 0 : limits::clock_drift_ms_max;
+    return here.counter > 0 && saved.counter >= here.counter && saved != here &&
+           backup.made_ms + margin_ms < claim.state.wall_ms;
 }
 
 // The claim's forks that no note has, one for each replica id.
@@ -112,6 +124,7 @@ bool add_fork(std::vector<archived_fork>& all, archived_fork fork) {
 timeline_claim claim_of(engine_port& area, found_forks without_verdict) {
     timeline_claim out{area.options().name, {}, {}, std::move(without_verdict)};
     replica_identity self = area.identity();
+    out.self = self.id;
     self.earlier.ids.push_back(self.id);
     area.with_state([&](locked_state& locked) {
         for (replica_id id : self.earlier.ids) out.own[id] = start_marks_of(locked.objects(), id);
@@ -156,6 +169,14 @@ result<void> follow_member(repository& into, timeline_claim claim,
         if (!archive) return fail(archive.error());
         if (auto found = find_forks_in_backups(*archive, claim, claim.without_verdict); !found)
             return found;
+    }
+    auto is_ahead = [&](const listed_backup& one) { return shows_rollback(one.what, claim); };
+    if (decides && std::ranges::any_of(backups, is_ahead)) {
+        if (auto read = into.read_timeline(); !read) return read;
+        for (const listed_backup& one : backups) {
+            if (is_ahead(one) && into.is_current(one.what.moment))
+                claim.without_verdict.try_emplace(claim.self, 0);
+        }
     }
     auto begun = begin_timeline(into.store(), claim);
     return begun ? into.read_timeline() : fail(begun.error());

@@ -28,6 +28,7 @@ struct timeline_claim {
     std::vector<void_run> verdicts; // that its state has
     found_forks without_verdict;
     std::map<replica_id, std::vector<start_mark>> own = {}; // its replica ids
+    replica_id self{};                                      // the current one
 };
 // On the loop.
 [[nodiscard]] timeline_claim claim_of(engine_port& area, found_forks without_verdict = {});

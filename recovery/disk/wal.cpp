@@ -186,6 +186,8 @@ result<void> wal::check_torn_tail(const damage& found, byte_view content) {
         return refuse("it is the oldest segment, and earlier ones were dropped");
     }
     if (position() < options_.durable) return refuse(identity_proof());
+    if (segments_.empty() && content.size() > encode(header()).size())
+        return refuse("records follow the header, and the first is written once that is durable");
     log_cut cut{name, found.offset, content.size() - found.offset, found.what};
     bytes later;
     for (std::size_t ordinal = found.ordinal; ordinal < names_.size(); ++ordinal) {

@@ -1,6 +1,7 @@
 #include "replica/afresh/comparison.hpp"
 
 #include "replica/state/fork_notes.hpp"
+#include "replica/state/start_marks.hpp"
 
 #include <algorithm>
 
@@ -106,6 +107,17 @@ void fork_search::scan(const map_store& objects) {
             if (found != chains_.end() && found->second.stop == finding::dropped)
                 found->second.witness(write.at.counter, write.payload.at);
         }
+    }
+}
+
+void fork_search::compare_start_marks(const state_image& given, const keyspace& own) {
+    version_vector seen = given.header.vector();
+    for (auto& [origin, one] : chains_) {
+        auto mark = first_missing_start_mark(given.objects, {origin, seen.at(origin)}, own);
+        if (!mark) continue;
+        auto around = std::ranges::lower_bound(one.ends, mark->counter, {}, &run_end::last);
+        if (around != one.ends.end() && around->first != 0)
+            one.first_void = std::min(one.first_void, std::size_t(around - one.ends.begin()));
     }
 }
 

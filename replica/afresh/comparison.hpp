@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/afresh/void_runs.hpp"
+#include "replica/state/state_image.hpp"
 #include "transport/message.hpp"
 
 #include <functional>
@@ -35,6 +36,8 @@ public:
     void is_forked(replica_id origin);
     // What the giver's state shows: verdicts, and the stamps in its registers.
     void scan(const keyspace& state);
+    // A run with a start mark that the giver's state should have, and lacks, is not in the giver's history.
+    void compare_start_marks(const state_image& given, const keyspace& own);
 
     // For an id of this replica: the op counter from which on it may have written over a lost tail, or 0 if
     // that is not known. Nothing for other ids.

@@ -15,7 +15,6 @@
 namespace weft {
 namespace {
 
-constexpr const char* access_tokens_field = "tokens";
 constexpr std::array roles = {access_role::read, access_role::write, access_role::operate};
 
 const map_store* all_access_tokens(const keyspace& state) {
@@ -107,7 +106,7 @@ result<commit> replica::allow_token(const std::string& hash, access_token what) 
     what.made_at = name();
     std::string text = std::string(to_string(what.role)) + '\n' + std::to_string(what.made_ms) +
                        '\n' + what.made_at + '\n' + what.name + '\n' + what.prefix;
-    return change_tokens({{{access_tokens_field, hash}, value(text)}});
+    return change_tokens({{{std::string(access_tokens_field), hash}, value(text)}});
 }
 
 result<commit> replica::revoke_token(const std::string& name) {
@@ -116,7 +115,8 @@ result<commit> replica::revoke_token(const std::string& name) {
     std::vector<catalogue_write> writes;
     std::string names;
     for (const auto& [hash, token] : *there) {
-        if (token.name == name) writes.push_back({{access_tokens_field, hash}, std::nullopt});
+        if (token.name == name)
+            writes.push_back({{std::string(access_tokens_field), hash}, std::nullopt});
         names += (names.empty() ? "" : ", ") + token.name;
     }
     if (writes.empty())

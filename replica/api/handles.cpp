@@ -16,20 +16,30 @@ result<void> object_handle::change(action what, value argument, std::int64_t amo
     return access_->write(std::move(op));
 }
 
+// A set of another type under the same name is a mistake of the caller, and not an empty set.
 result<void> object_handle::find(const std::function<void(const object&)>& see) const {
     object_path::parts path(path_);
+    std::optional<type_id> other_set;
     auto look = [&](const state_view& now) {
-        if (const object* there = now.objects.find(path, type_)) see(*there);
+        other_set.reset();
+        if (const object* there = now.objects.find(path, type_)) return see(*there);
+        if (!is_set(type_.kind)) return;
+        for (type_id one : now.objects.types_at(path)) {
+            if (is_set(one.kind)) other_set = one;
+        }
     };
     // A text or list remembers where it was read last: one thread at a time.
     if (is_sequence(type_.kind)) return access_->read_alone_at(path_, std::ref(look));
-    return access_->read_at(path_, std::ref(look));
+    auto done = access_->read_at(path_, std::ref(look));
+    if (!done || !other_set) return done;
+    return fail(errc::wrong_type, shown(path) + " is a " + to_string(*other_set) + ", not a " +
+                                      to_string(type_) + "; read it with a handle of its type");
 }
 
 result<bool> object_handle::exists() const {
     bool there = false;
     auto done = find([&](const object& /*found*/) { there = true; });
-    if (!done) return fail(done.error());
+    if (!done && done.error().code != errc::wrong_type) return fail(done.error());
     return there;
 }
 

@@ -22,7 +22,7 @@ void write_fields(byte_writer& out, const channel_close& what) {
     out.u8(what.idle ? 1 : 0);
 }
 void write_fields(byte_writer& out, const area_offer& what) {
-    out.u8(what.last ? 1 : 0);
+    out.u8(static_cast<std::uint8_t>(what.ends));
     out.varint(what.areas.size());
     for (const area_standing& one : what.areas) write_fields(out, one);
 }
@@ -48,7 +48,7 @@ area_standing read_standing(byte_reader& in) { return {read_area_name(in), in.u6
 
 area_offer read_offer(byte_reader& in) {
     area_offer out;
-    out.last = in.u8() != 0;
+    out.ends = std::min(static_cast<offers_end>(in.u8()), offers_end::whole);
     std::size_t count = in.count(10);
     if (count > offered_areas_max) in.reject("too many areas in one offer");
     for (; count > 0 && in.good(); --count) out.areas.push_back(read_standing(in));

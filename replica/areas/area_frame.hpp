@@ -43,10 +43,15 @@ struct channel_close {
     bool operator==(const channel_close&) const = default;
 };
 
+enum class offers_end : std::uint8_t {
+    more,  // other offers may follow
+    last,  // the sender has named all that it holds
+    whole, // the same from a full member that has the areas of its cluster: see area_discovery
+};
 // The sender holds these areas.
 struct area_offer {
     std::vector<area_standing> areas;
-    bool last = false; // a partial member has named all that it holds
+    offers_end ends{};
     bool operator==(const area_offer&) const = default;
 };
 // The sender holds the area no more.

@@ -25,6 +25,15 @@ bool is_brought(const std::string& area, area_offers& offers, const area_channel
     });
 }
 
+area_discovery::peer as_giver(const session& s, instant now) {
+    using offers = area_discovery::peer::offers;
+    offers announced = !s.has(feature_ends_offers) ? offers::unstated
+                       : s.has(feature_offers)     ? offers::follow
+                                                   : offers::none;
+    return {s.name, announced, s.has(feature_is_new),
+            std::min<std::int64_t>(now.ms_since(s.opened), limits::handshake_ms_max)};
+}
+
 } // namespace
 
 area_channels::listener area_set::channel_listener() {
@@ -56,9 +65,8 @@ area_channels::listener area_set::channel_listener() {
 // ---- the member's links
 
 void area_set::follow_member() {
-
     struct open_link {
-        std::string name;
+        area_discovery::peer peer;
         std::string url;
         bool full = false;
     };
@@ -67,7 +75,7 @@ void area_set::follow_member() {
     const bool lacked_offers = view_.lacks_offers();
     member_->with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
-            if (s.open && s.knows_areas()) links[id] = {s.name, s.url, s.is_full()};
+            if (s.open && s.knows_areas()) links[id] = {as_giver(s, now()), s.url, s.is_full()};
         }
         *circle = view_.refresh(c);
     });
@@ -85,26 +93,38 @@ void area_set::follow_member() {
     auto channels = channels_;
     for (session_id id : gone) {
         offers_.remove_link(id);
+        discovery_.remove_link(id);
         unsent_parts_.erase(id);
         channels->remove_link(id);
     }
     if (member_ != nullptr && !gone.empty()) stop_expecting();
     if (member_ == nullptr) return;
-    std::vector<held_area*> all;
-    bool has_new_link = false;
+    std::erase_if(links, [this](const auto& e) { return offers_.find(e.first) != nullptr; });
     for (auto& [id, one] : links) {
-        if (offers_.find(id) != nullptr) continue;
-        has_new_link = true;
-        if (all.empty()) {
-            for (auto& [name, area] : held_) all.push_back(&area);
-        }
         channels->add_link(id, std::move(one.url));
-        offers_.add_link(id, std::move(one.name), one.full);
+        offers_.add_link(id, one.peer.name, one.full);
         offers_.find(id)->since = now();
+        offers_.find(id)->awaits_end = one.full && one.peer.is_new;
+        if (one.full) discovery_.add_link(id, one.peer, now());
+    }
+    discovery_.forget(circle->gone);
+    auto is_full = [](const auto& e) { return e.second.full; };
+    discovery_.follow(view_.glance());
+    if (lacked_offers && !view_.lacks_offers() && circle->full.size() == 1) {
+        if (!discovery_.knows_giver()) discovery_.end(); // only partial members could name areas
+    } else if (!partial_ && !links.empty() && std::ranges::none_of(offers_.links(), is_full) &&
+               (view_.published_awaits() || view_.awaits())) {
+        discovery_.begin_among_partial();
+    }
+    circle->lacks_areas =
+        discovery_.knows_giver() || (discovery_.is_active() && view_.lists_full_peer());
+
+    std::vector<held_area*> all;
+    if (!links.empty()) all = all_held();
+    for (const auto& [id, one] : links) {
         for (const std::string& name : open_) find(name)->open->linked = false;
         offer(id, all, true);
     }
-    note_who_knows_areas(has_new_link, lacked_offers && circle->full.size() == 1);
 
     bool has_other_holders = circle->full != circle_->full || circle->gone != circle_->gone ||
                              circle->distant != circle_->distant;
@@ -113,6 +133,10 @@ void area_set::follow_member() {
     if (has_other_holders || has_better_clock || !all.empty())
         end_expiry_waits(!has_other_holders && !has_better_clock);
     bool awaits_changed = view_.publish_awaits();
+    if (discovery_.publish()) {
+        awaits_changed = true;
+        tick_soon();
+    }
     if (*circle == *circle_ && !awaits_changed && lacked_offers == view_.lacks_offers()) return;
     std::unique_lock hold(mutex_);
     circle_ = std::move(circle);
@@ -122,16 +146,20 @@ void area_set::follow_member() {
     }
 }
 
-// Writes and removes the file `promoted_name`. `waited_for_partial`: only partial members could name areas.
-void area_set::note_who_knows_areas(bool has_new_link, bool waited_for_partial) {
-    bool has_all_offers = waited_for_partial && !view_.lacks_offers();
-    if (partial_ || !(has_new_link || has_all_offers)) return;
-    auto own = store_->directory("");
-    if (has_all_offers ||
-        std::ranges::any_of(offers_.links(), [](const auto& e) { return e.second.full; })) {
-        (void)own->remove(promoted_name); // if it is there
-    } else if (view_.published_awaits() || view_.awaits()) {
-        (void)write_whole(*own, promoted_name, {}); // the store reports a failure to its listener
+void area_set::tick_discovery() {
+    if (discovery_.is_active() && discovery_.is_complete(now())) {
+        discovery_.end();
+        follow_member();
+        if (member_ == nullptr) return;
+    }
+    discovery_.check_invariants();
+    if (discovery_.has_areas()) in_use_ = true;
+    discovery_.store(*member_, *store_);
+    if (member_ == nullptr) return;
+    discovery_.state_features(*member_, in_use() && !partial_);
+    for (const auto& [id, peer] : offers_.links()) {
+        if (peer.awaits_end && peer.sent_end < discovery_.own_end() && in_use() && !partial_)
+            offer(id, all_held(), true);
     }
 }
 
@@ -139,7 +167,8 @@ void area_set::note_who_knows_areas(bool has_new_link, bool waited_for_partial) 
 void area_set::stop_expecting() {
     std::vector<std::string> given_up;
     for (auto& [name, area] : held_) {
-        if (!area.expected || is_brought(name, offers_, *channels_)) continue;
+        if (!area.expected || discovery_.awaits(name) || is_brought(name, offers_, *channels_))
+            continue;
         set_expected(area, false);
         given_up.push_back(name);
     }
@@ -211,18 +240,23 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
             continue;
         if (summary.awaits_state || summary.only_here > 0 || area->wants_links())
             offers_.want(to, area->name);
-        if (!partial_ && summary.hash == 0) continue;
+        // Two new members that offered each other an area which both await would both wait for ever.
+        if (!partial_ && (summary.hash == 0 || (summary.awaits_state && discovery_.is_active())))
+            continue;
         out.areas.push_back({area->name, area->stopped ? unknown_hash : summary.hash});
         if (out.areas.size() == offered_areas_max) channels_->send(to, std::exchange(out, {}));
     }
-    out.last = last && partial_;
-    if (!out.last && out.areas.empty()) return;
+    if (last && partial_) out.ends = offers_end::last;
+    if (last && !partial_ && peer.awaits_end && in_use())
+        out.ends = peer.sent_end = discovery_.own_end();
+    if (out.ends == offers_end::more && out.areas.empty()) return;
     channels_->send(to, out);
     tick_soon();
 }
 
 void area_set::on_offer(session_id from, const area_offer& incoming) {
     area_offers::peer& peer = *offers_.find(from);
+    std::set<std::string> lacking;
     for (const auto& [name, hash] : incoming.areas) {
         if (!holds(name)) {
             channels_->send(from, area_withdrawal{name});
@@ -241,36 +275,49 @@ void area_set::on_offer(session_id from, const area_offer& incoming) {
         if (area == nullptr) continue;
         if (area->open) area->open->linked = false;
         area_summary own = summary_now(*area);
+        bool is_lacking = hash != 0 && !area->stopped && (area->expected || own.awaits_state);
+        if (is_lacking && peer.full && discovery_.is_active()) {
+            set_expected(*area, true);
+            lacking.insert(name);
+        }
         if (own.hash != hash || own.awaits_state || own.only_here > 0) offers_.want(from, name);
         if (area->wants_links()) offers_.want(from, name);
     }
-    if (!incoming.last) return;
+    discovery_.on_offer(from, incoming.ends, std::move(lacking), now());
+    if (incoming.ends == offers_end::more || peer.full) return;
     peer.named_all = true;
-    if (!peer.full) view_.on_all_offered(peer.name);
+    view_.on_all_offered(peer.name);
     for (std::uint64_t number : unsent_parts_[from]) send_parts(from, number);
     unsent_parts_.erase(from);
-    if (!partial_) strike_holder(peer);
+    if (!partial_) strike_holder(peer, all_held());
 }
 
 // Strikes the peer as a holder of the areas that it did not offer. A replaced member may hold other areas
 // than before, and acknowledgements would wait for it in vain.
-void area_set::strike_holder(const area_offers::peer& peer) {
+void area_set::strike_holder(const area_offers::peer& peer, const std::vector<held_area*>& areas) {
     std::string name = peer.name;
     std::vector<std::string> wrong;
-    for (auto& [area_name, area] : held_) {
-        if (peer.holds.contains(area_name)) continue;
+    for (held_area* area : areas) {
+        if (peer.holds.contains(area->name)) continue;
         auto names_it = [&](const std::vector<std::string>& holders) {
             return std::binary_search(holders.begin(), holders.end(), name);
         };
-        bool is_named = area.open ? area.open->engine->with_core([&](core& c) {
-            return names_it(c.area->area_holders.partial());
-        })
-                                  : names_it(area.summary.partial_holders);
-        if (is_named) wrong.push_back(area_name);
+        auto core_names_it = [&](core& c) { return names_it(c.area->area_holders.partial()); };
+        bool is_named = area->open ? area->open->engine->with_core(core_names_it)
+                                   : names_it(area->summary.partial_holders);
+        if (is_named) wrong.push_back(area->name);
     }
     for (const std::string& area : wrong) {
         if (auto engine = open_engine(area))
             (*engine)->with_core([&](core& c) { c.area->area_holders.strike(name); });
+    }
+}
+
+// A partial member may have made its offers before the area and its list of holders were here.
+void area_set::strike_holders_of(const std::string& arrived) {
+    if (member_ == nullptr || partial_ || !engine_of(arrived)) return;
+    for (const auto& [id, peer] : offers_.links()) {
+        if (!peer.full && peer.named_all) strike_holder(peer, {find(arrived)});
     }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/ids.hpp"
+#include "replica/areas/area_frame.hpp"
 
 #include <deque>
 #include <map>
@@ -27,6 +28,8 @@ public:
         }
 
         std::set<std::string> offered; // the areas that a partial member was offered
+        bool awaits_end = false;       // a new full member: it wants to know when our offers end
+        offers_end sent_end{};
 
     private:
         friend class area_offers;

@@ -60,7 +60,10 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         count_closed(area, area.summary.state_bytes);
         in_use_ = true;
     }
+    if (!partial_) discovery_.resume(*store_);
+    if (discovery_.is_active()) in_use_ = true;
     if (!in_use_) return {};
+    discovery_.state_features(*member_, !partial_);
     resume_scrubbing();
     follow_member();
     for (const std::string& name : names()) {
@@ -94,6 +97,13 @@ bool area_set::holds(const std::string& name) const {
 std::vector<std::string> area_set::names() const {
     std::vector<std::string> out;
     for (const auto& [name, area] : held_) out.push_back(name);
+    return out;
+}
+
+std::vector<held_area*> area_set::all_held() {
+    std::vector<held_area*> out;
+    out.reserve(held_.size());
+    for (auto& [name, area] : held_) out.push_back(&area);
     return out;
 }
 
@@ -240,12 +250,11 @@ error area_set::not_held(const std::string& name) const {
                 " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
 }
 
-// A member that was partial or empty cannot tell which areas there are until it has met another full member,
-// or all partial ones.
+// A member that was partial or empty cannot tell which areas there are until another full member has given
+// them, or all partial ones have named theirs.
 bool area_set::expects_state(const held_area& area) const {
-    if (partial_ || area.expected || view_.awaits()) return true;
-    bool may_learn = circle_->full.size() > 1 || view_.lacks_offers();
-    return may_learn && store_->directory("")->open(promoted_name).has_value();
+    if (partial_ || area.expected || view_.awaits() || discovery_.knows_giver()) return true;
+    return discovery_.is_active() && (circle_->full.size() > 1 || view_.lacks_offers());
 }
 
 void area_set::count_closed(held_area& area, std::uint64_t state_bytes) {
@@ -309,7 +318,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
-        if (!awaiting_writes_.empty() || (changed && in_use())) tick_soon();
+        bool discovers = discovery_.is_active() || discovery_.has_news(glance);
+        if (!awaiting_writes_.empty() || (changed && (in_use() || discovers))) tick_soon();
         return;
     }
     held_area* area = engine.ties().held;
@@ -325,8 +335,15 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;
         announce(*area, area_state::here);
+        member_->run().post([weak = weak_from_this(), name = area->name] {
+            if (auto self = weak.lock()) self->strike_holders_of(name);
+        });
     }
-    if (area->expected && !glance.awaits) set_expected(*area, false);
+    if (area->expected && !glance.awaits) {
+        set_expected(*area, false);
+        discovery_.on_arrived(area->name);
+        if (discovery_.is_active()) tick_soon();
+    }
     if (glance.expires && pace_.next_expiry_check == instant::never()) {
         pace_.next_expiry_check = now();
         tick_soon();
@@ -379,6 +396,7 @@ void area_set::tick() {
     auto member = engine_of("");
     if (!member) return;
     if (view_.is_stale()) follow_member();
+    if (member_ != nullptr) tick_discovery();
     if (std::exchange(disk_.published, disk_.full) != disk_.full) {
         member->environment().events.on(
             {disk_.full ? severity::error : severity::info, "disk.space",
@@ -412,7 +430,7 @@ void area_set::tick() {
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 
-    instant due = std::min({pace_.next_idle_check, pace_.next_expiry_check,
+    instant due = std::min({pace_.next_idle_check, pace_.next_expiry_check, discovery_.due(now()),
                             view_.awaits() ? instant::never() : offers_.due()});
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
         due = std::min(due, now().after_ms(waiters_poll_ms));

@@ -6,6 +6,7 @@
 #include "replica/areas/held_area.hpp"
 #include "replica/areas/joint_changes.hpp"
 #include "replica/areas/member_view.hpp"
+#include "replica/areas/stored_discovery.hpp"
 #include "replica/cluster/area_holders.hpp"
 #include "replica/types/area_status.hpp"
 #include "replica/types/peer_progress.hpp"
@@ -144,6 +145,7 @@ private:
     [[nodiscard]] result<held_area*> open_area(const std::string& name);
     [[nodiscard]] result<void> open_area(held_area& area);
     [[nodiscard]] error not_held(const std::string& name) const;
+    [[nodiscard]] std::vector<held_area*> all_held();
     [[nodiscard]] bool expects_state(const held_area& area) const;
     [[nodiscard]] area_summary summary_now(held_area& area);
     [[nodiscard]] bool begin_closing(held_area& area, bool must);
@@ -161,12 +163,13 @@ private:
     // area_links.cpp
     [[nodiscard]] area_channels::listener channel_listener();
     void follow_member();
-    void note_who_knows_areas(bool has_new_link, bool waited_for_partial);
+    void tick_discovery();
     void stop_expecting();
     void publish_circle(held_area& area);
     void offer(session_id to, const std::vector<held_area*>& areas, bool last);
     void on_offer(session_id from, const area_offer& incoming);
-    void strike_holder(const area_offers::peer& peer);
+    void strike_holder(const area_offers::peer& peer, const std::vector<held_area*>& areas);
+    void strike_holders_of(const std::string& arrived);
     void on_asked(session_id from, const area_standing& theirs);
     void on_ended(session_id over, const channel_close& ours, const channel_close& theirs);
     void link(held_area& area, bool urgent);
@@ -218,6 +221,7 @@ private:
     member_view view_;
     std::shared_ptr<area_channels> channels_;
     area_offers offers_;
+    stored_discovery discovery_;
     // The changes whose parts a partial peer is sent once it has offered its areas.
     std::map<session_id, std::vector<std::uint64_t>> unsent_parts_;
     joint_changes joints_;

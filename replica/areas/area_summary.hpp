@@ -39,8 +39,8 @@ struct area_summary {
     bool operator==(const area_summary&) const = default;
 };
 
-// An empty file in the member's own directory. It says that this full member does not know which areas there
-// are: it was partial, or it started empty and met only partial members.
+// A file in the member's own directory, with area_discovery::note. It says that this full member may lack
+// areas of its cluster: it was partial, or it started empty.
 inline constexpr std::string_view promoted_name = "promoted.weft";
 
 // Nothing if the file is not there, or is of a later release.

@@ -45,6 +45,7 @@ struct core_glance {
     std::uint64_t member_news = 0; // membership::news
     std::uint64_t format_news = 0; // member_formats::revision
     bool knows_levels = false;
+    std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;
     clock_standing clock;
     std::int64_t clock_offset_ms = 0;  // clocks::offset_ms

@@ -25,6 +25,7 @@ core_glance glance_at(const core& decisions) {
     out.awaited_writes = decisions.links.presence_channel.waiting().revision();
     if (!decisions.is_area()) {
         out.format_news = decisions.basics.formats.revision();
+        out.area_givers = decisions.data.initial_sync.area_givers();
         out.knows_levels = decisions.knows_levels();
         out.is_removed = decisions.links.membership.knows_removal();
         out.clock = decisions.links.expiry.clock();

@@ -75,7 +75,12 @@ member_circle member_view::refresh(core& common) {
         common.links.membership.listed().members, [&](const listed_member& one) {
             return one.what.partial && !offered_all_.contains(one.what.name);
         });
-    return circle_of(common, is_full_);
+    member_circle out = circle_of(common, is_full_);
+    lists_full_peer_ = std::ranges::any_of(
+        common.links.membership.listed().members, [&](const listed_member& one) {
+            return one.what.name != common.name() && out.full.contains(one.what.name);
+        });
+    return out;
 }
 
 bool member_view::publish_awaits() {

@@ -32,6 +32,8 @@ public:
     [[nodiscard]] bool awaits() const { return last_.awaits; }
     // Whether a listed partial member has not offered all its areas yet.
     [[nodiscard]] bool lacks_offers() const { return lacks_offers_; }
+    // Whether the list of members has a full member beside this one.
+    [[nodiscard]] bool lists_full_peer() const { return lists_full_peer_; }
 
     // What the open areas were given last. Each `publish` call brings one value up to date, and returns
     // whether it has changed: then the caller passes it on to the areas.
@@ -56,6 +58,7 @@ private:
     std::map<std::string, bool> is_full_; // of peers that sent a Hello, by name
     std::set<std::string> offered_all_;   // the partial members that have offered all their areas
     bool lacks_offers_ = false;
+    bool lists_full_peer_ = false;
     bool published_awaits_ = false;
     std::int64_t published_offset_ms_ = 0; // of the areas' clocks
 

@@ -10,10 +10,11 @@ area_holders::area_holders(const replica_options& options, step_context& step,
                            member_formats& formats, durability& durability, history& history,
                            initial_sync& initial_sync, local_changes& changes,
                            membership& membership, peers& peers, sessions& sessions, expiry& expiry,
-                           interests& interests)
+                           interests& interests, handshake& handshake, session_teardown& teardown)
     : options_(options), step_(step), formats_(formats), durability_(durability), history_(history),
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), expiry_(expiry), interests_(interests) {}
+      sessions_(sessions), expiry_(expiry), interests_(interests), handshake_(handshake),
+      teardown_(teardown) {}
 
 void area_holders::follow(std::shared_ptr<const member_circle> circle, bool expected) {
     circle_ = std::move(circle);
@@ -110,19 +111,32 @@ void area_holders::count_holders() {
     interests_.refresh();
 }
 
-// A partial member takes an area from full members. A full member takes it from whoever has it.
+// Two members that both await the area must not take each other's Hello for its state. So a member that
+// knows of a better source says in its Hello that it is new, and does not count peers that say the same.
 void area_holders::check_initial_sync() {
-    if (!initial_sync_.awaits()) return;
+    bool needs_whole = options_.is_partial() || (circle_ && circle_->lacks_areas);
+    if (initial_sync_.awaits() && has_first_state(needs_whole)) {
+        initial_sync_.end_waiting();
+        membership_.mark(stale::count);
+    }
+    handshake_.state_features(initial_sync_.awaits() && needs_whole ? feature_is_new : 0);
+    if (initial_sync_.awaits()) return;
+    // Such a peer may still wait. The next channel brings it a Hello that counts.
+    teardown_.drop_those(
+        [](const session& s) { return s.open && s.greeting.sent_is_new && s.has(feature_is_new); },
+        {errc::closed, "the state of the area is here now"}, false);
+}
+
+// A partial member takes an area from full members. A full member takes it from whoever has it.
+bool area_holders::has_first_state(bool needs_whole) const {
     bool asked = false;
     for (const auto& [id, s] : sessions_) {
         bool gives = !options_.is_partial() || s.is_full();
         if (!s.open || !gives) continue;
-        if (!history_.applied().covers(s.greeting.their_start)) return;
-        asked = true;
+        if (!history_.applied().covers(s.greeting.their_start)) return false;
+        asked = asked || !needs_whole || !s.has(feature_is_new);
     }
-    if (!asked && expected_) return;
-    initial_sync_.end_waiting();
-    membership_.mark(stale::count);
+    return asked || !expected_;
 }
 
 } // namespace weft

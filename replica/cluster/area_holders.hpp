@@ -1,7 +1,9 @@
 #pragma once
 #include "replica/history/local_changes.hpp"
 #include "replica/links/expiry.hpp"
+#include "replica/links/handshake.hpp"
 #include "replica/links/interests.hpp"
+#include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 
 #include <map>
@@ -27,6 +29,8 @@ struct member_circle {
     bool knows_levels = false;        // no member of an unknown format level may come
     clock_standing clock;
     std::int64_t start_number = 0; // as in core
+    bool lacks_areas =
+        false; // this full member is new, and another one may have areas that it lacks
 
     bool operator==(const member_circle&) const = default;
 };
@@ -41,7 +45,8 @@ public:
     area_holders(const replica_options& options, step_context& step, member_formats& formats,
                  durability& durability, history& history, initial_sync& initial_sync,
                  local_changes& changes, membership& membership, peers& peers, sessions& sessions,
-                 expiry& expiry, interests& interests);
+                 expiry& expiry, interests& interests, handshake& handshake,
+                 session_teardown& teardown);
 
     // `expected`: a peer may have something of the area, so a first state is worth waiting for.
     void follow(std::shared_ptr<const member_circle> circle, bool expected);
@@ -61,6 +66,7 @@ private:
     void read_partial();
     void name_self();
     void count_holders();
+    [[nodiscard]] bool has_first_state(bool needs_whole) const;
 
     const replica_options& options_;
     step_context& step_;
@@ -74,6 +80,8 @@ private:
     sessions& sessions_;
     expiry& expiry_;
     interests& interests_;
+    handshake& handshake_;
+    session_teardown& teardown_;
 
     std::shared_ptr<const member_circle> circle_; // null until `tell`
     std::vector<std::string> partial_;

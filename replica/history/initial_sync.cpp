@@ -24,6 +24,11 @@ void initial_sync::meet(const std::string& peer, const version_vector& has) {
     }
 }
 
+void initial_sync::hand_over(std::uint64_t area_givers) {
+    handed_over_ = std::max(handed_over_, area_givers);
+    if (handed_over_ == area_givers_) step_.store_identity();
+}
+
 void initial_sync::end_waiting() {
     awaits_ = polls_ = false;
     of_peers_.clear();

@@ -22,6 +22,11 @@ public:
     void put_off() { is_put_off_ = true; }
     // A peer said Hello, and has these operations.
     void meet(const std::string& peer, const version_vector& has);
+    // A full member said Hello, and may offer areas. A new replica lacks them, though the common area may be
+    // empty. So its identity goes on saying that it is new until the area_set has taken that wait over.
+    void meet_area_giver() { area_givers_ += polls_ ? 1 : 0; }
+    [[nodiscard]] std::uint64_t area_givers() const { return area_givers_; } // how often it did
+    void hand_over(std::uint64_t area_givers);
     // Of the peers that this replica dials.
     struct dialed_peers {
         bool all_linked = true;
@@ -36,9 +41,10 @@ public:
     void end_waiting();
 
     [[nodiscard]] bool awaits() const { return awaits_; }
+    // As replica_identity::awaits_state.
     [[nodiscard]] bool is_lacking() const {
-        return awaits_ || is_put_off_;
-    } // replica_identity::awaits_state
+        return awaits_ || is_put_off_ || handed_over_ < area_givers_;
+    }
     // Whether the replica awaits a state that a peer is known to have.
     [[nodiscard]] bool is_on_its_way() const { return awaits_ && !of_peers_.empty(); }
 
@@ -48,6 +54,8 @@ private:
     bool awaits_ = false;
     bool polls_ = false;
     bool is_put_off_ = false;
+    std::uint64_t area_givers_ = 0;
+    std::uint64_t handed_over_ = 0;
     std::map<std::string, version_vector> of_peers_; // what each had at its newest Hello
 };
 

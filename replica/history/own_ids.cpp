@@ -96,6 +96,17 @@ bool own_ids::may_have_left(dot operation, std::string_view but) const {
     return operation.counter < found->second.now && found->second.sent_to != but;
 }
 
+bool own_ids::was_never_sent(dot operation) const {
+    auto found = unsent_.find(operation.replica);
+    if (found == unsent_.end() || operation.counter < found->second.now) return false;
+    return !is_archived_ || found->second.now == found->second.at_start;
+}
+
+void own_ids::stop() {
+    if (is_archived_) return;
+    for (auto& [which, part] : unsent_) part.at_start = part.now;
+}
+
 std::optional<std::uint64_t> own_ids::doubted_from(replica_id which) const {
     auto found = unsent_.find(which);
     return found == unsent_.end() ? std::nullopt : std::optional(found->second.at_start);

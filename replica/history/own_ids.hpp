@@ -54,6 +54,12 @@ public:
     }
     // Whether another member than `but` may have got that operation from here.
     [[nodiscard]] bool may_have_left(dot operation, std::string_view but) const;
+    // Whether that is an operation of an own id which nobody can have got from this replica.
+    [[nodiscard]] bool was_never_sent(dot operation) const;
+    // An archive or a backup gets operations, and a restored member may have them from there.
+    void note_archived() { is_archived_ = true; }
+    // Nothing leaves any more, so the identity can say exactly what was not sent.
+    void stop();
     // The first operation of an own id that no earlier process is known to have sent. Only from there on can
     // this replica have written over a lost tail. Nothing if there is none.
     [[nodiscard]] std::optional<std::uint64_t> doubted_from(replica_id which) const;
@@ -99,6 +105,7 @@ private:
     std::vector<replica_id> past_; // earlier ids under which this replica wrote, oldest first
     replica_id forked_{};          // as in replica_identity
     std::map<replica_id, unsent_part> unsent_;
+    bool is_archived_ = false;
     own_rights rights_;
     std::uint64_t unclaimed_counters_ = 0;
 };

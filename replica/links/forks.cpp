@@ -168,7 +168,6 @@ bool forks::check_hello(session& s, const hello_message& hello) {
     std::vector<finding> findings = find_in_tail(hello.applied);
     compare_log on_disk{s.id, {}};
     fork_message void_runs{fork_message::step::void_runs};
-    version_vector unsent = ids_.unsent();
     for (std::size_t i = 0; i < findings.size(); ++i) {
         const origin_state& theirs = hello.applied[i];
         if (theirs.origin == ids_.id() && theirs.counter >= history_.own().next_counter()) {
@@ -185,9 +184,8 @@ bool forks::check_hello(session& s, const hello_message& hello) {
         if (findings[i] != finding::dropped) continue;
         if (theirs.counter >= history_.floor().at(theirs.origin)) {
             on_disk.points.push_back(theirs);
-        } else if (std::uint64_t from = unsent.at(theirs.origin);
-                   from > 0 && theirs.counter >= from) {
-            findings[i] = finding::differs; // it has what was never sent
+        } else if (ids_.was_never_sent({theirs.origin, theirs.counter})) {
+            findings[i] = finding::differs;
         }
     }
     void_runs.points.resize(std::min(void_runs.points.size(), limits::vector_entries_max));

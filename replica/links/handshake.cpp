@@ -99,8 +99,9 @@ hello_message handshake::make_hello() const {
     hello.codecs = all_codecs;
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
                      feature_address | feature_areas | feature_presence | feature_forks |
-                     feature_pieces | feature_differences | feature_quiet |
-                     (options_.is_partial() ? 0 : feature_full);
+                     feature_pieces | feature_differences | feature_quiet | feature_ends_offers |
+                     stated_features_ | (options_.is_partial() ? 0 : feature_full);
+    if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
     if (options_.line == line_kind::metered) {
         hello.features |= feature_metered;
         hello.keep_alive_ms = static_cast<std::uint32_t>(options_.keep_alive_ms);
@@ -134,6 +135,7 @@ void handshake::greet(session& s) {
     hello_message hello = make_hello();
     if (s.greeting.omits_floor) hello.floor = {};
     s.greeting.sent_floor = hello.floor;
+    s.greeting.sent_is_new = (hello.features & feature_is_new) != 0;
     hello.named = sessions_.is_named_peer(s);
     sessions_.send(s, std::move(hello));
 }
@@ -355,6 +357,9 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.their_floor = hello.floor;
     s.greeting.rules_version = hello.rules_version;
     s.greeting.features = hello.features;
+    bool may_offer = s.is_full() && (s.has(feature_offers) || !s.has(feature_ends_offers));
+    if (may_offer && options_.is_common() && !options_.is_partial())
+        initial_sync_.meet_area_giver();
     s.beats.keep_alive_ms = keep_alive_ms(hello);
     entry.dialing.sends_preface = s.is_quiet();
     s.greeting.joins = hello.joins;

@@ -53,6 +53,8 @@ public:
     [[nodiscard]] instant due() const;
     // The first message on a link that was dialed only to try a URL.
     void hear_tried(session& s, const message& incoming);
+    // What later Hellos say besides: feature_offers and feature_is_new.
+    void state_features(std::uint64_t features) { stated_features_ = features; }
 
 private:
     [[nodiscard]] hello_message make_hello() const;
@@ -95,6 +97,7 @@ private:
     const rights_claims& claims_;
     removals& removals_;
     bool had_quiet_link_ = false;
+    std::uint64_t stated_features_ = 0;
 
     std::uint64_t nonce_;
     duplicate_id_detection duplicates_;

@@ -17,6 +17,7 @@ namespace weft {
 struct session_greeting {
     bool greeted = false;      // our Hello was sent
     version_vector sent_floor; // the floor in our Hello
+    bool sent_is_new = false;  // our Hello had feature_is_new
     version_vector our_start;  // what we had applied at the peer's Hello
     log_index our_end{};       // of our log then
     // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state

@@ -134,17 +134,17 @@ void group_bootstrap::count_consents() {
             return one.name == name && one.consents;
         });
     };
-    auto away = std::count_if(silent.begin(), silent.end(), [&](const std::string& one) {
-        return one != self && !is_there(one);
-    });
+    std::vector<std::string>& away = attempt_->away;
+    away.clear();
+    std::ranges::copy_if(silent, std::back_inserter(away),
+                         [&](const std::string& one) { return one != self && !is_there(one); });
     instant now = context_.now();
     bool late = now >= attempt_->until;
     bool agreed = silent.size() * 2 < cluster_.electorate.size();
     if (again) {
-        agreed =
-            now >= started_at_.after_ms(link_ms) && static_cast<std::size_t>(away) == silent.size();
+        agreed = now >= started_at_.after_ms(link_ms) && away.size() == silent.size();
     } else if (cluster_.all_linked && now >= attempt_->began.after_ms(link_ms)) {
-        late = late || static_cast<std::size_t>(away) * 2 >= cluster_.electorate.size();
+        late = late || away.size() * 2 >= cluster_.electorate.size();
     }
     if (agreed) return context_.add(draw_number{}); // for create_group
     if (!late) return;
@@ -185,6 +185,17 @@ void group_bootstrap::create_group(std::uint64_t term_offset) {
     initial_record_ = {};
     initial_record_.next = context_.self();
     initial_record_.why = "it was enabled here";
+    if (!attempt_->away.empty()) {
+        // New members may have joined these, and outnumber the ones that are known here.
+        std::string names;
+        for (const std::string& name : attempt_->away) add_quoted(names, name);
+        std::string warning = "without an answer from " + names +
+                              ". If they run cut off from here, do not enable a primary there: "
+                              "both sides could have one until they meet";
+        initial_record_.why += ", " + warning;
+        context_.log(severity::warning, "primary.members_away",
+                     "the primary is enabled " + warning);
+    }
     initial_record_.settings = attempt_->settings;
     initial_record_.released = last.group == 0;
     initial_record_.runs_on_ms = last.runs_on_ms;

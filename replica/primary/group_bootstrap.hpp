@@ -59,6 +59,7 @@ private:
         instant until;
         std::string obstacle; // why the record could not be written
         election_callback callback;
+        std::vector<std::string> away = {}; // members that neither consent nor are linked
     };
 
     [[nodiscard]] result<void> check_may_begin(const enable_called& call) const;

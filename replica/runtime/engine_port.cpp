@@ -37,6 +37,12 @@ result<void> locked_state::write_reserved(std::string_view key, std::string_view
     return core_.data.changes.write_reserved(key, {{std::string(field)}, std::move(content)});
 }
 
+result<void> locked_state::write_reserved(std::string_view key, std::string_view inner,
+                                          std::string_view field, value content) {
+    return core_.data.changes.write_reserved(
+        key, {{std::string(inner), std::string(field)}, std::move(content)});
+}
+
 // ---- the area and its environment
 
 std::shared_ptr<engine_port> engine_port::shared() { return {driver_.shared_from_this(), this}; }
@@ -224,6 +230,10 @@ std::vector<time_mark> engine_port::mark_together(std::span<engine_port* const> 
 
 void engine_port::set_archived(archived_part what) {
     driver_.with_core([&](core& c) { c.data.marks.is_archived(std::move(what)); });
+}
+
+void engine_port::begins_backup() {
+    driver_.with_core([](core& c) { c.data.ids.note_archived(); });
 }
 
 std::optional<archived_part> engine_port::archived() {

@@ -94,6 +94,9 @@ public:
     // Inside `change`: sets a field below one of weft's reserved keys. An empty `content` removes the field.
     [[nodiscard]] result<void> write_reserved(std::string_view key, std::string_view field,
                                               std::optional<value> content);
+    // The same for a field of the map `inner` below that key.
+    [[nodiscard]] result<void> write_reserved(std::string_view key, std::string_view inner,
+                                              std::string_view field, value content);
 
 private:
     friend class engine_port;
@@ -222,6 +225,7 @@ public:
 
     // The part of the history that the archive has. The log is kept for the archive as for a member.
     void set_archived(archived_part what);
+    void begins_backup(); // a restored member may get the area's changes from there
     [[nodiscard]] std::optional<archived_part> archived();
     // The newest backup of this area. From any thread.
     void set_backup(std::optional<backup_status> status);

@@ -281,6 +281,7 @@ result<void> fresh_start::fetch(core& c) {
         given_ = incoming->joined.image;
         given_->header.newest = incoming->joined.newest;
         search_.scan(given_->objects);
+        search_.compare_start_marks(*given_, c.state());
         begin_sorting(c, given_->header.vector());
     } else if (incoming->at == transfer_phase::receiving &&
                now.ms_since(incoming->moved) >= limits::transfer_stall_ms) {

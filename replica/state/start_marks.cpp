@@ -6,20 +6,6 @@
 #include <array>
 
 namespace weft {
-namespace {
-
-// Whether `theirs` lacks one of `marks`, up to the op counter `seen`, that it cannot have dropped for its
-// age.
-bool lacks_start_mark(const std::vector<start_mark>& theirs, std::uint64_t seen,
-                      const std::vector<start_mark>& marks) {
-    std::uint64_t kept_from = theirs.size() < start_marks_max ? 0 : theirs.front().counter;
-    return std::ranges::any_of(marks, [&](const start_mark& one) {
-        return kept_from <= one.counter && one.counter <= seen &&
-               std::ranges::find(theirs, one) == theirs.end();
-    });
-}
-
-} // namespace
 
 std::vector<start_mark> start_marks_of(const keyspace& state, replica_id origin) {
     std::vector<start_mark> out;
@@ -51,13 +37,23 @@ bool has_start_mark(const keyspace& state, replica_id of, std::int64_t start) {
     return std::ranges::count(start_marks_of(state, of), start, &start_mark::start) > 0;
 }
 
+std::optional<start_mark> first_missing_start_mark(const keyspace& state, dot seen,
+                                                   const keyspace& other) {
+    std::vector<start_mark> here = start_marks_of(state, seen.replica);
+    std::uint64_t kept_from = here.size() < start_marks_max ? 0 : here.front().counter;
+    for (const start_mark& one : start_marks_of(other, seen.replica)) {
+        if (kept_from <= one.counter && one.counter <= seen.counter &&
+            std::ranges::find(here, one) == here.end())
+            return one;
+    }
+    return std::nullopt;
+}
+
 std::optional<replica_id> forked_by_start_marks(const state_image& a, const state_image& b) {
     version_vector seen_by_b = b.header.vector();
     for (const image_origin& one : a.header.origins) {
-        std::vector<start_mark> of_a = start_marks_of(a.objects, one.id);
-        std::vector<start_mark> of_b = start_marks_of(b.objects, one.id);
-        if (lacks_start_mark(of_a, one.counter, of_b) ||
-            lacks_start_mark(of_b, seen_by_b.at(one.id), of_a))
+        if (first_missing_start_mark(a.objects, {one.id, one.counter}, b.objects) ||
+            first_missing_start_mark(b.objects, {one.id, seen_by_b.at(one.id)}, a.objects))
             return one.id;
     }
     return std::nullopt;

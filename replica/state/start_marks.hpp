@@ -29,6 +29,10 @@ struct start_mark {
 [[nodiscard]] std::vector<std::string> fields_of_surplus_mark(const keyspace& state, replica_id of);
 // Whether a mark of that id holds the number `start`.
 [[nodiscard]] bool has_start_mark(const keyspace& state, replica_id of, std::int64_t start);
+// The oldest mark in `other` that `state` lacks, though it has seen that id up to `seen` and cannot have
+// dropped the mark for its age.
+[[nodiscard]] std::optional<start_mark> first_missing_start_mark(const keyspace& state, dot seen,
+                                                                 const keyspace& other);
 // A replica id of which one state lacks a mark that its version vector covers.
 [[nodiscard]] std::optional<replica_id> forked_by_start_marks(const state_image& a,
                                                               const state_image& b);

@@ -267,13 +267,12 @@ result<void> member_formats::check_readable(std::uint32_t level, std::string_vie
     for (const std::string& name : unable) add_quoted(names, name);
     bool is_guess = !of_area_ && members_.at(unable.front()).version == 0;
     return fail(errc::incompatible,
-                std::string(what) + " cannot be read by " + names +
-                    ", of an older release: upgrade it. If it is gone for good, 'weft member "
-                    "remove \"" +
-                    unable.front() + "\"' takes it out" +
+                std::string(what) + " cannot be read by " + names + ", of an older release" +
                     (is_guess ? ". After a restore, every member counts as older until one of them "
-                                "has linked again"
-                              : ""));
+                                "has linked again: wait for that. Otherwise"
+                              : ":") +
+                    " upgrade it. If it is gone for good, 'weft member remove \"" + unable.front() +
+                    "\"' takes it out");
 }
 
 std::vector<member_format> member_formats::stated(std::uint64_t since) const {

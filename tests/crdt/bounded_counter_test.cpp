@@ -116,6 +116,33 @@ BOOST_AUTO_TEST_CASE(a_value_never_leaves_64_bits_nor_a_counter_its_range) {
     BOOST_TEST((bounded_spec{a, 0, std::int64_t{1} << 62U, false}.valid()));
 }
 
+BOOST_AUTO_TEST_CASE(rights_go_back_and_forth_until_their_sum_would_overflow) {
+    constexpr std::uint64_t all = std::uint64_t{1} << 62U;
+    bounded_counter sums = bounded_counter::create({a, 1}, {a, 0, all, false});
+    for (std::uint64_t round = 1; round <= 3; ++round) {
+        sums.join(sums.transfer({a, 1 + round}, b, all).value());
+        sums.join(sums.transfer({b, round}, a, all).value());
+    }
+    BOOST_CHECK(sums.transfer({a, 5}, b, all).error().code == errc::over_limit);
+    sums.join(sums.transfer({a, 5}, b, all - 1).value());
+    BOOST_TEST(sums.rights_of(a) == 1U);
+    BOOST_TEST(sums.rights_of(b) == all - 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_sum_of_what_one_replica_spends_does_not_overflow) {
+    constexpr std::int64_t most = std::int64_t{1} << 62U;
+    const bounded_counter empty = bounded_counter::create({a, 1}, {a, 0, 0, false});
+    bounded_counter sums = empty;
+    for (std::uint64_t giver = 11; giver <= 14; ++giver) { // none of them knows of the others
+        bounded_counter theirs =
+            joined(empty, empty.increment({replica_id{giver}, 1}, most).value());
+        sums.join(joined(theirs, theirs.transfer({replica_id{giver}, 2}, a, most).value()));
+    }
+    for (std::uint64_t op = 2; op <= 4; ++op) sums.join(sums.decrement({a, op}, most).value());
+    BOOST_CHECK(sums.decrement({a, 5}, most).error().code == errc::over_limit);
+    BOOST_TEST(sums.read() == most);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace

@@ -161,8 +161,9 @@ int main(int count, char** words) {
     if (!keep_values(out)) return 2;
     digests_message digests{7, {{"", "b", {1, 2}}, {"b", "", {3, 4}}}, false};
     out.keep("message", "digests", encode_message(digests));
-    for (const area_frame& frame : std::vector<area_frame>{
-             area_offer{{{"a", 7}}, true}, change_parts{9, {{"a", {replica_id{2}, 1}}}}})
+    for (const area_frame& frame :
+         std::vector<area_frame>{area_offer{{{"a", 7}}, offers_end::last},
+                                 change_parts{9, {{"a", {replica_id{2}, 1}}}}})
         out.keep("message", "area",
                  encode_message(area_message{shared_bytes(encode_area_frame(frame))}));
     byte_writer records;

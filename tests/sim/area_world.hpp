@@ -224,7 +224,8 @@ private:
     std::optional<std::size_t> keeper_; // the member that those with an empty disk join
     bool trouble_at_news_ = false;
     bool healed_ = false;
-    std::vector<time_bounds> forks_; // from each rollback until it had healed, by wall_ms
+    bool is_archive_foreign_ = false; // all disks were lost, so the archive refuses the members
+    std::vector<time_bounds> forks_;  // from each rollback until it had healed, by wall_ms
     instant begin_; // the times of steps count from here; it moves on by what steps take
     std::vector<std::int64_t> written_ms_; // of each write, by wall_ms
     std::set<std::size_t> with_setting_;   // areas

@@ -114,9 +114,9 @@ void area_world::check_archive() {
             archive_status now = at(office)->status().value().archive.value();
             if (now.complete_ms >= wanted_ms) break;
             // Members that have all lost their disks are a new cluster, which the archive must refuse.
-            if (now.error.starts_with(to_string(errc::wrong_cluster)) &&
-                std::ranges::all_of(members_, &member_state::wiped))
-                return;
+            is_archive_foreign_ = now.error.starts_with(to_string(errc::wrong_cluster)) &&
+                                  std::ranges::all_of(members_, &member_state::wiped);
+            if (is_archive_foreign_) return;
             if (cluster_.now_ms() > end_ms)
                 return problem("the archive's time stands still at " + at(office).name() + ": " +
                                now.error);

@@ -207,9 +207,15 @@ void area_world::watch(const joint_change& change, random_generator& random) {
     auto base = [area = opened->get()] {
         return area->engine().with_core([](core& c) { return c.data.history.base(); });
     };
-    auto told = [this, index, parts, watched, calm = calm_from_ms_, base,
-                 first_base = base()](const change_event&) {
-        if (calm != calm_from_ms_ || base() != first_base) return;
+    auto told = [this, index, parts, watched, calm = calm_from_ms_, base, first_base = base(),
+                 losses = losses_.size()](const change_event&) {
+        // No part waits for an area that is being released, also if the release times out later.
+        auto is_release = [index](const copy_loss& one) {
+            return one.member == index && one.released;
+        };
+        if (calm != calm_from_ms_ || base() != first_base ||
+            std::ranges::any_of(std::span(losses_).subspan(losses), is_release))
+            return;
         write_set there;
         write_set missing;
         for (std::size_t part : parts) {
@@ -373,6 +379,7 @@ void area_world::check_rights() {
 
 // Idle areas cost nothing: they close, and no frame is about them.
 void area_world::check_quiet() {
+    if (is_archive_foreign_) return; // areas stay open until the archive has them
     run_ms(2 * limits::area_idle_ms + 15'000);
     std::uint64_t before = area_frames_;
     run_ms(limits::area_idle_ms + 5'000);

@@ -323,9 +323,11 @@ void area_world::reset(std::size_t index, std::size_t keeper) {
         if (held(index, area).is != tenure::held || unsettled(area).empty()) continue;
         run_ms(3'000); // the look has opened the area, and it links
         auto answer = std::make_shared<std::optional<result<reset_summary>>>();
+        // A metered member may have taken the forked changes as a difference, so that no log has them.
+        bool is_metered = at(index).options().line == line_kind::metered;
         at(index)
             ->area(model_.name(area))
-            .reset({.from = at(keeper).name()},
+            .reset({.from = at(keeper).name(), .accept_loss = is_metered},
                    [answer](result<reset_summary> done) { *answer = std::move(done); });
         (void)cluster_.run_until([&] { return answer->has_value(); });
         ++counts_["reset"];

@@ -195,6 +195,8 @@ BOOST_AUTO_TEST_CASE(most_members_have_to_consent) {
     auto& others = s.ask(s.at("b"));
     s.watch_ms(1'000);
     BOOST_REQUIRE((others.answer && *others.answer));
+    BOOST_TEST(reported(s.at("b"), "primary.members_away", "'a'"));
+    BOOST_TEST(s.at("c")->primary().why.find("without an answer from 'a'") != std::string::npos);
     s.watch_ms(6'000);
     BOOST_REQUIRE((cut_off.answer && !*cut_off.answer));
     BOOST_TEST(cut_off.answer->error().detail.find("'b' (not linked), 'c' (not linked)") !=

@@ -323,6 +323,35 @@ BOOST_AUTO_TEST_CASE(a_damaged_or_missing_identity_is_named_and_replaced) {
     BOOST_TEST(count_of(missing->a, "visits") == 9);
 }
 
+// As after a mount with the wrong key. The log has one segment, and no snapshot is there.
+BOOST_AUTO_TEST_CASE(a_young_log_that_is_unreadable_is_no_torn_tail) {
+    struct damage {
+        bool of_identity;
+        std::size_t log_bytes_intact;
+    };
+    for (damage how : {damage{true, 0}, damage{false, 0}, damage{true, 150}}) {
+        story s;
+        host& a = s.open("a", {});
+        for (int i = 0; i < 9; ++i) {
+            add_to(a, "visits");
+            s.run_ms(20);
+        }
+        a.kill(false);
+        patient one(a, a.directory().copy(a.directory().facts()));
+        for (const std::string& name : a.directory().names()) {
+            bool is_log = name.starts_with("log-");
+            if (!is_log && !(how.of_identity && name == "identity.weft")) continue;
+            bytes content = a.directory().contents(name);
+            for (std::byte& b : std::span(content).subspan(is_log ? how.log_bytes_intact : 0))
+                b ^= std::byte{0x5A};
+            one.a.directory().alter(name, std::move(content));
+        }
+        one.expect_refused("log-");
+        BOOST_TEST(!one.a.repair().value().aside.empty());
+        story::start(one.a);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_file_of_another_cluster_is_refused_and_repaired) {
     sample good;
     story other;

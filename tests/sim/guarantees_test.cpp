@@ -53,6 +53,19 @@ BOOST_AUTO_TEST_CASE(a_release_waits_for_a_majority_of_the_remaining_holders_als
     BOOST_TEST(at("b")->area("site").lww_register("order").exists().value());
 }
 
+BOOST_AUTO_TEST_CASE(a_set_of_another_type_does_not_read_as_empty) {
+    host& a = join("a", "");
+    BOOST_REQUIRE(a->set<int>("banned").add(7));
+    BOOST_REQUIRE(a->map("user").set<int>("banned").add(7));
+    BOOST_TEST(is_refused(a->set<std::string>("banned").contains("7"), errc::wrong_type, "int"));
+    BOOST_TEST(is_refused(a->set<value>("banned").size(), errc::wrong_type));
+    BOOST_TEST(is_refused(a->remove_wins_set<int>("banned").elements(), errc::wrong_type));
+    BOOST_TEST(is_refused(a->map("user").set<double>("banned").size(), errc::wrong_type));
+    BOOST_TEST(!a->set<std::string>("banned").exists().value());
+    BOOST_REQUIRE(a->set<int>("banned").remove());
+    BOOST_TEST(a->set<std::string>("banned").size().value() == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_read_that_finds_nothing_decides_no_write_before_the_first_state) {
     host& office = join("office", "");
     for (const char* area : {"", "site"})

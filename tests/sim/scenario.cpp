@@ -216,8 +216,8 @@ scenario scenario::draw(const world_options& options) {
         out.load.large_bytes = 150'000;
         out.load.burst = 0;
         // A link carries one window in a round trip. With less, this load would need minutes.
-        if (!narrow)
-            out.network.window_bytes = std::max<std::size_t>(out.network.window_bytes, 64U << 10U);
+        out.network.window_bytes =
+            std::max<std::size_t>(out.network.window_bytes, narrow ? 4U << 10U : 64U << 10U);
         out.fault_ms = std::max<std::int64_t>(out.fault_ms, 6'000);
         if (out.sync_ms_max > 60) { // as above: each large value would fill a segment of its own
             out.segment_bytes =

@@ -82,6 +82,7 @@ void world::perform(const fault_event& event) {
 }
 
 void world::on_news(std::size_t index, const log_event& event) {
+    if (event.what == "reset.done") count_as_lost(index); // its changes have other ids now
     auto& armed = machines_[index].at_news;
     bool news = event.what == "transfer.done" || event.what == "snapshot.written" ||
                 event.what == "identity.changed";

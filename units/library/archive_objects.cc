@@ -17,6 +17,7 @@
 #include "recovery/archive/repository.cpp"
 #include "recovery/archive/repository_format.cpp"
 #include "recovery/archive/restore.cpp"
+#include "recovery/archive/revoked_tokens.cpp"
 #include "recovery/archive/run_index.cpp"
 #include "recovery/archive/run_order.cpp"
 #include "recovery/archive/run_tree.cpp"

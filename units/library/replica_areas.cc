@@ -1,4 +1,5 @@
 #include "replica/areas/area_channels.cpp"
+#include "replica/areas/area_discovery.cpp"
 #include "replica/areas/area_expiry.cpp"
 #include "replica/areas/area_exposure.cpp"
 #include "replica/areas/area_frame.cpp"
@@ -14,3 +15,4 @@
 #include "replica/areas/held_area.cpp"
 #include "replica/areas/joint_changes.cpp"
 #include "replica/areas/member_view.cpp"
+#include "replica/areas/stored_discovery.cpp"

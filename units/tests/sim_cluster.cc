@@ -7,6 +7,7 @@
 #include "tests/sim/links_test.cpp"
 #include "tests/sim/members_test.cpp"
 #include "tests/sim/network_test.cpp"
+#include "tests/sim/newcomers_test.cpp"
 #include "tests/sim/partial_members_test.cpp"
 #include "tests/sim/presence_test.cpp"
 #include "tests/sim/quiet_lines_test.cpp"

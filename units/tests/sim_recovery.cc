@@ -1,4 +1,5 @@
 // The stories about disks, archives and forks.
+#include "tests/sim/archive_place_test.cpp"
 #include "tests/sim/archive_test.cpp"
 #include "tests/sim/area_archive_test.cpp"
 #include "tests/sim/crash_image_test.cpp"
@@ -9,6 +10,7 @@
 #include "tests/sim/full_disk_test.cpp"
 #include "tests/sim/live_copy_test.cpp"
 #include "tests/sim/put_back_test.cpp"
+#include "tests/sim/resumed_test.cpp"
 #include "tests/sim/revert_test.cpp"
 #include "tests/sim/rights_test.cpp"
 #include "tests/sim/trail_test.cpp"

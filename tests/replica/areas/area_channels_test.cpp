@@ -143,8 +143,11 @@ BOOST_AUTO_TEST_CASE(frames_wait_while_the_link_is_busy) {
 
 BOOST_AUTO_TEST_CASE(frames_read_as_they_were_written_and_no_shorter) {
     const std::vector<area_frame> all = {
-        channel_open{{"site:42", 7}}, channel_close{{"site:42", 7}, true},
-        area_offer{{{"a", 0}, {"b", UINT64_MAX}}, true}, area_withdrawal{"a"},
+        channel_open{{"site:42", 7}},
+        channel_close{{"site:42", 7}, true},
+        area_offer{{{"a", 0}, {"b", UINT64_MAX}}, offers_end::last},
+        area_offer{{}, offers_end::whole},
+        area_withdrawal{"a"},
         change_parts{9, {{"", {replica_id{1}, 300}}, {"a", {replica_id{2}, 1}}}}};
     for (const area_frame& one : all) {
         bytes written = encode_area_frame(one);

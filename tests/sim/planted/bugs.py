@@ -346,8 +346,8 @@ ELECTION_BUGS = [
 AREA_BUGS = [
     # Taking an area.
     ("area_readable_before_whole", "replica/cluster/area_holders.cpp",
-     "        if (!history_.applied().covers(s.greeting.their_start)) return;",
-     "        if (!PLANTED && !history_.applied().covers(s.greeting.their_start)) return;"),
+     "        if (!history_.applied().covers(s.greeting.their_start)) return false;",
+     "        if (!PLANTED && !history_.applied().covers(s.greeting.their_start)) return false;"),
     ("area_comes_run_by_run", "replica/links/interests.cpp",
      "    bool whole = s.greeting.gives_whole &&", "    bool whole = !PLANTED && s.greeting.gives_whole &&"),
     ("deleted_key_returns_with_the_area", "recovery/disk/transfer.cpp",

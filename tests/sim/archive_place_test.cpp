@@ -1,0 +1,103 @@
+#include "tests/sim/archiving_office.hpp"
+
+// What a cluster knows of its archive, and what a restore takes along.
+namespace weft::sim::archive_place_tests {
+namespace {
+
+// The new member's disk for the archive is not mounted, so it sees an empty store at the same place.
+struct unmounted_newcomer : archiving_office {
+    unmounted_newcomer() : mount_point(timeline(), 2), fresh(add("new", {})) {
+        fresh.set_archive(mount_point.environment());
+        fresh.options().archive = hub.options().archive;
+        fresh.options().join = {"sim:hub"};
+    }
+    std::string error_of_newcomer() { return must_be(fresh->status()).archive->error; }
+
+    store_contents mount_point;
+    host& fresh;
+};
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(archive_places)
+
+BOOST_FIXTURE_TEST_CASE(a_new_member_begins_no_second_archive, unmounted_newcomer) {
+    start(fresh);
+    run_ms(20'000);
+    BOOST_TEST(mount_point.objects.empty());
+    BOOST_TEST(error_of_newcomer().find("not mounted") != std::string::npos);
+
+    must_be(answer<backup_status>([&](auto done) { replace_archive(*fresh, "sim", {}, done); }));
+    run_ms(5'000);
+    BOOST_TEST(error_of_newcomer() == "");
+    host& later = add("later", {});
+    later.set_archive(mount_point.environment());
+    later.options().archive = hub.options().archive;
+    later.options().join = {"sim:new"};
+    start(later);
+    run_ms(20'000);
+    BOOST_TEST(must_be(later->status()).archive->error == "");
+    must_be(later.stop());
+    must_be(fresh.stop());
+}
+
+BOOST_FIXTURE_TEST_CASE(one_that_began_it_before_it_met_the_cluster_stops, unmounted_newcomer) {
+    must_be(hub.stop());
+    start(fresh);
+    run_ms(30'000);
+    start(hub);
+    run_ms(30'000);
+    BOOST_TEST(error_of_newcomer().find("not mounted") != std::string::npos);
+    must_be(fresh.stop());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_restored_cluster_may_begin_an_archive_at_the_same_place,
+                        archiving_office) {
+    add_to(hub, "n");
+    run_ms(3'000);
+    host& copy = restored({});
+    must_be(copy.stop());
+    store_contents other(timeline(), 2);
+    copy.set_archive(other.environment());
+    copy.options().archive = hub.options().archive;
+    start(copy);
+    run_ms(3'000);
+    BOOST_TEST(must_be(copy->status()).archive->error == "");
+    must_be(copy.stop());
+}
+
+BOOST_FIXTURE_TEST_CASE(the_loss_of_the_first_changes_is_found_beside_a_later_backup,
+                        archiving_office) {
+    for (int n = 0; n < 3; ++n) {
+        add_to(hub, "n");
+        run_ms(2'000);
+    }
+    must_be(backup(hub, {}));
+    must_be(hub.stop());
+    expect_verified();
+    std::vector<std::string> packs = objects_at(runs_prefix);
+    auto is_first = [](const std::string& name) { return parse_pack_name(name)->first == 1; };
+    BOOST_REQUIRE(store.objects.erase(*std::ranges::find_if(packs, is_first)) == 1U);
+    std::vector<missing_runs> missing = must_be(find_missing_runs(*store.open()));
+    BOOST_TEST((missing.size() == 1 && missing.front().first == 1));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_restore_keeps_revoked_tokens_revoked, archiving_office) {
+    for (const char* name : {"stolen", "kept"}) {
+        access_token token;
+        token.name = name;
+        must_be(hub->allow_token(std::string(64, name[0] == 's' ? 'a' : 'b'), token));
+    }
+    std::string then = now();
+    must_be(backup(hub, {.name = "monday"}));
+    must_be(hub->revoke_token("stolen"));
+    run_ms(3'000);
+    for (const std::string& when : {then, std::string("monday")}) {
+        auto tokens = must_be(restored({.when = {when}})->tokens());
+        BOOST_TEST((tokens.size() == 1 && tokens.begin()->second.name == "kept"));
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::sim::archive_place_tests
