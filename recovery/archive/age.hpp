@@ -16,4 +16,9 @@ namespace weft {
 [[nodiscard]] std::uint64_t kept_since(std::vector<std::uint64_t> times, std::uint64_t now_ms,
                                        std::uint64_t keep_ms);
 
+// Whether a mark is of the first minute of an archive that was begun at `made_ms`, or older.
+[[nodiscard]] constexpr bool is_among_first_marks(std::uint64_t mark_ms, std::uint64_t made_ms) {
+    return mark_ms <= made_ms + 60'000;
+}
+
 } // namespace weft

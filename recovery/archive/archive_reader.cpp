@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
+#include "recovery/archive/age.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/timeline.hpp"
@@ -578,16 +579,15 @@ result<std::vector<time_range>> archive_reader::ranges() {
 }
 
 // Where the marks begin, an older state stands for the runs before it: those may have expired. Without such
-// a state, and if the archive's first marks are still there, nothing has expired. Else the runs begin with
-// the first that are there.
+// a state the runs begin with the first that are there. But while the archive has its first marks, all runs
+// are expected: expiry notes those that it takes then as gaps.
 result<archive_reader::expected_runs> archive_reader::expected() {
     expected_runs out;
-    constexpr std::uint64_t first_mark_ms = 60'000; // after the archive was begun
     std::uint64_t begin_ms = UINT64_MAX;
     bool is_whole = false;
     for (auto& [member, batches] : marks_) {
         begin_ms = std::min(begin_ms, batches.front().name.last_ms);
-        is_whole = is_whole || batches.front().name.first_ms <= about_.made_ms + first_mark_ms;
+        is_whole = is_whole || is_among_first_marks(batches.front().name.first_ms, about_.made_ms);
         auto newest = newest_mark(batches, UINT64_MAX);
         if (!newest) return fail(newest.error());
         if (*newest) out.upto.join((*newest)->vector());

@@ -5,6 +5,7 @@
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/timeline.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
@@ -272,6 +273,23 @@ void pass_ended_runs(const archive_reader& archive, std::uint64_t keep_from_ms,
     }
 }
 
+// The archive's first marks may stay while its first runs go. Once the backup that stands for these runs is
+// deleted, too, only this note tells their expiry from a loss.
+result<void> note_expired_runs(object_store& store, const repository_about& about,
+                               const needed& stays) {
+    auto batches = store.list(marks_prefix);
+    if (!batches) return fail(batches.error());
+    auto is_first = [&](const stored_object& one) {
+        auto name = parse_mark_batch_name(one.name);
+        return name && is_among_first_marks(name->first_ms, about.made_ms);
+    };
+    if (std::ranges::none_of(*batches, is_first)) return {};
+    std::vector<missing_runs> expired;
+    for (const auto& e : stays.runs_from.entries())
+        expired.push_back({e.replica, 1, e.counter + 1});
+    return note_gaps(store, expired);
+}
+
 struct expiry_rule {
     judged_time now;
     std::uint64_t keep_from_ms = 0;
@@ -316,6 +334,10 @@ result<std::vector<listed_backup>> expire_one(object_store& store, archive_reade
             return fail(removed.error());
     }
     if (!rule.now.sure) return all;
+    if (!stays.all_runs && !rule.dry_run) {
+        if (auto noted = note_expired_runs(store, archive.about(), stays); !noted)
+            return fail(noted.error());
+    }
     if (auto swept = sweep(store, stays, archive.about(), rule.now.now_ms, rule.dry_run, out);
         !swept)
         return fail(swept.error());

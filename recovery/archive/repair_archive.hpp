@@ -35,7 +35,8 @@ struct archive_holes {
 [[nodiscard]] result<archive_holes> find_holes(object_store& store);
 [[nodiscard]] result<std::vector<missing_runs>> find_missing_runs(object_store& store);
 
-// A member says that its log never had these runs for the repository in `store`.
+// A member says that its log never had these runs for the repository in `store`, or expiry that it takes
+// them.
 [[nodiscard]] result<void> note_gaps(object_store& store, const std::vector<missing_runs>& which);
 
 struct archive_repair {

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_reader_finds_what_was_merged_after_it_listed) {
     }
     BOOST_TEST(stored_at(s, runs_prefix).size() == 1U);
     rebuilt_state built = must_be(rebuild(archive, must_be(archive.latest()), true));
-    BOOST_TEST((built.changes == 12U && built.compared));
+    BOOST_TEST((built.changes == 13U && built.compared)); // with the note of the archive's id
 }
 
 // A process may die after any call, and several may merge the same objects.
@@ -100,7 +100,8 @@ BOOST_AUTO_TEST_CASE(a_merge_may_end_at_any_call) {
         s.store.ends_at = UINT64_MAX;
         s.expect_verified();
         sim_directory into(fresh_facts(90));
-        BOOST_TEST(must_be(s.restore_to(into, {.dry_run = true})).changes == 10U);
+        BOOST_TEST(must_be(s.restore_to(into, {.dry_run = true})).changes ==
+                   11U); // one is the archive's id
     }
 }
 

@@ -91,23 +91,46 @@ void area_world::build() {
     }
 }
 
-// The cluster comes together, and the first office opens a stock in most areas.
+// The cluster comes together, and the first office opens a stock in most areas. Or it does that first, and
+// the others are newcomers.
 void area_world::stock_up() {
+    bool guards = options_.has(feature::guards);
+    bool has_newcomers = guards && options_.has(feature::newcomers) && random_.chance(0.7);
+    std::vector<std::size_t> stocked;
+    if (has_newcomers) {
+        at(0).options().new_cluster = true;
+        start(0);
+        at(0).options().new_cluster = false;
+        stocked = open_stocks(random_.chance(0.5));
+        write_settings(stocked);
+        run_ms(3'000);
+        with_setting_.insert(stocked.begin(), stocked.end());
+        join_one_by_one();
+    }
     for (std::size_t i = 0; i < members_.size(); ++i) start(i);
+    if (drawn_.plan && problems_.empty()) set_plan();
     if (!problems_.empty()) return;
+    run_ms(3'000);
+    if (!has_newcomers) stocked = open_stocks(false);
+    if (!has_newcomers && guards) write_settings(stocked);
+    if (guards) spread_settings(stocked);
+    run_ms(random_.chance(0.5) ? 3'000 : 40'000);
+}
+
+void area_world::set_plan() {
     auto all_listed = [this] {
         return std::all_of(members_.begin(), members_.end(), [this](const member_state& m) {
             return (*m.machine)->cluster()->members.size() == members_.size();
         });
     };
-    if (drawn_.plan) {
-        if (!cluster_.run_until(all_listed)) return problem("not all members join");
-        auto set = at(0)->set_topology({.kind = *drawn_.plan, .fan_out = 2});
-        if (!set) return problem("no plan can be set: " + to_string(set.error()));
-    }
-    run_ms(3'000);
+    if (!cluster_.run_until(all_listed)) return problem("not all members join");
+    auto set = at(0)->set_topology({.kind = *drawn_.plan, .fan_out = 2});
+    if (!set) problem("no plan can be set: " + to_string(set.error()));
+}
+
+std::vector<std::size_t> area_world::open_stocks(bool spares_common) {
     std::vector<std::size_t> stocked;
-    for (std::size_t area = 0; area < model_.areas(); ++area) {
+    for (std::size_t area = spares_common ? 1 : 0; area < model_.areas(); ++area) {
         if (random_.chance(0.3)) continue; // whoever writes first makes the area
         auto made = at(0)
                         ->area(model_.name(area))
@@ -116,8 +139,7 @@ void area_world::stock_up() {
         if (!made) problem(place(0, area) + ": no stock: " + to_string(made.error()));
         stocked.push_back(area);
     }
-    if (options_.has(feature::guards)) spread_settings(stocked);
-    run_ms(random_.chance(0.5) ? 3'000 : 40'000);
+    return stocked;
 }
 
 std::string area_world::describe() const {

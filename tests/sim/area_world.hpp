@@ -99,6 +99,8 @@ private:
     void build();
     [[nodiscard]] std::vector<std::string> draw_peers(std::size_t index, random_generator& random);
     void stock_up();
+    [[nodiscard]] std::vector<std::size_t> open_stocks(bool spares_common);
+    void set_plan();
     void perform(const area_step& step);
     void write(std::size_t index, std::size_t areas, random_generator& random);
     bool commit_parts(std::size_t index, const std::vector<area_write>& parts,
@@ -144,11 +146,17 @@ private:
     void drop_while_touched(std::size_t index, area_write lease, random_generator& random);
     void sleep_ms(std::int64_t ms);
     void check_expired();
-    void spread_settings(const std::vector<std::size_t>& areas);
-    void write_guarded(std::size_t index, std::size_t area);
     void announce(std::size_t index, random_generator& random);
     void listen(std::size_t index, std::size_t area);
     void check_majority(std::size_t index, std::size_t area, const version_vector& had);
+
+    // area_world_defaults.cpp
+    void write_settings(const std::vector<std::size_t>& areas);
+    void spread_settings(const std::vector<std::size_t>& areas);
+    void write_guarded(std::size_t index, std::size_t area);
+    void start_clients(std::size_t index);
+    void join_one_by_one();
+    void trouble_newcomer(std::size_t index);
 
     // area_world_archive.cpp
     void make_backup(std::size_t index, random_generator& random);

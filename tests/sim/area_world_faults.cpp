@@ -116,6 +116,7 @@ void area_world::start(std::size_t index) {
     check_own_joints(index);
     if (!with_setting_.empty() && random_.chance(0.5))
         write_guarded(index, draw_held(index, random_));
+    if (options_.has(feature::newcomers)) start_clients(index);
 }
 
 void area_world::plan_start(std::size_t index, std::int64_t ms) {

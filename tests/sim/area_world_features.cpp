@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-// Expiry, guarded writes, announcements and majorities in a world with areas.
+// Expiry, announcements and majorities in a world with areas.
 namespace weft::sim {
 namespace {
 
@@ -152,58 +152,6 @@ void area_world::check_expired() {
             return problem(place(index, area) + " keeps objects that have expired: " +
                            (status ? status->expiry_waits : to_string(status.error())));
         }
-    }
-}
-
-// Reads that decide a write.
-
-// Before the first fault, each holder of these areas has their stock and a setting on its disk.
-void area_world::spread_settings(const std::vector<std::size_t>& areas) {
-    for (std::size_t area : areas) {
-        auto set =
-            at(0)->area(model_.name(area)).lww_register<std::string>("setting").set("chosen");
-        if (!set) return problem(place(0, area) + ": no setting: " + to_string(set.error()));
-    }
-    auto is_spread = [this](std::size_t area) {
-        return std::ranges::all_of(holders(area), [&](std::size_t index) {
-            replica opened = at(index)->area(model_.name(area));
-            auto status = opened.status();
-            return opened.lww_register("setting").exists().value_or(false) && status &&
-                   status->durable.covers(status->vector);
-        });
-    };
-    for (int turn = 0; !std::ranges::all_of(areas, is_spread); ++turn) {
-        if (turn == 60) return problem("the settings do not reach all holders");
-        run_ms(1'000);
-    }
-    with_setting_.insert(areas.begin(), areas.end());
-}
-
-// The setting and the stock exist. So a transaction finds them, or is refused.
-void area_world::write_guarded(std::size_t index, std::size_t area) {
-    std::size_t wiped = 0;
-    for (std::size_t office = 0; office < drawn_.full; ++office)
-        wiped += members_[office].wiped ? 1 : 0;
-    // An office that starts empty believes the first office that it meets.
-    if (wiped >= std::min<std::size_t>(drawn_.full, 2)) return;
-    if (!with_setting_.contains(area) || held(index, area).is != tenure::held ||
-        !at(index).active())
-        return;
-    bool of_stock = random_.chance(0.5);
-    bool missed = false;
-    auto made = at(index)->area(model_.name(area)).transact([&](transaction& t) -> result<void> {
-        auto there =
-            of_stock ? t.bounded_counter("stock").exists() : t.lww_register("setting").exists();
-        if (!there) return fail(there.error());
-        missed = !*there;
-        if (!missed) return {};
-        return of_stock ? t.bounded_counter("stock").create_at_least(0, area_model::first_stock)
-                        : t.lww_register<std::string>("setting").set("default");
-    });
-    if (!made && made.error().code == errc::not_here_yet) ++counts_["guards refused"];
-    if (made && missed) {
-        problem(place(index, area) +
-                (of_stock ? " creates the stock again" : " replaces the setting by a default"));
     }
 }
 

@@ -227,22 +227,28 @@ BOOST_AUTO_TEST_CASE(a_fork_point_beyond_the_log_is_proved_by_stamps) {
     s.expect_everywhere(has_each_once);
 }
 
-// The machine's clock went back with it, so stamps prove nothing.
+// The machine's clock went back with it, so stamps prove nothing. Its start mark proves that the change after
+// the rollback is void. Nothing proves on which side a change lies that was unsent at the snapshot.
 BOOST_AUTO_TEST_CASE(what_cannot_be_proved_stays_listed_until_it_is_retried) {
     rolled_back s({""}, false, true);
+    auto unsent = [&](replica& at) {
+        s.cut("gateway", "office");
+        s.run_ms(30'000);
+        BOOST_REQUIRE(at.counter("n").increment(100));
+    };
     auto much = [&](replica& at) {
+        s.network().heal_all();
         s.run_ms(30'000);
         for (int i = 0; i < 600; ++i, s.run_ms(5)) BOOST_REQUIRE(at.counter("other").increment());
-        counts_and_types(10, "xyz")(at);
     };
-    s.fork(counts_and_types(1, "ab"), much, [&](replica& at) {
+    s.fork(unsent, much, [&](replica& at) {
         s.gateway->set_skew_ms(-30'000);
-        BOOST_REQUIRE(at.counter("n").increment(100));
+        BOOST_REQUIRE(at.counter("n").increment(11));
     });
     fill(s, *s.office);
     start_in(*s.office, "");
     s.network().heal_all();
-    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 11; });
+    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 111; });
     BOOST_TEST(reported(*s.gateway, "changes.void"));
     start_in(*s.gateway, "");
     std::vector<void_change> listed = void_at(s, **s.gateway);
@@ -250,7 +256,7 @@ BOOST_AUTO_TEST_CASE(what_cannot_be_proved_stays_listed_until_it_is_retried) {
     BOOST_TEST(listed[0].objects.at(0).amount == 100);
     BOOST_TEST(settle(s, **s.gateway, void_action::retry) == 1U);
     BOOST_TEST(settle(s, **s.gateway, void_action::retry) == 0U);
-    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 111; });
+    s.expect_everywhere([](replica& at) { return at.counter("n").read() == 211; });
 }
 
 BOOST_AUTO_TEST_CASE(a_spending_on_the_wrong_side_is_listed_whole_as_oversold) {

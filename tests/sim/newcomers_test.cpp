@@ -132,6 +132,27 @@ BOOST_AUTO_TEST_CASE(removing_a_giver_that_is_lost_ends_the_wait) {
     s.wait_until([&] { return fresh->area("site:0").keys().has_value(); });
 }
 
+// Otherwise acknowledgements and expiry would wait for a holder that is none.
+BOOST_AUTO_TEST_CASE(an_area_that_arrives_loses_a_holder_that_has_not_offered_it) {
+    office_with_areas s;
+    host& gateway = s.add("gateway", {"office"});
+    gateway.options().hold = {"site:0"};
+    s.start(gateway);
+    s.run_ms(3'000);
+    gateway.kill(true);
+    gateway.replace_directory(std::make_unique<sim_directory>(fresh_facts(5)));
+    gateway.options().hold = {""};
+    gateway.options().peers = {"sim:new"};
+    s.start(gateway);
+    s.delay_ms = 1'000;
+    host& fresh = s.open("new", {"office", "gateway"});
+    s.expect_found(fresh);
+    s.run_ms(10'000);
+    std::vector<std::string> holders = fresh->areas().value().at(0).holders;
+    BOOST_TEST(std::ranges::count(holders, "office") == 1);
+    BOOST_TEST(std::ranges::count(holders, "gateway") == 0);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::sim::newcomer_tests

@@ -24,10 +24,11 @@ enum class feature : std::uint8_t {
     guards,    // a transaction writes a default if it reads nothing
     messages,  // a member writes, and then tells others of it
     metered,   // about half of the gateways have a metered line
+    newcomers, // members join a cluster that has data, and clients write defaults at once; needs guards
 };
-inline constexpr std::array<std::string_view, 9> feature_names = {
+inline constexpr std::array<std::string_view, 10> feature_names = {
     "documents", "expiry", "archive",  "replace", "rollback",
-    "majority",  "guards", "messages", "metered"};
+    "majority",  "guards", "messages", "metered", "newcomers"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

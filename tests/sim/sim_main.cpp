@@ -133,7 +133,7 @@ int usage(const char* wrong) {
         "  --one-disk-lost  the same, and exactly one disk is lost\n"
         "  --features LIST  areas with `all` or some of: "
         "documents,expiry,archive,replace,rollback,\n"
-        "                   majority,guards,messages,metered\n"
+        "                   majority,guards,messages,metered,newcomers\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --mixed          of 16 seeds two have areas, two values, and one all features; the "

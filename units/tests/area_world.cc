@@ -3,6 +3,7 @@
 #include "tests/sim/area_world.cpp"
 #include "tests/sim/area_world_archive.cpp"
 #include "tests/sim/area_world_checks.cpp"
+#include "tests/sim/area_world_defaults.cpp"
 #include "tests/sim/area_world_faults.cpp"
 #include "tests/sim/area_world_features.cpp"
 #include "tests/sim/value_model.cpp"

@@ -474,6 +474,12 @@ AREA_PRESENCE_BUGS = [
 
 # Where two features meet. They are looked for in worlds with `--features all`.
 FEATURE_BUGS = [
+    ("new_member_does_not_wait_for_offers", "replica/links/handshake.cpp",
+     "    if (may_offer && ", "    if (!PLANTED && may_offer && "),
+    ("new_members_believe_each_other", "replica/cluster/area_holders.cpp",
+     "asked = asked || !needs_whole ||", "asked = asked || PLANTED || !needs_whole ||"),
+    ("new_member_forgets_its_wait", "replica/areas/stored_discovery.cpp",
+     "    start(stored_);", "    if (!PLANTED) start(stored_);"),
     ("restore_names_a_run_that_waits", "recovery/archive/past.cpp",
      "    into = {std::move(run), std::move(*decoded), 0};",
      "    if (PLANTED) origin_of(origin).last = hash_of(run.view);\n"
