@@ -156,6 +156,7 @@ private:
     void write_guarded(std::size_t index, std::size_t area);
     void start_clients(std::size_t index);
     void join_one_by_one();
+    void await_meeting(std::size_t index, std::size_t earlier);
     void trouble_newcomer(std::size_t index);
 
     // area_world_archive.cpp

@@ -74,18 +74,24 @@ void area_world::start_clients(std::size_t index) {
     }
 }
 
-// Each newcomer has met a member before the next one starts. It need not have anything of the areas by then.
+// Each newcomer has met a member before the next one starts, but need not have anything of the areas. Members
+// that meet only each other cannot know that the cluster has data.
 void area_world::join_one_by_one() {
     for (std::size_t index = 1; index < members_.size() && problems_.empty(); ++index) {
         start(index);
-        auto has_met = [&] { return at(index).count("session.open") > 0; };
-        if (!cluster_.run_until(has_met)) return problem(at(index).name() + " meets nobody");
+        await_meeting(index, 0);
         if (random_.chance(0.5)) trouble_newcomer(index);
     }
     run_ms(12'000);
 }
 
-// While the areas are on their way, the member loses its links or its process, or the first office is cut off.
+void area_world::await_meeting(std::size_t index, std::size_t earlier) {
+    if (!cluster_.run_until([&] { return at(index).count("session.open") > earlier; }))
+        problem(at(index).name() + " meets nobody");
+}
+
+// While its areas are on their way, the member loses its links or its process, or the first office is cut
+// off.
 void area_world::trouble_newcomer(std::size_t index) {
     std::int64_t latency_ms = drawn_.network.latency_us_max / 1'000;
     cluster_.run_ms(random_.between(0, 4 * latency_ms + drawn_.sync_ms_max + 1));
@@ -95,11 +101,13 @@ void area_world::trouble_newcomer(std::size_t index) {
     for (std::size_t other = 0; other < index; ++other)
         cluster_.network().cut(at(index).name(), at(other).name());
     cut_off({index}, for_ms);
-    if (random_.chance(0.5)) {
-        random_.chance(0.5) ? stop(index) : take_down(index, random_.chance(0.5), 0);
-        start(index);
-    }
+    if (random_.chance(0.5)) return run_ms(for_ms);
+    bool is_clean = random_.chance(0.5);
+    is_clean ? stop(index) : take_down(index, random_.chance(0.5), 0);
+    std::size_t meetings = at(index).count("session.open");
+    start(index);
     run_ms(for_ms);
+    if (!is_clean) await_meeting(index, meetings); // its disk may not have heard of the last one
 }
 
 } // namespace weft::sim
