@@ -6,6 +6,7 @@
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/open_area.hpp"
 #include "recovery/replay.hpp"
+#include "replica/areas/area_summary.hpp"
 #include "replica/types/area_status.hpp"
 
 #include <algorithm>
@@ -96,9 +97,11 @@ result<void> renew_volume(env environment, const replica_options& options, repai
         if (done) done = (*volume)->sync_now();
         if (!done) return done;
     }
-    // The damage may have hit the volume's own note of that.
-    if (auto noted = common->partial ? note_partial(**volume) : result<void>{}; !noted)
-        return noted;
+    // The damage may have hit the volume's own note that the member is partial. A full member may have lost
+    // whole areas, which must not read as empty.
+    auto noted = common->partial ? note_partial(**volume)
+                                 : write_whole(*(*volume)->directory(""), promoted_name, {});
+    if (!noted) return noted;
     return (*volume)->close();
 }
 

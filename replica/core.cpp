@@ -121,6 +121,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         common->neighbours.tick();
         links.lags.tick();
         links.peers.check_initial_sync();
+        links.handshake.greet_newcomers_again();
     }
     links.watchdog.tick();
     links.acks.relay();

@@ -45,9 +45,11 @@ inline constexpr std::uint64_t feature_metered = 2'048;     // bit 11: its line 
 inline constexpr std::uint64_t feature_wants_log = 4'096;   // bit 12: it wants every change
 inline constexpr std::uint64_t feature_wants_difference = 8'192; // bit 13: also on a free line
 inline constexpr std::uint64_t feature_quiet = 16'384;           // bit 14: quiet links
-inline constexpr std::uint64_t feature_ends_offers = 32'768; // bit 15: bits 16 and 17 are stated
-inline constexpr std::uint64_t feature_offers = 65'536;      // bit 16: offers of areas follow
+inline constexpr std::uint64_t feature_ends_offers = 32'768;     // bit 15: bits 16 to 18 are stated
+inline constexpr std::uint64_t feature_offers = 65'536;          // bit 16: offers of areas follow
 inline constexpr std::uint64_t feature_is_new = 131'072; // bit 17: it may lack what its cluster has
+inline constexpr std::uint64_t feature_state_comes =
+    262'144; // bit 18: it awaits data that it knows of
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;

@@ -82,11 +82,19 @@ void post_backup(replica& node, const std::string& url, const backup_options& op
     engine_port& engine = engine_port::of(node);
     if (engine.closed()) return done(fail(engine.why_closed()));
     done = engine.outward(std::move(done));
-    engine.run().post(
-        [engine = engine.shared(), url, options, done = std::move(done), replaces_archive] {
-            if (engine->closed()) return done(fail(engine->why_closed()));
-            begin_backup(engine, url, options, done, replaces_archive);
-        });
+    engine.run().post([engine = engine.shared(), url, options, done = std::move(done),
+                       replaces_archive] {
+        if (engine->closed()) return done(fail(engine->why_closed()));
+        // The backup would look whole. One that closes an archive's gap is made all the same.
+        if (engine->area().empty() && engine->awaits_data()) {
+            return done(fail(errc::not_here_yet,
+                             "this member is new, and has not all data of its cluster yet, so "
+                             "a backup would lack some. Wait, or back up another member. If the "
+                             "member with the data is gone for good, remove it, or start this "
+                             "one once with --new-cluster"));
+        }
+        begin_backup(engine, url, options, done, replaces_archive);
+    });
 }
 
 } // namespace

@@ -142,7 +142,8 @@ private:
     // The first member by name begins at once. One that waits for its peers' state is the last.
     [[nodiscard]] static std::int64_t members_before(engine_port& engine) {
         auto others = engine.other_full_members();
-        if (engine.identity().awaits_state) return std::ssize(others) + polls_an_interval;
+        if (engine.identity().awaits_state || engine.awaits_data())
+            return std::ssize(others) + polls_an_interval;
         return std::lower_bound(others.begin(), others.end(), engine.options().name) -
                others.begin();
     }

@@ -123,7 +123,7 @@ void volume_log::queue(bytes content) {
 void volume_log::advance(std::uint64_t wanted) {
     if (may_write_) write_queue();
     if (broken_ || syncing_) return;
-    bool is_wanted = wanted > synced_ || needs_next_file();
+    bool is_wanted = wanted > synced_ || needs_sync_first();
     if ((is_wanted && synced_ < written_) || !directory_synced()) begin_sync();
 }
 
@@ -132,10 +132,16 @@ bool volume_log::needs_next_file() const {
     return !newest_.handle || segments_[segment_at(written_)].start != newest_.start;
 }
 
+// Nothing follows the very first header until that is durable. So a start can tell a volume whose files are
+// unreadable from one whose first write was torn.
+bool volume_log::needs_sync_first() const {
+    return needs_next_file() || (!queue_.empty() && synced_ == 0);
+}
+
 void volume_log::write_queue() {
     may_write_ = true;
     while (!queue_.empty() && !broken_) {
-        if (needs_next_file() && synced_ < written_) return;
+        if (needs_sync_first() && synced_ < written_) return;
         if (auto written = write_first(); !written) {
             if (written.error().code != errc::disk_full) return give_up(written.error());
             full_ = written.error();

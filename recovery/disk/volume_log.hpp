@@ -98,6 +98,7 @@ private:
     void write_queue();
     [[nodiscard]] result<void> write_first();
     [[nodiscard]] bool needs_next_file() const;
+    [[nodiscard]] bool needs_sync_first() const;
     void begin_sync();
     void finish_sync(const result<void>& outcome, sync_goal reached);
     [[nodiscard]] std::size_t segment_at(std::uint64_t position) const;

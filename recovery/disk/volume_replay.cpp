@@ -106,6 +106,12 @@ private:
     result<void> take_bad_header(const std::string& why) {
         if (out_.segments.empty() && at_.segment != 0)
             return damaged(why + "; it is the oldest segment");
+        volume_header first;
+        first.cluster = options_.cluster;
+        if (out_.segments.empty() &&
+            content_.size() >= encode(first).size() + volume_record_header_bytes)
+            return damaged(
+                why + "; records follow the header, and the first is written once that is durable");
         if (auto torn = cut_if_torn(why); !torn) return torn;
         if (out_.segments.empty()) {
             out_.segments.push_back({0, 0});

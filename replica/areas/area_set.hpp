@@ -99,6 +99,7 @@ public:
     [[nodiscard]] std::vector<std::string> names() const;
     // As in area_summary; nothing if the area is open or stopped.
     [[nodiscard]] std::optional<std::uint64_t> hash_while_closed(const std::string& name);
+    [[nodiscard]] bool lacks_areas() const { return circle_->lacks_areas; }
     [[nodiscard]] bool has_unarchived() const { return !unarchived_.empty(); }
 
     // ---- for drivers

@@ -123,7 +123,7 @@ void area_holders::check_initial_sync() {
     if (initial_sync_.awaits()) return;
     // Such a peer may still wait. The next channel brings it a Hello that counts.
     teardown_.drop_those(
-        [](const session& s) { return s.open && s.greeting.sent_is_new && s.has(feature_is_new); },
+        [](const session& s) { return s.open && s.sent(feature_is_new) && s.has(feature_is_new); },
         {errc::closed, "the state of the area is here now"}, false);
 }
 

@@ -6,22 +6,23 @@ namespace weft {
 
 initial_sync::initial_sync(step_context& step) : step_(step) {}
 
-void initial_sync::meet(const std::string& peer, const version_vector& has) {
+void initial_sync::meet(const std::string& peer, const version_vector& has, bool awaits_more) {
     if (std::exchange(is_put_off_, false)) step_.store_identity();
     if (!polls_) return;
-    auto known = of_peers_.find(peer);
-    if (known != of_peers_.end()) {
-        known->second = has; // what it lost since is awaited no more
+    bool knew_of_state = !of_peers_.empty() || !awaiting_.empty();
+    awaiting_.erase(peer);
+    if (auto known = of_peers_.find(peer); known != of_peers_.end()) {
+        known->second = has;             // what it lost since is awaited no more
+    } else if (awaits_more && awaits_) { // otherwise it may be our own state that the peer awaits
+        awaiting_.insert(peer);
     } else if (!has.empty()) {
-        if (of_peers_.empty()) {
-            step_.report(
-                severity::info, "state.awaited",
-                "this replica started empty and gets the state of '" + peer +
-                    "': until it is here, reads miss some of it, and removes that find nothing "
-                    "are refused");
-        }
         of_peers_.emplace(peer, has);
     }
+    if (knew_of_state || (of_peers_.empty() && awaiting_.empty())) return;
+    step_.report(severity::info, "state.awaited",
+                 "this replica started empty and gets the state of '" + peer +
+                     "': until it is here, reads miss some of it, and removes that find nothing "
+                     "are refused");
 }
 
 void initial_sync::hand_over(std::uint64_t area_givers) {
@@ -36,9 +37,9 @@ void initial_sync::end_waiting() {
 }
 
 bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
-    bool lacks =
-        dialed.unanswered || std::any_of(of_peers_.begin(), of_peers_.end(),
-                                         [&](const auto& e) { return !applied.covers(e.second); });
+    bool lacks = dialed.unanswered || (of_peers_.empty() && !awaiting_.empty()) ||
+                 std::any_of(of_peers_.begin(), of_peers_.end(),
+                             [&](const auto& e) { return !applied.covers(e.second); });
     if (awaits_ && !lacks) {
         bool alone = of_peers_.empty();
         bool is_unsure = alone && !dialed.all_linked;
@@ -53,7 +54,10 @@ bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
     bool changed = std::exchange(awaits_, lacks) != lacks;
     if (changed) step_.store_identity();
     polls_ = lacks || (of_peers_.empty() && !dialed.all_linked);
-    if (!polls_) of_peers_.clear();
+    if (!polls_) {
+        of_peers_.clear();
+        awaiting_.clear();
+    }
     return changed;
 }
 

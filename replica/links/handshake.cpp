@@ -102,6 +102,8 @@ hello_message handshake::make_hello() const {
                      feature_pieces | feature_differences | feature_quiet | feature_ends_offers |
                      stated_features_ | (options_.is_partial() ? 0 : feature_full);
     if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
+    if (options_.is_common() && initial_sync_.is_on_its_way())
+        hello.features |= feature_state_comes;
     if (options_.line == line_kind::metered) {
         hello.features |= feature_metered;
         hello.keep_alive_ms = static_cast<std::uint32_t>(options_.keep_alive_ms);
@@ -135,9 +137,19 @@ void handshake::greet(session& s) {
     hello_message hello = make_hello();
     if (s.greeting.omits_floor) hello.floor = {};
     s.greeting.sent_floor = hello.floor;
-    s.greeting.sent_is_new = (hello.features & feature_is_new) != 0;
+    s.greeting.sent_features = hello.features;
+    if (s.sent(feature_state_comes)) said_state_comes_ = true;
     hello.named = sessions_.is_named_peer(s);
     sessions_.send(s, std::move(hello));
+}
+
+void handshake::greet_newcomers_again() {
+    if (initial_sync_.is_on_its_way() || !std::exchange(said_state_comes_, false)) return;
+    teardown_.drop_those(
+        [](const session& s) {
+            return s.sent(feature_state_comes) && (!s.open || s.has(feature_is_new));
+        },
+        {errc::closed, "this member has its state now, and says so in its next Hello"}, false);
 }
 
 void handshake::refuse(session& s, const error& why) {
@@ -341,7 +353,7 @@ void handshake::open(session& s, const hello_message& hello) {
     version_vector has = vector_of(hello.applied);
     if (!entry.counted_as.empty())
         durability_.of_members().has_at_most(entry.counted_as, has); // it may have lost its disk
-    initial_sync_.meet(hello.name, has);
+    initial_sync_.meet(hello.name, has, (hello.features & feature_state_comes) != 0);
 
     s.open = true;
     membership_.note_news();

@@ -53,6 +53,9 @@ public:
     [[nodiscard]] instant due() const;
     // The first message on a link that was dialed only to try a URL.
     void hear_tried(session& s, const message& incoming);
+    // A new peer that was told that our state is on its way waits for it, too. Once it is here, such links
+    // are closed, so that the next Hello says what there is to wait for.
+    void greet_newcomers_again();
     // What later Hellos say besides: feature_offers and feature_is_new.
     void state_features(std::uint64_t features) { stated_features_ = features; }
 
@@ -97,6 +100,7 @@ private:
     const rights_claims& claims_;
     removals& removals_;
     bool had_quiet_link_ = false;
+    bool said_state_comes_ = false; // some Hello had feature_state_comes
     std::uint64_t stated_features_ = 0;
 
     std::uint64_t nonce_;

@@ -48,7 +48,14 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind l
         bool may_help = !is_known && std::ranges::any_of(all, [&](const peer_entry& p) {
             return is_missed(p) && p.plan.dialable && p.plan.away;
         });
-        how.dials = !has_twin && (is_urgent || may_help || is_unexplored(address, listed));
+        // The member there may have left before it was in the list. Then no plan leads back to it.
+        bool led_to_unlisted = !how.led_to.empty() && listed.find(how.led_to) == nullptr &&
+                               !listed.is_gone(how.led_to) &&
+                               std::ranges::none_of(all, [&](const peer_entry& p) {
+                                   return p.session && p.name == how.led_to;
+                               });
+        how.dials = !has_twin &&
+                    (is_urgent || may_help || led_to_unlisted || is_unexplored(address, listed));
         if (std::exchange(how.is_patient, !is_urgent) && is_urgent && how.refusals == 0)
             how.next_dial =
                 now.after_ms(led_to_missed ? limits::backoff_ms_min : planned_links_first_ms);

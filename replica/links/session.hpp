@@ -17,9 +17,9 @@ namespace weft {
 struct session_greeting {
     bool greeted = false;      // our Hello was sent
     version_vector sent_floor; // the floor in our Hello
-    bool sent_is_new = false;  // our Hello had feature_is_new
-    version_vector our_start;  // what we had applied at the peer's Hello
-    log_index our_end{};       // of our log then
+    std::uint64_t sent_features = 0;
+    version_vector our_start; // what we had applied at the peer's Hello
+    log_index our_end{};      // of our log then
     // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state
     // instead of its log, unless another state comes first.
     bool gives_whole = false;
@@ -224,6 +224,10 @@ struct session {
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
     [[nodiscard]] bool has(std::uint64_t feature) const {
         return (greeting.features & feature) != 0;
+    }
+    // Whether our own Hello had that bit.
+    [[nodiscard]] bool sent(std::uint64_t feature) const {
+        return (greeting.sent_features & feature) != 0;
     }
     [[nodiscard]] bool is_quiet() const { return beats.keep_alive_ms > 0; }
     [[nodiscard]] bool expects_answer() const { return beats.expects_from > last_heard; }

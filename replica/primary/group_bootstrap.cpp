@@ -12,6 +12,7 @@ namespace {
 // member_registration::writes_from.
 constexpr std::int64_t bootstrap_ms = 20'000;
 constexpr std::int64_t link_ms = 5'000;        // links that can be made are there by then
+constexpr std::int64_t relayed_ms = 1'000;     // for a consent to come through other members
 constexpr std::int64_t record_ms = 5'000;      // to write the vote file and the record
 constexpr std::int64_t consent_retry_ms = 100; // until a consent can be written
 // The number of an attempt and the first term each have a random part below this.
@@ -146,6 +147,10 @@ void group_bootstrap::count_consents() {
     } else if (cluster_.all_linked && now >= attempt_->began.after_ms(link_ms)) {
         late = late || away.size() * 2 >= cluster_.electorate.size();
     }
+    // Where not all members are linked, the consents of distant ones come a little later.
+    bool may_come = !again && !cluster_.all_linked && !away.empty() &&
+                    now < attempt_->began.after_ms(relayed_ms);
+    if (agreed && may_come) return;
     if (agreed) return context_.add(draw_number{}); // for create_group
     if (!late) return;
     if (again) std::erase_if(silent, [&](const std::string& one) { return !is_there(one); });
@@ -284,6 +289,9 @@ bool group_bootstrap::consented_to_new_group() const {
 instant group_bootstrap::deadline() const {
     instant now = context_.now();
     if (!attempt_) return consent_retry_at_ > now ? consent_retry_at_ : instant::never();
+    if (instant relayed = attempt_->began.after_ms(relayed_ms);
+        !cluster_.all_linked && !attempt_->own.again && now < relayed)
+        return std::min(relayed, attempt_->until);
     instant linked = (attempt_->own.again ? started_at_ : attempt_->began).after_ms(link_ms);
     return linked > now ? std::min(linked, attempt_->until) : attempt_->until;
 }

@@ -232,6 +232,11 @@ void engine_port::set_archived(archived_part what) {
     driver_.with_core([&](core& c) { c.data.marks.is_archived(std::move(what)); });
 }
 
+bool engine_port::awaits_data() {
+    return driver_.ties().all->lacks_areas() ||
+           driver_.with_core([](core& c) { return c.data.initial_sync.is_on_its_way(); });
+}
+
 void engine_port::begins_backup() {
     driver_.with_core([](core& c) { c.data.ids.note_archived(); });
 }

@@ -225,6 +225,8 @@ public:
 
     // The part of the history that the archive has. The log is kept for the archive as for a member.
     void set_archived(archived_part what);
+    // Whether the member is new, and some of its cluster's data is known to be on its way.
+    [[nodiscard]] bool awaits_data();
     void begins_backup(); // a restored member may get the area's changes from there
     [[nodiscard]] std::optional<archived_part> archived();
     // The newest backup of this area. From any thread.

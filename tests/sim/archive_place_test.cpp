@@ -82,6 +82,25 @@ BOOST_FIXTURE_TEST_CASE(the_loss_of_the_first_changes_is_found_beside_a_later_ba
     BOOST_TEST((missing.size() == 1 && missing.front().first == 1));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_member_that_awaits_areas_makes_no_backup, archiving_office) {
+    add_in(hub, "site");
+    bytes noise(100'000);
+    for (std::byte& one : noise) one = static_cast<std::byte>(random().next());
+    must_be(hub->area("site").lww_register("large").set(value::of_bytes(noise)));
+    run_ms(1'000);
+    network().slow("hub", "new", 100);
+    host& fresh = add("new", {"hub"});
+    fresh.set_archive(store.environment());
+    start(fresh);
+    wait_until([&] { return !fresh->status()->awaits_state; });
+    cut("hub", "new");
+    BOOST_REQUIRE(count_in(fresh, "site") == -1);
+    BOOST_TEST((backup(fresh, {}).error().code == errc::not_here_yet));
+    network().heal_all();
+    run_ms(20'000);
+    must_be(backup(fresh, {}));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_restore_keeps_revoked_tokens_revoked, archiving_office) {
     for (const char* name : {"stolen", "kept"}) {
         access_token token;

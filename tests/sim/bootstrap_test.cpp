@@ -206,6 +206,18 @@ BOOST_AUTO_TEST_CASE(most_members_have_to_consent) {
     s.expect_sound_election();
 }
 
+BOOST_AUTO_TEST_CASE(no_member_of_a_healthy_star_is_named_as_away) {
+    initiators s;
+    s.join_all({"a", "b", "c", "d", "e"});
+    s.set_plan(s.at("a"), {.kind = plan_kind::star, .hub = "a"});
+    s.at("e").set_sync_ms(100, 100);
+    s.run_ms(30'000);
+    auto& asked = s.ask(s.at("b"));
+    s.watch_ms(3'000);
+    BOOST_REQUIRE((asked.answer && *asked.answer));
+    BOOST_TEST(!reported(s.at("b"), "primary.members_away"));
+}
+
 BOOST_AUTO_TEST_CASE(of_two_survivors_that_begin_anew_at_once_one_succeeds) {
     initiators s;
     s.elect({"a", "b", "c", "d", "e"}, 5);

@@ -352,6 +352,29 @@ BOOST_AUTO_TEST_CASE(a_young_log_that_is_unreadable_is_no_torn_tail) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(unreadable_areas_are_refused_and_awaited_after_a_repair) {
+    story s;
+    host& a = s.open("a", {"b"});
+    host& b = s.open("b", {});
+    BOOST_REQUIRE(b->area("site").counter("n").increment(75));
+    s.run_ms(3'000);
+    BOOST_REQUIRE((a.stop() && b.stop()));
+    for (const std::string& name : a.directory().names()) {
+        bytes content = a.directory().contents(name);
+        for (std::byte& one : content) one ^= std::byte{0x5A};
+        if (name.starts_with("areas-")) a.directory().alter(name, std::move(content));
+    }
+    auto before = all_of(a.directory());
+    BOOST_TEST((a.start().error().code == errc::log_damaged));
+    BOOST_CHECK(all_of(a.directory()) == before);
+    BOOST_TEST(a.repair().value().aside.size() == 1U);
+    s.start(a);
+    s.run_ms(3'000);
+    BOOST_TEST((a->area("site").counter("n").read().error().code == errc::not_here_yet));
+    s.start(b);
+    s.wait_until([&] { return a->area("site").counter("n").read() == 75; });
+}
+
 BOOST_AUTO_TEST_CASE(a_file_of_another_cluster_is_refused_and_repaired) {
     sample good;
     story other;

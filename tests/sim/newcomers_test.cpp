@@ -132,6 +132,52 @@ BOOST_AUTO_TEST_CASE(removing_a_giver_that_is_lost_ends_the_wait) {
     s.wait_until([&] { return fresh->area("site:0").keys().has_value(); });
 }
 
+BOOST_AUTO_TEST_CASE(a_member_that_joins_one_whose_state_is_on_its_way_waits_for_that_state) {
+    office_with_areas s;
+    BOOST_REQUIRE(s.office->lww_register("limit").set(75));
+    s.delay_ms = 200;
+    s.meets_office("first");
+    s.lose_office();
+    host& second = s.open("second", {"first"});
+    s.run_ms(1'000);
+    host& third = s.open("third", {"second"});
+    for (host* one : {&second, &third}) s.expect_waiting(*one, "");
+    s.network().heal_all();
+    for (host* one : {&third, &second}) s.expect_found(*one, "");
+}
+
+BOOST_AUTO_TEST_CASE(two_first_members_that_await_each_others_writes_outlast_breaks) {
+    story s({.latency_us_min = 50'000, .latency_us_max = 50'000});
+    host& a = s.open("a", {"b"});
+    host& b = s.open("b", {"a"});
+    add_to(a, "n");
+    add_to(b, "n");
+    for (int breaks = 0; breaks < 3; ++breaks) {
+        std::size_t of_a = a.count("session.open");
+        std::size_t of_b = b.count("session.open");
+        s.wait_until(
+            [&] { return a.count("session.open") > of_a && b.count("session.open") > of_b; });
+        s.network().cut("a", "b");
+    }
+    s.wait_until([&] { return !a->status()->awaits_state && !b->status()->awaits_state; });
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_left_before_it_was_listed_is_dialed_again) {
+    member_story s;
+    host& office = s.join("office", "");
+    add_to(office, "n");
+    BOOST_REQUIRE(office.stop());
+    s.start(office); // so it enters itself only after 15 s
+    s.join("first", "office");
+    s.run_ms(2'000);
+    BOOST_REQUIRE(office.stop());
+    host& second = s.join("second", "first");
+    s.run_ms(2'000);
+    s.start(office);
+    add_to(office, "n");
+    s.wait_until([&] { return count_of(second, "n") == 2 && s.lists_all(3); }, 60'000);
+}
+
 // Otherwise acknowledgements and expiry would wait for a holder that is none.
 BOOST_AUTO_TEST_CASE(an_area_that_arrives_loses_a_holder_that_has_not_offered_it) {
     office_with_areas s;

@@ -252,7 +252,7 @@ PLAN_BUGS = [
      "    return !one_history && !hello.named && !here.named_the_peer;",
      "    return PLANTED || !(one_history || hello.named || here.named_the_peer);"),
     ("what_a_peer_lost_is_awaited", "replica/history/initial_sync.cpp",
-     "        known->second = has; //", "        if (!PLANTED) known->second = has; //"),
+     "        known->second = has; ", "        if (!PLANTED) known->second = has; "),
 ]
 
 # Found by the tests of archives and reverts.
