@@ -139,8 +139,9 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
             const log_cut& cut = *(*log)->report().cut;
             return fail(errc::log_damaged,
                         environment.files.place() + "/" + cut.file + ": damaged at byte " +
-                            std::to_string(cut.offset) + ": " + cut.why +
-                            "; the identity is lost, too, so this may be more than a torn tail" +
+                            std::to_string(cut.offset) + ": " + cut.why + "; " +
+                            std::string(identity_file) +
+                            " is damaged or missing, too, so this may be more than a torn tail" +
                             std::string(damage_remedy));
         }
         if (log) {

@@ -111,6 +111,16 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_world({.seed = 333, .areas = true, .features = *parse_features("all")});
 }
 
+BOOST_AUTO_TEST_CASE(no_default_replaces_a_setting_at_members_that_have_just_joined) {
+    run_area_worlds({.areas = true, .features = *parse_features("guards,newcomers")}, 200, 10);
+}
+
+// The only office lost its disk before it had written in the common area, and its archive refused it.
+BOOST_AUTO_TEST_CASE(an_archive_knows_its_office_after_a_lost_disk) {
+    run_area_world(
+        {.seed = 1169, .areas = true, .features = *parse_features("expiry,archive,rollback")});
+}
+
 BOOST_AUTO_TEST_CASE(seeds_that_found_something_stay_good) {
     for (const auto& one : seeds::area_regressions)
         run_area_world({.seed = one.seed, .areas = true});
