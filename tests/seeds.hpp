@@ -58,7 +58,7 @@ inline constexpr std::array regressions{
                "a checker that looked for changes under ids that a reset had made void"},
     regression{15'013'669, "a world whose heavy load could not pass its narrow window in time"},
     regression{17'000'777,
-               "a torn log beside a damaged identity, and a refusal that named only the log"},
+               "a repair without an identity, after which id 0 was taken for an earlier one"},
     regression{1'543'785'552,
                "a disk of the simulator's that put back what it held before a bit flipped"},
     regression{2'540'907'969, "a world whose slow disk had to sync a segment for each large value"},

@@ -241,7 +241,9 @@ identity settle_identity(const std::optional<identity>& stored, const identity_d
         now.base = stored->base;
         now.forked = stored->forked;
         now.earlier = stored->earlier;
-        if (!decision.keep) now.earlier.add(stored->id, decision.inherits);
+        // A repair that found no identity has stored one without an id.
+        if (!decision.keep && stored->id != replica_id{})
+            now.earlier.add(stored->id, decision.inherits);
         now.formats = stored->formats;
         now.met = stored->met;
         now.awaits_state = stored->awaits_state;
