@@ -41,14 +41,21 @@ foreach folder, sources : programs
     objects: optimized_first, link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
     dependencies: [test_needs, header], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
-  # The simulator's take longest, so they run in three processes.
+  # The simulator's take longest, so they run in four processes.
   parts = {name: []}
   if name == 'sim'
-    parts = {
-      'sim_worlds': ['--run_test=simulated_worlds'],
-      'sim_disks': ['--run_test=simulated_archive,crash_images_of_a_life,disk_faults_in_a_life'],
-      'sim': ['--run_test=!simulated_worlds,simulated_archive,crash_images_of_a_life,disk_faults_in_a_life'],
+    suites = {
+      'sim_worlds': 'simulated_worlds',
+      'sim_disks': 'simulated_archive,crash_images_of_a_life,disk_faults_in_a_life',
+      'sim_areas': 'simulated_areas,simulated_bootstrap',
     }
+    apart = []
+    parts = {}
+    foreach part, which : suites
+      parts += {part: ['--run_test=' + which]}
+      apart += which
+    endforeach
+    parts += {'sim': ['--run_test=!' + ','.join(apart)]}
   endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
