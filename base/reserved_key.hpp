@@ -19,6 +19,7 @@ inline constexpr std::string_view primary_key{"\0weft-primary", 13};
 
 // Who may use nodes over HTTP from other machines: replica/types/access.hpp.
 inline constexpr std::string_view access_key{"\0weft-access", 12};
+// Its map of the tokens, by their hashes.
 inline constexpr std::string_view access_tokens_field = "tokens";
 
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
