@@ -64,8 +64,12 @@ std::vector<pid_t> descendants() {
     return out;
 }
 
-void signal_all(int signal) {
-    for (pid_t one : descendants()) ::kill(one, signal);
+// Signals each descendant once. The process group `first` comes before the search of /proc, which can take
+// longer than a program's time to end on a busy machine.
+void signal_all(int signal, pid_t first = 0) {
+    bool has_group = first > 0 && ::kill(-first, signal) == 0;
+    for (pid_t one : descendants())
+        if (!has_group || ::getpgid(one) != first) ::kill(one, signal);
 }
 
 class overseer {
@@ -150,10 +154,12 @@ private:
             if (one == program_) status_ = shell_status(how);
         }
     }
+    // The program's process group. Once the program was reaped, another process may get its number.
+    [[nodiscard]] pid_t group() const { return status_ ? 0 : program_; }
     void end_within(milliseconds time) {
         if (program_ == 0 || kill_at_) return;
         kill_at_ = boot_clock::now() + time * 3 / 4;
-        signal_all(SIGTERM);
+        signal_all(SIGTERM, group());
     }
     void enforce_deadlines() {
         if (program_ == 0) return;
@@ -162,7 +168,7 @@ private:
             if (parent_gone_ || status_ || boot_clock::now() >= until_) end_within(stop_time_);
             // A longer time to end counts only as long as the primary is confirmed.
             if (kill_at_ && boot_clock::now() >= std::min(*kill_at_, until_ + stop_time_ * 3 / 4))
-                signal_all(SIGKILL);
+                signal_all(SIGKILL, group());
             return;
         }
         program_ = 0;

@@ -28,14 +28,25 @@ def error_of(traceback):
     return "".join(f"line {number}: " for number in places[:1]) + " ... ".join(map(shortened, message))
 
 
+def pytest_failures(output):
+    """A line for each failed case in pytest's report: the place in the test, and the error."""
+    out = []
+    for name, report in re.findall(r"^_+ (\S[^\n]*?) _+$\n(.*?)(?=^_+ \S|^=+ |\Z)", output, re.M | re.S):
+        places = re.findall(r"_test\.py:(\d+): in test_", report, re.M)
+        error = " ".join(re.findall(r"^E +(.*)", report, re.M))
+        out.append(f"{name}: " + "".join(f"line {number}: " for number in places[:1]) + shortened(error))
+    return out
+
+
 def python_failures(test):
-    """A line for each failed case in unittest's report. A program that was ended has no report: then its last line."""
+    """A line for each failed case in the report. A program that was ended has no report: then its last line."""
     streams = [test.get("stdout") or "", test.get("stderr") or ""]
     report = r"^={70}\n(?:FAIL|ERROR): ([^\n]*)\n.*?^-{70}\n(.*?)(?=^={70}$|^-{70}\nRan |\Z)"
     cases = [case for stream in streams for case in re.findall(report, stream, re.M | re.S)]
-    if not cases:
-        return [f"last output: {shortened(stream.strip().splitlines()[-1])}" for stream in streams if stream.strip()]
     lines = [re.sub(r"^\w+ \(__main__\.(.*?)\)", r"\1", name) + f": {error_of(traceback)}" for name, traceback in cases]
+    lines += pytest_failures(streams[0])
+    if not lines:
+        return [f"last output: {shortened(stream.strip().splitlines()[-1])}" for stream in streams if stream.strip()]
     return lines[:CASES_MAX] + [f"and {len(lines) - CASES_MAX} more"] * (len(lines) > CASES_MAX)
 
 
@@ -64,7 +75,8 @@ def tally(build):
         elif test["result"] in ("OK", "EXPECTEDFAIL"):
             passed += 0 if cases or counts else 1
         elif not failed:
-            details = python_failures(test) if any(arg.endswith(".py") for arg in test["command"]) else []
+            is_python = any(arg.endswith((".py", "/run_pytest")) for arg in test["command"])
+            details = python_failures(test) if is_python else []
             failures.append("\n    ".join([f"{program}    ({name}: {test['result']})", *details]))
     return passed, skipped, failures
 

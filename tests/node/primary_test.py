@@ -298,7 +298,7 @@ class NamedJobs(Electing):
 
     def test_the_next_primary_runs_what_the_last_one_did_not_end(self):
         a, b, c = self.elect(["a", "b", "c"], "--stop", "0.5", "--silence", "0.5")
-        script = f"echo begins$WEFT_AGAIN >> {self.place}/ran; " \
+        script = f"echo $$ > {self.place}/pid$WEFT_AGAIN; echo begins$WEFT_AGAIN >> {self.place}/ran; " \
                  f"while ! test -e {self.place}/go; do sleep 0.02; done; echo ends >> {self.place}/ran"
         asked = [self.ask(node, script=script) for node in (a, b, c)]
         careful = self.ask(b, "--once", script=script)
@@ -306,6 +306,8 @@ class NamedJobs(Electing):
         asked[0].kill()
         a.kill()
         eventually("it runs again", lambda: "begins1" in self.ran())
+        first = pathlib.Path("/proc") / (self.place / "pid").read_text().strip()
+        eventually("the first run was stopped", lambda: not first.exists())
         (self.place / "go").touch()
         self.assertEqual([one.wait(30) for one in asked[1:]], [0, 0])
         self.assertIn(careful.wait(30), (0, 2))  # it may have looked while nobody ran it
